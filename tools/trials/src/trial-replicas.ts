@@ -21,7 +21,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -50,6 +50,7 @@ const readFlags = () =>
       accidents: { type: "string" },
       "built-in": { type: "boolean" },
       unattended: { type: "boolean" },
+      minutes: { type: "string" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -107,8 +108,11 @@ const withBuiltIn = (flags: Flags): Trial => {
         ? wholeNumber("megabytes", flags.megabytes ?? "1000")
         : 0,
     steps,
-    isUnattended: flags.unattended
+    isUnattended: flags.unattended,
+    minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
   }
+  // Each minute may take a new machine, and their network has 253 addresses.
+  if ((size.minutes ?? 0) > 240) throw new Error(`--minutes is at most 240, not ${size.minutes}`)
   const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
   const programs = { program: flags.program, isOldest: flags.oldest }
   return async () => {
@@ -141,6 +145,7 @@ const readCommand = (): Trial => {
   const flags = readFlags()
   const missing = missingFor("network-namespaces")
   if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  if ("minutes" in flags && flags.unattended !== true) throw new Error("--minutes needs --unattended")
   if (flags.applications === true) return withApplications(flags)
   const isBuiltIn = flags["built-in"] === true
   const foreign = isBuiltIn

@@ -10,7 +10,7 @@ import { agentVoters } from "../core/planSeed.ts"
 import type { Engine } from "../engines.ts"
 import { Unsettled } from "../Platform.ts"
 import { Tenant } from "../Tenant.ts"
-import type { AgentRestart, Direction, Ending, Healing, History, LargeMove } from "./core/judge.ts"
+import type { AgentRestart, Direction, Ending, Healing, History, LargeMove, Usage } from "./core/judge.ts"
 import { type Fault, isAccident } from "./core/planSteps.ts"
 import { Machine, type Running } from "./Machine.ts"
 import { type SeedJob, Site } from "./Site.ts"
@@ -39,6 +39,7 @@ export class Fleet {
   readonly site: Site
   readonly engine: Engine
   readonly timeline: Timeline
+  /** Without the retired ones. */
   readonly machines: Array<Machine> = []
   readonly groups: Map<string, Group> = new Map()
   /** Every replica that has ever run, by its URL. The host reuses no port within a seed. */
@@ -47,6 +48,7 @@ export class Fleet {
   readonly restarts: Array<AgentRestart> = []
   readonly largeMoves: Array<LargeMove> = []
   readonly healings: Array<Healing> = []
+  readonly usages: Array<Usage> = []
   /** The groups for whose endpoints a client keeps asking each agent. */
   readonly watched: Set<string> = new Set()
   readonly #directions: Array<Direction> = []
@@ -55,12 +57,14 @@ export class Fleet {
   readonly #patienceMs: number
   readonly #job: SeedJob
   readonly #condemned = new Set<Machine>()
+  readonly #byId = new Map<string, Machine>()
 
   constructor(job: SeedJob, timeline: Timeline) {
     this.site = new Site(job)
     this.timeline = timeline
     this.engine = { ...this.site.engine, command: async (url) => this.seen.get(url)?.command ?? [] }
-    this.#patienceMs = 120_000 + 300 * job.plan.megabytes
+    // One slow repair must not end a long run.
+    this.#patienceMs = (job.plan.minutes === undefined ? 120_000 : 300_000) + 300 * job.plan.megabytes
     this.#job = job
     while (this.machines.length < 5) this.#addMachine(agentVoters)
     setInterval(() => this.#observe(), 500)
@@ -87,9 +91,20 @@ export class Fleet {
   }
 
   async addSpare(): Promise<void> {
-    const spare = this.#addMachine(await this.agentVoters(itemOf(this.machinesOn, 0)))
+    const spare = this.#addMachine(await this.currentVoters())
     this.timeline.note(`${spare.id} is set up`)
     await this.start(spare)
+  }
+
+  /** Switches it off for good, frees its disk, and takes it off the clients' lists. The agents are not told. */
+  async retire(machine: Machine): Promise<void> {
+    if (machine.isOn) await this.powerOff(machine)
+    machine.dataDisk.die()
+    this.machines.splice(this.machines.indexOf(machine), 1)
+  }
+
+  currentVoters(): Promise<ReadonlyArray<string>> {
+    return this.eventually("no agent names the voters", () => this.agentVoters(itemOf(this.machinesOn, 0)))
   }
 
   /** The voters in the agents' own election, as this machine's agent names them. */
@@ -113,7 +128,7 @@ export class Fleet {
 
   /** The machine with this id, or the one that holds the replica with this name. */
   machineOf(name: string): Machine {
-    return this.machines.find(({ id }) => id === nodeOf(name)) as Machine
+    return this.#byId.get(nodeOf(name)) as Machine
   }
 
   start(machine: Machine, { withoutDataDisk = false }: { withoutDataDisk?: boolean } = {}): Promise<void> {
@@ -178,7 +193,7 @@ export class Fleet {
   }
 
   /** Starts a client for a group that has just been created. */
-  async adopt(name: string, at: Machine): Promise<void> {
+  async adopt(name: string, at: Machine): Promise<Group> {
     const voters = await this.eventually(`${name} cannot be used`, async () => {
       const replicas = await this.replicasOf(name, at)
       await this.site.addUsers(replicas[0]?.url ?? "")
@@ -187,12 +202,18 @@ export class Fleet {
     const { port } = await this.eventually(`${name} has no address`, () =>
       this.site.askAgent<{ port: number }>(`${at.url}/v1/groups/${name}/address`)
     )
-    // The client never asks again. Its operator only adds new machines to its list.
+    // The client never asks again. Its operator only keeps its list of machines current.
     const address = () => this.machines.map(({ url }) => url.replace(/\d+$/, String(port)))
     // A successor's writes differ from those of the deleted group.
     const lives = this.endings.filter(({ group }) => group === name).length
     const founding = { group: name + "+".repeat(lives), flags: this.site.flags, voters, address }
-    this.groups.set(name, { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 })
+    const group = { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 }
+    this.groups.set(name, group)
+    return group
+  }
+
+  async audit(): Promise<void> {
+    await Promise.all([...this.groups.values()].map(({ tenant }) => tenant.audit()))
   }
 
   /** Stops its client, after a last audit. */
@@ -233,7 +254,7 @@ export class Fleet {
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
-    const { endings, healings, largeMoves, restarts } = this
+    const { endings, healings, largeMoves, restarts, usages } = this
     const [groups, outages, directions, moves] = [
       this.#finished,
       this.#outages,
@@ -250,7 +271,8 @@ export class Fleet {
       endings,
       restarts,
       largeMoves,
-      healings
+      healings,
+      usages
     }
   }
 
@@ -309,9 +331,10 @@ export class Fleet {
 
   #addMachine(voters: ReadonlyArray<string>): Machine {
     const { coterie, folder, plan } = this.#job
-    const machine = new Machine(`n${this.machines.length + 1}`, folder, coterie)
+    const machine = new Machine(`n${this.#byId.size + 1}`, folder, coterie)
     if (plan.steps.some(({ kind }) => isAccident(kind))) machine.addDataDisk(500 * (plan.groups + 1))
     this.machines.push(machine)
+    this.#byId.set(machine.id, machine)
     this.site.install(machine, voters)
     void this.#keepAsking(machine)
     return machine

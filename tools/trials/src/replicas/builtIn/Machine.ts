@@ -180,11 +180,27 @@ export class Machine {
     return () => neighbours.forEach((neighbour) => ip(`-netns ${this.id} neighbour del ${neighbour}`))
   }
 
+  /** A path below its /var/lib/coterie, as the trial sees it. */
+  pathOf(path: string): string {
+    return join(this.#disk, "lib/coterie", path)
+  }
+
+  pidOf(program: "agent" | "forwarder"): number | undefined {
+    const pattern = program === "agent" ? /^(?!nsenter).*\bagent\b.-c/s : /^coterie-forwarder/
+    return this.#eachProcess((pid) =>
+      pattern.test(fs.readFileSync(`/proc/${pid}/cmdline`, "utf8")) ? [Number(pid)] : []
+    )[0]
+  }
+
   /** The replicas that run now. */
   get replicas(): ReadonlyArray<Running> {
+    return this.#eachProcess((pid) => this.#replicaOf(pid))
+  }
+
+  #eachProcess<A>(read: (pid: string) => ReadonlyArray<A>): ReadonlyArray<A> {
     return this.#pids().flatMap((pid) => {
       try {
-        return this.#replicaOf(pid)
+        return read(pid)
       } catch {
         return [] // It has just ended.
       }

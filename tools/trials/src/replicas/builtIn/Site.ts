@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto"
 import fs from "node:fs"
 import { Agent } from "node:https"
 import { join } from "node:path"
+import { createSecureContext } from "node:tls"
 
 import { keptConnections } from "../../harness/keptConnections.ts"
 import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
@@ -59,12 +60,14 @@ export class Site {
   readonly #engine: EngineName
   /** Holds the files that all machines get. */
   readonly #shared: string
+  readonly #hasBackups: boolean
   readonly #folder: string
   readonly #connections: Agent
 
   constructor({ coterie: [program, ...words], folder, plan }: SeedJob) {
     this.#engine = plan.engine
     this.flags = flags[plan.engine]
+    this.#hasBackups = plan.minutes !== undefined
     this.#folder = folder
     this.#shared = join(folder, "shared")
     fs.mkdirSync(this.#shared)
@@ -80,7 +83,7 @@ export class Site {
     this.#issue("judge", addressOf("n254"))
     const read = (name: string) => fs.readFileSync(join(folder, name))
     const tls = { ca: read("shared/ca.pem"), cert: read("judge.pem"), key: read("judge.key") }
-    this.#connections = new Agent({ keepAlive: true, ...tls })
+    this.#connections = new Agent({ keepAlive: true, secureContext: createSecureContext(tls) })
     this.askAgent = askThrough(this.#connections, `Bearer ${token}`)
     this.askEngine =
       plan.engine === "etcd"
@@ -121,6 +124,9 @@ export class Site {
           default: {
             program: this.#engine === "etcd" ? "etcd" : "rqlited",
             flags: this.flags,
+            ...(this.#hasBackups && {
+              backup: { directory: "/var/lib/coterie/backups", every: "1m", keep: "5m" }
+            }),
             ...(this.#engine === "etcd" && { defragment: true })
           }
         }

@@ -2,7 +2,7 @@
 import { markdownTable } from "../../harness/table.ts"
 import { describeVerdict, seconds, seedCells } from "../report.ts"
 import type { SeedResult } from "../runSeeds.ts"
-import type { History } from "./core/judge.ts"
+import type { History, Usage } from "./core/judge.ts"
 import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
@@ -10,7 +10,7 @@ type Result = SeedResult<Plan, History>
 const describeStep = ({ fault, kind }: Step): string =>
   fault === undefined ? kind : `${kind} with a ${fault.kind}`
 
-const measurements = ({ healings, largeMoves, restarts }: History): ReadonlyArray<string> => [
+const measurements = ({ healings, largeMoves, restarts, usages }: History): ReadonlyArray<string> => [
   ...healings.map(
     ({ agentsMs, groupsMs, kind, node }) =>
       `${kind} at ${node}: the groups were whole after ${seconds(groupsMs)}, and the agents after ${seconds(agentsMs)}`
@@ -22,8 +22,25 @@ const measurements = ({ healings, largeMoves, restarts }: History): ReadonlyArra
   ...largeMoves.map(
     ({ longestPauseMs, megabytes, ms, verb }) =>
       `${megabytes} MB ${verb} in ${seconds(ms)}; the longest pause of writes was ${seconds(longestPauseMs)}`
-  )
+  ),
+  ...(usages.length === 0 ? [] : usageTable(usages).split("\n"))
 ]
+
+/** Each machine after a quarter of the run, and at its end. */
+const usageTable = (usages: ReadonlyArray<Usage>): string => {
+  const columns = [...Map.groupBy(usages, ({ node }) => node).values()].flatMap((own) => {
+    const quarter = Math.floor(own.at(-1)?.minute ?? 0) / 4
+    return [own.find(({ minute }) => minute >= quarter) ?? [], own.slice(-1)].flat()
+  })
+  const labels = new Set(columns.flatMap(({ figures }) => Object.keys(figures)))
+  return markdownTable(
+    ["", ...columns.map(({ minute, node }) => `${node}, ${minute.toFixed(1)} min`)],
+    Array.from(labels, (label) => [
+      label,
+      ...columns.map(({ figures }) => figures[label]?.toLocaleString("en") ?? "")
+    ])
+  )
+}
 
 /** The seed's verdict, plan and measurements. */
 export const describeBuiltInSeed = (result: Result): string =>

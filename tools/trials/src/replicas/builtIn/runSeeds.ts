@@ -61,7 +61,7 @@ export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOption
     prepare: (plan, folder) => ({
       job: { plan, coterie, folder } satisfies SeedJob,
       variables: installEngine(plan.engine, folder, options),
-      minutes: 15 + plan.megabytes / 50
+      minutes: 15 + plan.megabytes / 50 + (plan.minutes ?? 0)
     }),
     judge
   })

@@ -3,18 +3,29 @@ import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { Timeline } from "../../valkey/chaos/Timeline.ts"
-import { Unsettled } from "../Platform.ts"
 import { suffer } from "./accidents.ts"
 import type { History } from "./core/judge.ts"
 import { isAccident } from "./core/planSteps.ts"
 import { Fleet } from "./Fleet.ts"
 import { startNetwork } from "./Machine.ts"
 import type { SeedJob } from "./Site.ts"
+import { soak } from "./soak.ts"
 import { createGroup, steps } from "./steps.ts"
 
 const job = JSON.parse(process.argv[2] ?? "") as SeedJob
 const { folder, plan } = job
 const timeline = new Timeline(join(folder, "timeline.log"))
+
+const runSteps = async (fleet: Fleet): Promise<void> => {
+  for (const step of plan.steps) {
+    timeline.note(`step: ${step.kind}`)
+    await (isAccident(step.kind)
+      ? suffer(fleet, step.kind, step.choice)
+      : steps[step.kind](fleet, step, plan))
+    await fleet.settle()
+    await fleet.audit()
+  }
+}
 
 const runSeed = async (fleet: Fleet): Promise<History> => {
   try {
@@ -23,18 +34,10 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
       Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index))
     )
     await fleet.settle()
-    for (const step of plan.steps) {
-      timeline.note(`step: ${step.kind}`)
-      await (isAccident(step.kind)
-        ? suffer(fleet, step.kind, step.choice)
-        : steps[step.kind](fleet, step, plan))
-      await fleet.settle()
-      await Promise.all([...fleet.groups.values()].map(({ tenant }) => tenant.audit()))
-    }
+    await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
     return await fleet.finish(undefined)
   } catch (error) {
-    if (!(error instanceof Unsettled)) throw error
-    return fleet.finish(error.message)
+    return fleet.finish(error instanceof Error ? error.message : String(error))
   }
 }
 

@@ -15,7 +15,7 @@ const temptationMs = 4000
 const groupOf = (fleet: Fleet, choice: number): Group => itemOf([...fleet.groups.values()], choice)
 
 /** Resolves once the group has a client. */
-export const createGroup = async (fleet: Fleet, name: string, choice: number): Promise<void> =>
+export const createGroup = async (fleet: Fleet, name: string, choice: number): Promise<Group> =>
   fleet.adopt(name, await fleet.command(`group create ${name}`, choice))
 
 /** Gives the command during the step's fault, and records which replicas it ends. */

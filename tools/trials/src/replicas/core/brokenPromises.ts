@@ -80,16 +80,21 @@ export const nodeOf = (name: string): string => name.split(".")[0] ?? name
 export const pausesOf = (
   { acknowledgedMs }: Pick<GroupHistory, "acknowledgedMs">,
   outages: ReadonlyArray<Outage>
-) =>
-  acknowledgedMs.slice(1).map((toMs, index) => {
-    const fromMs = acknowledgedMs[index] ?? toMs
-    const overlaps = outages.flatMap((one, place) =>
-      outages
-        .slice(place + 1)
-        .map((other) => Math.min(toMs, one.toMs, other.toMs) - Math.max(fromMs, one.fromMs, other.fromMs))
+) => {
+  const overlaps = outages
+    .flatMap((one, place) =>
+      outages.slice(place + 1).map((other) => ({
+        fromMs: Math.max(one.fromMs, other.fromMs),
+        toMs: Math.min(one.toMs, other.toMs)
+      }))
     )
-    return { fromMs, ms: overlaps.reduce((left, ms) => left - Math.max(0, ms), toMs - fromMs) }
+    .filter(({ fromMs, toMs }) => fromMs < toMs)
+  return acknowledgedMs.slice(1).map((toMs, index) => {
+    const fromMs = acknowledgedMs[index] ?? toMs
+    const excused = overlaps.map((both) => Math.min(toMs, both.toMs) - Math.max(fromMs, both.fromMs))
+    return { fromMs, ms: excused.reduce((left, ms) => left - Math.max(0, ms), toMs - fromMs) }
   })
+}
 
 /** If the group never has a majority again, its last reading stands. */
 const deletedMembers = ({ deletions, group, readings }: GroupHistory) =>

@@ -48,6 +48,17 @@ export interface Healing {
   readonly agentsMs: number
 }
 
+/** What a machine that stays up uses after a round of a long run. */
+export interface Usage {
+  readonly node: string
+  readonly minute: number
+  readonly pids: Record<"agent" | "forwarder", number | undefined>
+  /** By their labels in the report. */
+  readonly figures: Record<string, number>
+  /** The age of the machine's newest backup of each of its replicas. */
+  readonly backupAges: ReadonlyArray<{ readonly replica: string; readonly ms: number }>
+}
+
 /** What happened in a seed. `unsettled` also tells of a process that a deletion has left behind. */
 export interface History extends MovesHistory {
   readonly directions: ReadonlyArray<Direction>
@@ -55,6 +66,7 @@ export interface History extends MovesHistory {
   readonly restarts: ReadonlyArray<AgentRestart>
   readonly largeMoves: ReadonlyArray<LargeMove>
   readonly healings: ReadonlyArray<Healing>
+  readonly usages: ReadonlyArray<Usage>
 }
 
 /** An agent knows of an ending once it has confirmed the command, or has answered without the old id. */
@@ -84,9 +96,28 @@ const brokenInRestart = ({ after, before, failures, writes }: AgentRestart): Rea
   ...(writes === 0 ? ["no write was acknowledged during the restart of the agents"] : [])
 ]
 
+/** A backup is due every minute, and one that an accident fails is repeated within another. */
+const backupAgeMaxMs = 130_000
+
+const brokenInRound = (now: Usage, index: number, all: ReadonlyArray<Usage>): ReadonlyArray<string> => {
+  const before = all.slice(0, index).findLast(({ node }) => node === now.node)
+  if (before === undefined) return []
+  return [
+    ...(["agent", "forwarder"] as const)
+      .filter((program) => before.pids[program] !== undefined && before.pids[program] !== now.pids[program])
+      .map((program) => `the ${program} of ${now.node} had exited`),
+    ...now.backupAges
+      .filter(
+        ({ ms, replica }) => ms > backupAgeMaxMs && before.backupAges.some((one) => one.replica === replica)
+      )
+      .map(({ replica }) => `the backup of ${replica} was overdue`)
+  ].map((sentence) => `${sentence} after ${Math.round(now.minute)} min`)
+}
+
 /** One sentence for each broken promise. */
 export const judge = (history: History): ReadonlyArray<string> => [
   ...brokenPromises(history),
   ...history.endings.flatMap((ending) => misdirections(ending, history.directions)),
-  ...history.restarts.flatMap(brokenInRestart)
+  ...history.restarts.flatMap(brokenInRestart),
+  ...history.usages.flatMap(brokenInRound)
 ]

@@ -61,10 +61,12 @@ export interface Plan {
   /** What the steps `move` and `defragment` first write into their group. */
   readonly megabytes: number
   readonly steps: ReadonlyArray<Step>
+  /** The steps, which are accidents, repeat for this long. */
+  readonly minutes?: number | undefined
 }
 
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
-export interface Size extends Pick<Plan, "groups" | "megabytes"> {
+export interface Size extends Pick<Plan, "groups" | "megabytes" | "minutes"> {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has accidents instead. */
   readonly isUnattended?: boolean | undefined
@@ -82,12 +84,13 @@ const undisturbed: ReadonlySet<StepKind> = new Set([
 export const planSteps = (
   engine: EngineName,
   seed: number,
-  { groups, isUnattended, megabytes, steps }: Size
+  { groups, isUnattended, megabytes, minutes, steps }: Size
 ): Plan => {
   const draw = drawFrom(seed)
+  const series = minutes === undefined ? accidentSeries[seed % accidentSeries.length] : machineAccidents
   const blocks: ReadonlyArray<ReadonlyArray<StepKind>> =
     isUnattended === true
-      ? (accidentSeries[seed % accidentSeries.length] ?? []).map((kind) => [kind])
+      ? (series ?? []).map((kind) => [kind])
       : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]
   const shuffled = blocks
     .map((kinds) => ({ kinds, place: draw.next() }))
@@ -103,5 +106,5 @@ export const planSteps = (
     choice: draw.below(60),
     ...(!undisturbed.has(kind) && { fault: faultOf(index) })
   })
-  return { engine, seed, groups, megabytes, steps: (steps ?? shuffled).map(stepOf) }
+  return { engine, seed, groups, megabytes, minutes, steps: (steps ?? shuffled).map(stepOf) }
 }
