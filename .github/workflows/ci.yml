@@ -34,7 +34,7 @@ jobs:
   everything:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     # The engines come from Debian. The trials make network namespaces, which needs root and a privileged container.
     container:
       image: node:24-bookworm

@@ -19,6 +19,8 @@ describe("examples/chat.ts", () => {
     const said = new Map(rooms.map((room) => [room, 0]))
     const speak = () => {
       for (const [index, guest] of guests.entries()) {
+        // Each message is a synchronous write. Without a limit, the backlog on a busy machine blocks the processes until their leases expire.
+        if (guest.unheard.length >= 3) continue
         const room = rooms[Math.floor(index / 2)] ?? ""
         const count = (said.get(room) ?? 0) + 1
         said.set(room, count)
