@@ -24,7 +24,8 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a stop of jobs while the store hangs": { workload: "jobs", seed: 385_035_356 },
   "a drain of all nodes": { workload: "agents", seed: 606_892_472 },
   "a tick before its election is set up": { workload: "starved", seed: 4 },
-  "a catch-up that stalls": { workload: "shards", seed: 420_686_614 }
+  "a catch-up that stalls": { workload: "shards", seed: 420_686_614 },
+  "a move back to a process whose work never ends": { workload: "shards", seed: 20_674_455 }
 }
 
 const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)

@@ -88,7 +88,7 @@ const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renew
   if (renewal.report !== undefined) host.report = renewal.report
   host.zone = renewal.zone
   if (renewal.copies !== undefined) takeCopies(turn, space, host, renewal.copies)
-  if (host.ending.size + ending.length > 0) host.ending = new Set(ending)
+  if (host.ending.size + ending.length > 0) noteEnding(space, host, new Set(ending))
   if (term === state.term && heard !== undefined && heard.sentAtMillis > host.heardMillis) {
     host.heardMillis = heard.sentAtMillis
     host.heardAtMillis = nowMillis
@@ -96,6 +96,14 @@ const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renew
   }
   takeWork(turn, space, host, renewal)
   return isNews
+}
+
+const noteEnding = (space: Space, host: SpaceHost, ending: ReadonlySet<number>): void => {
+  if (host.holdsUpMove === true && [...host.ending].some((shard) => !ending.has(shard))) {
+    host.holdsUpMove = false
+    space.isUnfinished = true
+  }
+  host.ending = ending
 }
 
 const answer = (

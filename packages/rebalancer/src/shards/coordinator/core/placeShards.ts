@@ -71,7 +71,9 @@ export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | Expla
     const host = space.plannedHosts.get(move.to)
     if (host === undefined || space.slots[host.slot] !== host) continue
     if (space.owners[move.shard] !== -1 && space.stopping[move.shard] === 0) {
-      if (move.cause !== "balance" || !turn.state.decisions.paused) space.queue.push(move)
+      // The shard would go to another host, and the next plan would move it again. That only serves an owner that must get rid of it.
+      if (host.ending.has(move.shard) && move.cause !== "draining") host.holdsUpMove = true
+      else if (move.cause !== "balance" || !turn.state.decisions.paused) space.queue.push(move)
     } else {
       setTarget(space, move.shard, host, move.cause)
       want(turn, host.node)

@@ -28,6 +28,8 @@ export interface SpaceHost {
   draining: boolean
   /** Shards whose finalizers still run there. */
   ending: ReadonlySet<number>
+  /** A planned move to this host waits for one of those. */
+  holdsUpMove?: boolean
   /** How many shards it owns. */
   held: number
   /** Shards that it is to get, and why. */

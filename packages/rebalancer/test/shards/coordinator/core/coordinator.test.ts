@@ -105,6 +105,23 @@ describe("placement", () => {
     assert.deepStrictEqual(cluster.counts(), { a: 4, b: 4, c: 4 })
   })
 
+  it("leaves a shard alone until its earlier work has ended on the host that should get it", () => {
+    const cluster = clusterOf(["a"], { shards: 1 })
+    const pinTo = (node) => cluster.decide({ pins: [{ space: "rooms", shard: 0, node }] })
+    const stops = () => cluster.effects.filter(({ _tag }) => _tag === "Stop")
+    cluster.join("b")
+    cluster.held.add("a")
+    pinTo("b")
+    cluster.pass(15_000)
+    pinTo("a")
+    cluster.pass(3000)
+    assert.lengthOf(stops(), 1)
+
+    cluster.tell("a", { ...stops()[0], _tag: "WorkEnded" })
+    cluster.pass(3000)
+    assert.deepStrictEqual(cluster.counts(), { a: 1, b: 0 })
+  })
+
   it("follows pins and measured loads", () => {
     const cluster = clusterOf(["a", "b"], { shards: 6 })
     cluster.decide({ pins: [{ space: "rooms", shard: 0, node: "b" }] })
