@@ -101,7 +101,7 @@ drain: { readinessDelay: 0s }
 const founders = ["n1", "n2", "n3"]
 
 it("a voter that missed the first list votes with its folder, and not with an empty one", async () => {
-  const { agents, allow, at, begin, fileOf, kill, stateOf, untilListed, write } = await makeAgents()
+  const { agent, agents, allow, at, begin, fileOf, kill, stateOf, untilListed, write } = await makeAgents()
   for (const id of founders) await write(id, founders).then(() => allow(id))
   await Promise.all(founders.map(begin))
   await eventually(
@@ -136,6 +136,16 @@ it("a voter that missed the first list votes with its folder, and not with an em
   await agreedLeader(agents)
   await at("n1", "decommission n2 --dead")
   await untilListed(["n1", "n3", "n4"])
+
+  // The machine that was given up returns.
+  await begin("n2")
+  await eventually(
+    async () => (await (await fetch(`${agent("n2").url}/v1/status`)).json()).findings,
+    (findings) =>
+      findings.length > 1 &&
+      findings.every(({ code, role }) => role === (code === "agent.notListed" ? "cause" : "consequence"))
+  )
+  assert.strictEqual(await agent("n2").status("/health/ready"), 503)
 }, 180_000)
 
 it("agents join, leave and lose their folders without an edit, and an edit still applies", async () => {

@@ -61,6 +61,8 @@ export interface GroupPort extends Pick<Replica, "group" | "name"> {
   readonly port: number
   /** `keep` leaves the port as it is; it is closed for each new process of the replica. `drain` closes it, and ends its connections between requests. */
   readonly action: "open" | "keep" | "drain"
+  /** With `drain`: a port that was open opens again after this many ms, even if the agent has died. */
+  readonly reopenAfterMillis?: number | undefined
 }
 
 /** Serves each group at one port, which is the same on every node. */

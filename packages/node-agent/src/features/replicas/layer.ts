@@ -74,7 +74,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const node = { host, store, ended, engine, observer, settings }
       const calls = yield* serveNode(node)
       const reports = makeLastReports(calls)
-      const closePort = yield* servePorts(node, reports, yield* makeIsReplaced)
+      const { closePort, withPortClosed } = (yield* servePorts(node, reports, yield* makeIsReplaced)) ?? {}
       const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
       yield* readPlatform(engine, reports)
       if (locateLeaders !== undefined)
@@ -99,7 +99,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const task = coordinate({
         nodes,
         measureAt,
-        reclaimAt: yield* serveReclaims(node, calls.storage, closePort),
+        reclaimAt: yield* serveReclaims(node, calls.storage, withPortClosed),
         host,
         settings,
         notes,

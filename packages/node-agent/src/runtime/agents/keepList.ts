@@ -140,6 +140,16 @@ export const awaitsChange = (agents: KeptAgents): boolean =>
     isSpare: agents.isSpare()
   })
 
+/** Whether the stored list lacks this agent: it was replaced, or has yet to be added. With SWIM, the list need not name every agent. */
+export const isUnlisted = (agents: KeptAgents): boolean => {
+  const { peers, version } = agents.current().list
+  return (
+    version > 0 &&
+    agents.config().membership.mode === "heartbeat" &&
+    !peers.some(({ id }) => id === agents.part.self)
+  )
+}
+
 const withList = (config: RuntimeConfig, list: Core.AgentList): RuntimeConfig =>
   list.version === 0
     ? config

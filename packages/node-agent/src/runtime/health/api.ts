@@ -19,7 +19,9 @@ export const HealthGroup = HttpApiGroup.make("health")
       describe("200 once startup is done.")
     ),
     HttpApiEndpoint.get("ready", "/health/ready", { success: probeAnswers }).annotateMerge(
-      describe("200 while the node should get traffic: started, alive in its own view and not draining.")
+      describe(
+        "200 while the node should get traffic: started, alive in its own view, not replaced and not draining."
+      )
     ),
     HttpApiEndpoint.get("drainState", "/health/drain", { success: DrainReport }).annotateMerge(
       describe("Progress of a drain.")

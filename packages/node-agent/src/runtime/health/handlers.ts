@@ -9,6 +9,8 @@ import { HttpServerResponse } from "effect/http"
 
 import { serve, servePlain } from "../../api/Routes.ts"
 import { type DrainState, Health } from "../../Health.ts"
+import { isUnlisted } from "../agents/keepList.ts"
+import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { HealthGroup } from "./api.ts"
 import type { Check, DrainReport, HealthReport } from "./responses.ts"
 
@@ -27,6 +29,7 @@ const failedUnless = (checks: ReadonlyArray<Check>): HealthReport => ({
 const makeProbes = Effect.gen(function* () {
   const health = yield* Health
   const membership = yield* Membership
+  const { agents } = yield* PeerNetwork
   const startup = Effect.map(health.startup, (phase): HealthReport => {
     const checks = [{ name: "startup", ok: phase === undefined }]
     return phase === undefined ? { status: "ok", checks } : { status: "starting", phase, checks }
@@ -38,7 +41,8 @@ const makeProbes = Effect.gen(function* () {
     const checks = [
       ...started.checks,
       { name: "not-draining", ok: drain._tag === "Serving" },
-      { name: "alive", ok: members.some(({ id, state }) => id === membership.self && state === "alive") }
+      { name: "alive", ok: members.some(({ id, state }) => id === membership.self && state === "alive") },
+      ...(isUnlisted(agents) ? [{ name: "listed", ok: false }] : [])
     ]
     if (started.status !== "ok") return { ...started, checks }
     return drain._tag === "Serving" ? failedUnless(checks) : { status: "draining" as const, checks }

@@ -1,4 +1,5 @@
 /** The agent at a glance, and what is wrong with its surroundings. */
+import type { Finding } from "@coterie/election"
 import { type Member, Membership, type MemberState } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
@@ -8,7 +9,7 @@ import { serve } from "../../api/Routes.ts"
 import { Health } from "../../Health.ts"
 import { ProgramVersion } from "../../version.ts"
 import { voterIds } from "../agents/core/ownList.ts"
-import { awaitsChange } from "../agents/keepList.ts"
+import { awaitsChange, isUnlisted } from "../agents/keepList.ts"
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "../election/AgentElection.ts"
@@ -64,6 +65,13 @@ const waitForList = Effect.gen(function* () {
   return { findings: notListed.find(waits ? [self] : []) }
 })
 
+/** The others reject an agent that their list lacks, so healthy machines seem dead to it. */
+const unlistedAsCause = (found: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
+  const cause = found.find(({ code }) => code === notListed.code)
+  const explainsAll = found.map(({ code }) => code).filter((code) => code !== stalled.code)
+  return cause === undefined ? [] : [{ ...cause, explainsAll }]
+}
+
 const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusField>) {
   const config = yield* CurrentConfig
   const health = yield* Health
@@ -74,7 +82,9 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
   )
   const checks = yield* health.liveness
   const found = [...stalled.find(checks), ...[...reports, fields].flatMap((report) => report.findings)]
-  const causes = reports.flatMap(({ causesOf }) => causesOf?.(found) ?? [])
+  const causes = isUnlisted((yield* PeerNetwork).agents)
+    ? unlistedAsCause(found)
+    : reports.flatMap(({ causesOf }) => causesOf?.(found) ?? [])
   const { findings, muted } = resolveWithCauses(causes, found, yield* status.mutedCodes)
   const { notes, problems } = sentencesOf(findings, muted)
   return {

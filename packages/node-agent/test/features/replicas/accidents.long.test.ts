@@ -26,6 +26,20 @@ it.effect("an emptied member gets no clients, is replaced, and keeps its data un
   }).pipe(quickly)
 )
 
+it.effect("a leader that no report shows is named only on the word of a voter that may serve", () =>
+  Effect.gen(function* () {
+    const { request, says, splitOff, state } = yield* oneGroup("voter", { mode: "advise" })
+    state.faults.n3 = state.faults.n4 = { list: async () => [] }
+    yield* Effect.sleep("5 seconds")
+    const probe = request("/leader?group=t1", { at: "n2" })
+    assert.deepInclude(yield* probe, { leader: "n3" })
+    splitOff("t1", ["n4", "n2"])
+    yield* says("status", /n2 lists the voters n2 and n4/)
+    yield* Effect.sleep("2 seconds")
+    assert.notStrictEqual((yield* probe).leader, "n4")
+  }).pipe(quickly)
+)
+
 it.effect.each(["lists the other voters", "is stopped"])(
   "a cluster of one does not become the group while a real member %s",
   (state) =>

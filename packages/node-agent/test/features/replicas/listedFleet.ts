@@ -1,4 +1,6 @@
 /** A fleet whose agents keep the list of groups. */
+import { cpSync, rmSync } from "node:fs"
+
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -45,5 +47,14 @@ export const withAcme = Effect.fnUntraced(function* (joinsAs: "learner" | "voter
   assert.match(yield* fleet.run("group create acme"), /^0: [^]*acme is whole, with 3 voters/)
   return fleet
 })
+
+/** Returns a function that puts the directory back as it is now. */
+export const imageOf = (directory: string) => {
+  cpSync(directory, `${directory}.image`, { recursive: true })
+  return () => {
+    rmSync(directory, { recursive: true })
+    cpSync(`${directory}.image`, directory, { recursive: true })
+  }
+}
 
 export const urls = (said: string) => said.match(/http:\/\/[^,\s]+/g) ?? []

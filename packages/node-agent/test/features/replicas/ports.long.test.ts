@@ -4,6 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { makeFleet, quickly, three, until } from "./fleet.ts"
+import { imageOf } from "./listedFleet.ts"
 
 const four = [...three, "n4"]
 
@@ -68,6 +69,35 @@ it.effect("the port follows the voters, closes before a removal, and survives a 
       `0: ${four.map((id) => `http://${id}:30003`).join()}`
     )
   }).pipe(quickly)
+)
+
+it.effect(
+  "an image from when a recovered replica was the only voter gets no clients, even without a coordinator",
+  () =>
+    Effect.gen(function* () {
+      const fleet = yield* platform(three)
+      const { forwarders, listens, replicas, request, run, says, start, state, stop } = fleet
+      yield* run("group create acme")
+      for (const replica of replicas) replica.isRunning = replica.node === "n3"
+      state.isCopying = true
+      yield* says("group recover acme --from n3 --yes", /^0/)
+      yield* listens(30_003, ["n3"])
+      const restore = imageOf(`${fleet.stateFolder}/test/n3`)
+      state.isCopying = false
+      yield* listens(30_003, three)
+      yield* Effect.forEach(["n1", "n3"], stop)
+      restore()
+      const { name } = replicas.findLast(({ node }) => node === "n3")
+      fleet.splitOff("acme", [name])
+      forwarders.n3.ports = []
+      yield* start("n3")
+      yield* Effect.sleep("5 seconds")
+      assert.isEmpty(forwarders.n3.ports)
+      assert.notInclude(yield* run("group endpoints acme"), "n3")
+      assert.deepInclude(yield* request("/leader?group=acme", { at: "n3" }), { isLeader: false })
+      yield* start("n1")
+      yield* says("status", new RegExp(`${name} lists only the voter`))
+    }).pipe(quickly)
 )
 
 it.effect("no two groups get the same port, and a freed one is used last", () =>

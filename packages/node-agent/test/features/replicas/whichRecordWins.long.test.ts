@@ -1,24 +1,15 @@
 /** The registry against recoveries that end halfway, and against disks from an earlier time. */
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
 import { quickly, three, until } from "./fleet.ts"
-import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
+import { emptyPlatform, imageOf, urls, withAcme } from "./listedFleet.ts"
 
 const isWhole = /ready, with 3 of 3 voters\n/
 
 const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => isTrue)
-
-/** Returns a function that puts the directory back as it is now. */
-const imageOf = (directory: string) => {
-  cpSync(directory, `${directory}.image`, { recursive: true })
-  return () => {
-    rmSync(directory, { recursive: true })
-    cpSync(`${directory}.image`, directory, { recursive: true })
-  }
-}
 
 /** Two voters are stopped, and n2 is building a copy. */
 const recovering = Effect.gen(function* () {

@@ -33,6 +33,7 @@ export class Listener {
   readonly #clients = new Set<Socket>()
   readonly #server: Server
   #isWanted = false
+  #reopenAtSeconds = Infinity
   #opening: Promise<void> | undefined
   #problem: string | undefined
   #refusal = { why: "", atSeconds: -Infinity }
@@ -57,10 +58,10 @@ export class Listener {
   }
 
   /** `keep` also tries again to open a port that should be open. */
-  async apply(action: Route["action"]): Promise<void> {
+  async apply(action: Route["action"], reopenAfterMillis = Infinity): Promise<void> {
     if (action === "close") return this.#stopAccepting()
-    if (action === "drain") return this.#drain()
-    this.#isWanted ||= action === "open"
+    if (action === "drain") return this.#drain(reopenAfterMillis)
+    this.#isWanted ||= action === "open" || process.uptime() >= this.#reopenAtSeconds
     if (!this.#isWanted || this.#server.listening) return
     await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)))
   }
@@ -71,8 +72,10 @@ export class Listener {
     for (const client of this.#clients) client.destroy()
   }
 
-  async #drain(): Promise<void> {
+  async #drain(reopenAfterMillis: number): Promise<void> {
+    const wasOpen = this.#isWanted || this.#reopenAtSeconds < Infinity
     this.#stopAccepting()
+    if (wasOpen) this.#reopenAtSeconds = process.uptime() + reopenAfterMillis / 1000
     for (let step = 1; step <= drainSteps && this.#clients.size > 0; step++) {
       const before = [...this.#clients].map((client) => [client, trafficOf(client)] as const)
       await sleep(drainStepMillis)
@@ -87,6 +90,7 @@ export class Listener {
 
   #stopAccepting(): void {
     this.#isWanted = false
+    this.#reopenAtSeconds = Infinity
     this.#problem = undefined
     this.#server.close()
   }

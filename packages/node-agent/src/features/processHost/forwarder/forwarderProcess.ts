@@ -53,7 +53,7 @@ const apply = (routes: ReadonlyArray<Route>): Promise<ReadonlyArray<RouteState>>
   return Promise.all(
     routes.map(async (route) => {
       const listener = listeners.get(keyOf(route)) ?? add(route)
-      await listener.apply(route.action)
+      await listener.apply(route.action, route.reopenAfterMillis)
       return listener.state
     })
   )

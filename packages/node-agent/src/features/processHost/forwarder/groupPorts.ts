@@ -79,7 +79,7 @@ const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", ":
 
 const routeTo = (
   { spec, url }: ReplicaRecord,
-  { action, port }: Pick<Route, "action"> & Pick<GroupPort, "port">,
+  { action, port, reopenAfterMillis }: Pick<Route, "action" | "reopenAfterMillis"> & Pick<GroupPort, "port">,
   { gate, keys }: HostParts
 ): Omit<Route, "pid"> => {
   const own = new URL(url)
@@ -87,6 +87,7 @@ const routeTo = (
   return {
     listen: { host, port },
     target: { host: loopbacks[host] ?? host, port: Number(own.port) },
-    action: action === "open" && !gate.allows(spec) ? "keep" : action
+    action: action === "open" && !gate.allows(spec) ? "keep" : action,
+    reopenAfterMillis
   }
 }

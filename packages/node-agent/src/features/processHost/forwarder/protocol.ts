@@ -13,6 +13,8 @@ export interface Route {
   readonly pid: number
   /** `keep` leaves the port as it is. `close` leaves its connections to the replica, and `drain` ends them. */
   readonly action: "open" | "keep" | "close" | "drain"
+  /** With `drain`: a port that was open opens again after this time, unless a later route closes it. */
+  readonly reopenAfterMillis?: number | undefined
 }
 
 export interface RouteState {

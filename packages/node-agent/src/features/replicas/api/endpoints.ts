@@ -3,6 +3,7 @@ import { type Member, Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
+import { isUnlisted } from "../../../runtime/agents/keepList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { endOf } from "../model/core/groupIds.ts"
 import { noSuchGroup } from "../model/errors.ts"
@@ -15,10 +16,12 @@ import type { LastReports } from "../state/lastReports.ts"
 const maxAgeMillis = 250
 
 /** Returns whether the other agents have taken this one off their list. It then hears of no move, so it gives out no address. */
-export const makeIsReplaced = Effect.map(Effect.service(PeerNetwork), ({ agents, swim }) => () => {
-  const { peers, version } = agents.current().list
-  return swim === undefined && version > 0 && !peers.some(({ id }) => id === agents.part.self)
-})
+export const makeIsReplaced = Effect.map(
+  Effect.service(PeerNetwork),
+  ({ agents }) =>
+    () =>
+      isUnlisted(agents)
+)
 
 export const makeEndpoints = Effect.fnUntraced(function* (
   { ends }: NodeCalls,

@@ -6,7 +6,7 @@ import { Duration, Effect } from "effect"
 import type { LocateLeaders } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import { type ReportedReplica, votersKnownTo } from "../state/core/ClusterState.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReport, LastReports } from "../state/lastReports.ts"
 import { makeIsReplaced } from "./endpoints.ts"
@@ -23,6 +23,14 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
   const [replicaAt, isReplaced] = [makeReplicaFinder(reports, settings), yield* makeIsReplaced]
   const serves = (replica: ReportedReplica) =>
     !isReplaced() && mayServe(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends))
+  /** For a leader that no report shows, a local voter that may serve must list it. A group outside the platform has no such voter. */
+  const isVouchedFor = Effect.fnUntraced(function* (group: string, leader: string, node: string) {
+    const { groupReports } = yield* reports.reportOf(self, () => ({ maxAgeMillis: missMillis }))
+    const own = groupReports.get(group)?.replicas ?? []
+    // The platform adds a suffix to the node's name.
+    if (own.length === 0) return leader === node && !isReplaced()
+    return own.some((one) => serves(one) && votersKnownTo(one)?.includes(leader) === true)
+  })
   const locate: LocateLeaders = Effect.fnUntraced(function* (groups) {
     const states = new Map((yield* members).map(({ id, state }) => [id, state]))
     const find = (group: string, name: string) => {
@@ -47,7 +55,7 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
         // A load balancer's probe must not wait for the next poll.
         const isProbe = groups.length === 1 && node === self
         if (
-          (replica === undefined ? !isReplaced() : serves(replica)) &&
+          (replica === undefined ? yield* isVouchedFor(group, leader, node) : serves(replica)) &&
           !(isProbe && (yield* nodes.isQuarantinedNow({ group, name: leader })))
         )
           return { ...row, leaderNode: node, leaderUrl: replica?.url }

@@ -25,6 +25,9 @@ const endedCall = PeerCall.make({
 /** After a boot, the host waits at most this long for agents that do not respond. */
 const bootPatience = "10 seconds"
 
+/** A dead agent is asked after 1, 2, 4 and 8 rounds, and then in every eighth. */
+const isRetryDue = (rounds: number): boolean => rounds <= 2 || rounds === 4 || rounds % 8 === 0
+
 /** Runs until the scope closes. Returns an effect that asks all living agents again. */
 export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const { ended, host, store } = node
@@ -34,6 +37,7 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
     Effect.flatMap(endedCall.call(calls, peer), (ids) => ended.learn(ids, "unknown"))
   /** For each agent that has responded, whether it has been in contact ever since. */
   const heard = new Map<string, boolean>()
+  const roundsDead = new Map<string, number>()
   const asking = yield* FiberMap.make<string>()
   const askSilent = Effect.fnUntraced(function* (others: ReadonlyArray<string>) {
     const all = (yield* members).filter(({ metadata }) => metadata[versionLabel] !== undefined)
@@ -42,8 +46,12 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
       [...all, ...agents.current().list.peers, ...agents.current().list.voters].map(({ id }) => id),
       others
     ).filter((id) => id !== self)
+    // To a replaced machine the others seem dead for ever, and it needs their response most.
+    const isCutOff = 2 * alive.size <= peers.length + 1
+    for (const id of peers) roundsDead.set(id, isCutOff || alive.has(id) ? 0 : (roundsDead.get(id) ?? 0) + 1)
     for (const peer of peers.filter((id) => heard.get(id) !== true || !alive.has(id))) {
       if (heard.has(peer)) heard.set(peer, false)
+      if (!isRetryDue(roundsDead.get(peer) ?? 0)) continue
       const hear = Effect.map(ask(peer), () => heard.set(peer, alive.has(peer)))
       yield* FiberMap.run(asking, peer, Effect.ignore(hear), { onlyIfMissing: true })
     }

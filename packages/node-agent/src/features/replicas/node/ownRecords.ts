@@ -3,6 +3,7 @@ import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
+import { isOnlyVoter } from "../model/core/identity.ts"
 import {
   afterAssignment,
   afterView,
@@ -41,6 +42,11 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({
     assign: Effect.fnUntraced(function* (assignments: ReadonlyArray<Assignment>, token: number | undefined) {
       if (token !== undefined) yield* store.admit(token)
       if (assignments.length === 0) return
+      // A group can grow between two polls, and the last view of its first voter would then look like that of an old image.
+      const grown = assignments.filter(
+        (one) => isOnlyVoter(one.name, views.of(one)?.voters) && !isOnlyVoter(one.name, one.identity?.voters)
+      )
+      yield* Effect.forEach(grown, ({ group }) => views.read(group), { concurrency: "unbounded" })
       yield* store.update(withAssignments(assignments, listing.last()))
       listing.tellDrivers()
     }),

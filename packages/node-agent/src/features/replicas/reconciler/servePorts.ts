@@ -1,14 +1,16 @@
-/** Keeps a group's port open on this node while its local replica may serve. It needs only the node's own report. */
+/** Keeps a group's port open on this node while its local replica may serve. It needs no coordinator. */
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import type { GroupPort } from "@coterie/rebalancer"
 import { Effect, Schema } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import type { Ends } from "../model/core/groupIds.ts"
-import { keyOf } from "../model/core/membershipRecord.ts"
-import { named, type Records } from "../model/records.ts"
+import { type Ends, hasBeenReady } from "../model/core/groupIds.ts"
+import { isOnlyVoter } from "../model/core/identity.ts"
+import { keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { named, type MembershipRecord, type Records } from "../model/records.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import { isGone } from "../state/collectReports.ts"
 import type { GroupReport } from "../state/core/ClusterState.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
@@ -16,7 +18,7 @@ import type { LastReports } from "../state/lastReports.ts"
 const CloseRequest = Schema.Struct({
   ...named,
   token: Schema.Finite,
-  /** How long the port stays closed. With 0, it opens again. */
+  /** How long the port stays closed. */
   forMillis: Schema.optional(Schema.Finite),
   /** The replica does not respond. Its port opens again as soon as it has a leader. */
   isHung: Schema.optional(Schema.Boolean)
@@ -38,6 +40,13 @@ const startMillis = 15_000
 /** Has a node send a replica's clients away, if that node responds. A removed member would fail their requests until it stops. */
 export type ClosePort = (node: string, request: typeof CloseRequest.Type) => Effect.Effect<void>
 
+/** Keeps a local replica's port closed during the work, but no longer than `forMillis`, even if the agent dies. */
+export type WithPortClosed = <A>(
+  replica: Named,
+  forMillis: number,
+  work: Effect.Effect<A, string>
+) => Effect.Effect<A, string>
+
 /** Runs until the scope closes. Returns undefined if the host has no forwarder. */
 export const servePorts = Effect.fnUntraced(function* (
   node: LocalNode,
@@ -46,23 +55,12 @@ export const servePorts = Effect.fnUntraced(function* (
 ) {
   const { forwarder } = node.host
   if (forwarder === undefined) return undefined
-  const [{ self }, { required }] = [yield* Membership, yield* Overrides]
-  const ownServing = makeOwnServing(self, node, reports)
-  const closed = new Map<string, typeof CloseRequest.Type & { readonly untilMillis: number }>()
-  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<string>) {
-    const own = yield* ownServing
-    // An agent that has not listed its replicas yet must not close the ports of its predecessor.
-    if (own === undefined) return
-    const now = yield* monotonicMillis
-    for (const [key, { untilMillis }] of closed) if (now >= untilMillis) closed.delete(key)
-    const serving = isReplaced() ? [] : own
-    yield* forwarder.forward(
-      serving.map(({ group, name, port }): GroupPort => {
-        if (closed.has(keyOf({ group, name }))) return { group, name, port, action: "drain" }
-        return { group, name, port, action: ready.includes(group) ? "open" : "keep" }
-      })
-    )
-  })
+  const { required } = yield* Overrides
+  const { closed, forward, withPortClosed } = makePorts(
+    forwarder,
+    makeOwnServing((yield* Membership).self, node, reports),
+    isReplaced
+  )
   const readyAmong = makeReadiness(node)
   const releaseRecovered = Effect.suspend(() =>
     Effect.forEach(
@@ -78,6 +76,7 @@ export const servePorts = Effect.fnUntraced(function* (
     yield* forward([])
     const { ports } = yield* forwarder.status
     const ready = yield* readyAmong(ports.filter(({ isOpen }) => !isOpen).map(({ group }) => group))
+    yield* askAboutLoneVoters(node, reports)
     if (ready.length > 0) yield* forward(ready)
     yield* releaseRecovered
   }).pipe(Effect.ignore, Effect.andThen(Effect.sleep("500 millis")), Effect.forever, Effect.forkScoped)
@@ -94,15 +93,58 @@ export const servePorts = Effect.fnUntraced(function* (
     yield* forward([])
   })
   const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
-  return ((id, request) =>
-    Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))) satisfies ClosePort
+  const closePort: ClosePort = (id, request) =>
+    Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))
+  return { closePort, withPortClosed }
+})
+
+const makePorts = (
+  forwarder: NonNullable<LocalNode["host"]["forwarder"]>,
+  ownServing: ReturnType<typeof makeOwnServing>,
+  isReplaced: () => boolean
+) => {
+  const closed = new Map<string, typeof CloseRequest.Type & { readonly untilMillis: number }>()
+  const busyUntil = new Map<string, number>()
+  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<string>) {
+    const own = yield* ownServing
+    // An agent that has not listed its replicas yet must not close the ports of its predecessor.
+    if (own === undefined) return
+    const now = yield* monotonicMillis
+    for (const [key, { untilMillis }] of closed) if (now >= untilMillis) closed.delete(key)
+    const withAction = (one: Omit<GroupPort, "action">): GroupPort => {
+      if (closed.has(keyOf(one))) return { ...one, action: "drain" }
+      const reopenAfterMillis = (busyUntil.get(keyOf(one)) ?? now) - now
+      if (reopenAfterMillis > 0) return { ...one, action: "drain", reopenAfterMillis }
+      return { ...one, action: ready.includes(one.group) ? "open" : "keep" }
+    }
+    yield* forwarder.forward(isReplaced() ? [] : own.map(withAction))
+  })
+  const withPortClosed: WithPortClosed = (replica, forMillis, work) =>
+    Effect.map(monotonicMillis, (now) => busyUntil.set(keyOf(replica), now + forMillis)).pipe(
+      Effect.andThen(Effect.ignore(Effect.timeout(forward([]), "1 second"))),
+      Effect.andThen(work),
+      Effect.ensuring(Effect.sync(() => busyUntil.delete(keyOf(replica))))
+    )
+  return { closed, forward, withPortClosed }
+}
+
+const servesAlone = (record: MembershipRecord): boolean =>
+  hasBeenReady({ record }) && isOnlyVoter(record.name, record.identity?.voters)
+
+/** The node may have returned from an image of the moment after a recovery. Only the other nodes know whether the group has grown since. */
+const askAboutLoneVoters = Effect.fnUntraced(function* ({ store }: LocalNode, { reportOf }: LastReports) {
+  if (store.records().records?.some(servesAlone) !== true) return
+  const living = (yield* (yield* Membership).members).filter((member) => !isGone(member))
+  yield* Effect.forEach(living, ({ id }) => reportOf(id, () => ({ maxAgeMillis: 1000 })), {
+    concurrency: "unbounded"
+  })
 })
 
 /**
  * The node's replicas that may serve; undefined until its host has listed them. Each poll and each assignment replaces the node's records, so
  * the report is built anew only then. On a full disk they stay as they are, and its age decides.
  */
-const makeOwnServing = (self: string, { ended, store }: LocalNode, { reportOf }: LastReports) => {
+const makeOwnServing = (self: string, { ended, store }: LocalNode, { replicasOf, reportOf }: LastReports) => {
   let seen: Records | undefined
   const report = reportOf(self, ({ responds }) => {
     const now = store.records()
@@ -114,13 +156,18 @@ const makeOwnServing = (self: string, { ended, store }: LocalNode, { reportOf }:
     const reports = [...groupReports.values()]
     return (!responds || isFailing === true) && reports.every(({ replicas }) => replicas.length === 0)
       ? undefined
-      : reports.flatMap((one) => servingIn(one, ended.ends))
+      : reports.flatMap((one) => servingIn(one, ended.ends, replicasOf))
   })
 }
 
 /** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */
-const servingIn = ({ replicas }: GroupReport, ends: Ends) => {
-  const known = knowledgeOf(replicas, ends)
+const servingIn = ({ replicas }: GroupReport, ends: Ends, replicasOf: LastReports["replicasOf"]) => {
+  const peers = replicas.flatMap(({ group, record, spec }) =>
+    record !== undefined && servesAlone(record)
+      ? replicasOf(group).filter((one) => one.spec?.id === spec?.id)
+      : []
+  )
+  const known = knowledgeOf([...replicas, ...peers], ends)
   return replicas
     .filter((replica) => mayServe({ ...replica, isRunning: true }, known))
     .toSorted((one, other) => Number(other.isRunning) - Number(one.isRunning))

@@ -1,6 +1,5 @@
 /** Defragments a local replica for the coordinator, or clears its group's alarm. A fresh reading decides whether that is still safe. */
 import type { ChangeOutcome, GroupMembers, MembersView } from "@coterie/election"
-import { Membership } from "@coterie/membership"
 import { Duration, Effect, Fiber } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
@@ -10,7 +9,7 @@ import { storageCall, type StorageOrder } from "../model/storageCalls.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { WatchedStorage } from "../node/watchStorage.ts"
 import { findFaults } from "./findFaults.ts"
-import type { ClosePort } from "./servePorts.ts"
+import type { WithPortClosed } from "./servePorts.ts"
 
 export type ReclaimAt = Effect.Success<ReturnType<typeof serveReclaims>>
 
@@ -18,23 +17,18 @@ export type ReclaimAt = Effect.Success<ReturnType<typeof serveReclaims>>
 export const serveReclaims = Effect.fnUntraced(function* (
   node: LocalNode,
   watched: WatchedStorage,
-  closePort: ClosePort | undefined
+  withPortClosed: WithPortClosed | undefined
 ) {
-  const [{ self }, { required }, scope] = [yield* Membership, yield* Overrides, yield* Effect.scope]
+  const [{ required }, scope] = [yield* Overrides, yield* Effect.scope]
   const reclaim = Effect.fnUntraced(function* (order: StorageOrder) {
-    const { action, group, name } = order
+    const { action, group } = order
     const driver = yield* Effect.mapError(node.engine.members, ({ message }) => message)
     if (driver?.storage === undefined) return false
     const [storage, deadline] = [driver.storage, node.settings().giveUpAfter]
     if (action === "clearAlarm") return yield* accepted(storage.clearAlarm(group))
     if (!(yield* stepAside(order, driver, node))) return false
-    // The port must open again even if this coordinator is deposed meanwhile.
-    const closeFor = (forMillis: number) =>
-      closePort?.(self, { group, name, token: Number.MAX_SAFE_INTEGER, forMillis }) ?? Effect.void
-    return yield* closeFor(Duration.toMillis(deadline)).pipe(
-      Effect.andThen(accepted(storage.defragment(group, deadline))),
-      Effect.ensuring(closeFor(0))
-    )
+    const work = accepted(storage.defragment(group, deadline))
+    return yield* withPortClosed?.(order, Duration.toMillis(deadline), work) ?? work
   })
   const obey = Effect.fnUntraced(function* (order: StorageOrder) {
     yield* Effect.andThen(required, node.store.admit(order.token))

@@ -68,14 +68,16 @@ export const notListed = rule({
   code: "agent.notListed",
   level: "problem",
   detect: (waiting: ReadonlyArray<string>) => waiting.map(about),
-  summary: ({ subject }) => `agent ${subject} is waiting for its place in the agents' list`,
+  summary: ({ subject }) =>
+    `agent ${subject} is waiting for its place in the agents' list, or has been replaced`,
   remedy: ({ subject }) =>
-    `if that lasts, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${subject} is not decommissioned or running twice`,
+    `if ${subject} was replaced or decommissioned, stop its agent and ask another one; if it keeps waiting, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${subject} is not running twice`,
   page: {
-    meaning: "A new agent has asked to join, and the agents' leader has not added it yet.",
+    meaning:
+      "A new agent has asked to join, and the agents' leader has not added it yet. Or a replaced machine has returned. An agent that the list lacks is not ready, and its other findings are unreliable.",
     seen: "The agents' list lacks this agent, or has another address or vote for it.",
     remedy:
-      "Set `decommission.enabled` on every agent. Check that the new agent is not decommissioned, and does not run twice."
+      "Stop the agent of a replaced or decommissioned machine. For a new agent, set `decommission.enabled` on every agent, and check that it does not run twice."
   }
 })
 

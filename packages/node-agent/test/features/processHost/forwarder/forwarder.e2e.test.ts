@@ -100,6 +100,22 @@ it("opens a port only when told to, and ends its connections only in a drain or 
   }
 })
 
+it("reopens a drained port at its deadline without an agent, unless a later route has closed it", async () => {
+  const [{ set, stop }, one, other] = [
+    await newNode().startAgent(),
+    await startReplica(),
+    await startReplica()
+  ]
+  const drain = { action: "drain", reopenAfterMillis: 500 }
+  await set(other.route, one.route)
+  await set({ ...other.route, ...drain }, { ...one.route, ...drain })
+  const states = await set({ ...other.route, action: "drain" }, { ...one.route, ...drain })
+  assert.deepStrictEqual(states, [{ isOpen: false }, { isOpen: false }])
+  await stop()
+  await eventually(one.isOpen, Boolean)
+  assert.isFalse(await other.isOpen())
+})
+
 it("is replaced when it dies, hangs, or has lost its directory", { timeout: 90_000 }, async () => {
   const [node, { open, route }] = [newNode(), await startReplica()]
   const agent = await node.startAgent()

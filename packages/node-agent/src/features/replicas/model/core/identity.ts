@@ -37,6 +37,16 @@ export const mayHaveHad = ({ members, removed }: GroupIdentity, voters: Names, r
   (voters.length >= 3 || (voters.length > 0 && !voters.includes(replica))) &&
   voters.every((name) => members.includes(name) || removed.some((one) => one.name === name))
 
+export const isOnlyVoter = (replica: string, voters: Names | undefined): boolean =>
+  voters?.length === 1 && voters[0] === replica
+
+/** Every group begins with one voter. A disk image from that time has the current id, and needs no other voter to lead. */
+export const hasOutgrown = (
+  identity: GroupIdentity | undefined,
+  replica: string,
+  voters: Names | undefined
+): boolean => isOnlyVoter(replica, voters) && identity !== undefined && identity.voters.length >= 3
+
 export const areSame = (one: Names, other: Names): boolean =>
   one.length === other.length && one.every((name) => other.includes(name))
 

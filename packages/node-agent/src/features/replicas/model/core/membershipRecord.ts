@@ -1,19 +1,22 @@
 /** A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the coordinator assigns. */
 import type { LocalView } from "../nodeCalls.ts"
 import type { Assignment, MembershipRecord } from "../records.ts"
-import { agree, isLater, keepsMajority, mayHaveHad } from "./identity.ts"
+import { agree, hasOutgrown, isLater, keepsMajority, mayHaveHad } from "./identity.ts"
 
 /** A replica that has not joined yet lists no voters, which says nothing. */
 export const afterView = (before: MembershipRecord, view: LocalView): MembershipRecord => {
   if (view.voters.length === 0) return before
   const earlier = before.voters ?? expectedAtFirst(before, view)
+  const hasJumped =
+    (earlier !== undefined && !keepsMajority(earlier, view.voters)) ||
+    (view.leader === before.name && hasOutgrown(before.identity, before.name, view.voters))
   return withoutSettledJump({
     ...before,
     voters: view.voters.toSorted(),
     addresses: view.peers?.map(({ address }) => address).toSorted(),
     // A replica without a leader may raise its term without end.
     term: view.leader === undefined ? before.term : view.term,
-    hasJumped: before.hasJumped ?? (earlier && !keepsMajority(earlier, view.voters) ? true : undefined)
+    hasJumped: before.hasJumped ?? (hasJumped ? true : undefined)
   })
 }
 

@@ -1,9 +1,9 @@
 /** Decides when a client is sent to a replica. It needs only the nodes' reports, so it works without a coordinator. */
 import { endOf, type Ends, hasBeenReady } from "../../model/core/groupIds.ts"
-import { agree, latestOf } from "../../model/core/identity.ts"
+import { agree, hasOutgrown, latestOf } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupIdentity } from "../../model/records.ts"
-import type { ReportedReplica } from "./ClusterState.ts"
+import { type ReportedReplica, votersKnownTo } from "./ClusterState.ts"
 import { hasOtherId } from "./conflicts.ts"
 
 /** What an agent knows about a group. */
@@ -38,6 +38,7 @@ const isCurrentVoter = (replica: ReportedReplica, identity: GroupIdentity | unde
   const voters = view?.voters ?? []
   if (identity === undefined) return voters.includes(name)
   if (identity.discarded.includes(name) || hasOtherId(replica, identity)) return false
+  if (hasOutgrown(identity, name, votersKnownTo(replica))) return false
   // The chain may lag behind a new voter that leads already, and a node may have no record yet.
   if (identity.voters.includes(name)) return record?.joined !== undefined || agree(voters, identity.voters)
   return follows === name && agree(voters, identity.voters)
