@@ -57,8 +57,8 @@ export const linkQuestions = (
     )
     .map((effect) => ({ key: linkKey(effect.link), effect }))
 
-/** Enough for one group of nine. An agent with dozens of groups would otherwise cause the noise that keeps its links restless. */
-const restlessLinksMax = 8
+/** Links probed at a time between passes: enough for one group of nine. With dozens of groups, more would cause the noise that keeps links restless. */
+const urgentLinksMax = 8
 
 /** Between passes: more rounds on links that have few, and on those that this agent or another lacks to decide. */
 export const probeUrgentLinks = (
@@ -73,17 +73,22 @@ export const probeUrgentLinks = (
     readings.flatMap((reading) => linksFromHere(state, reading)).map((probe) => [linkKey(probe.link), probe])
   )
   const { minRounds } = state.limits
-  const isUrgentLink = (link: Link, starts: boolean) =>
-    isUrgent(roundsOf(state, link), { nowMillis, minRounds, isStarting: starts, isWanted: wanted.has(link) })
-  const { needed = [], restless = [] } = Object.groupBy(
-    [...links].filter(
-      ([key, { link }]) => !state.open.has(key) && isUrgentLink(link, isStarting(state, nowMillis))
-    ),
-    ([, { link }]) => (isUrgentLink(link, false) ? "needed" : "restless")
+  const at = { nowMillis, minRounds, isStarting: isStarting(state, nowMillis) }
+  const urgent = [...links].filter(
+    ([key, { link }]) =>
+      !state.open.has(key) && isUrgent(roundsOf(state, link), { ...at, isWanted: wanted.has(link) })
   )
-  const probedAt = ({ link }: { readonly link: Link }) => roundsOf(state, link).all.at(-1)?.atMillis ?? 0
-  const oldestFirst = restless.toSorted(([, one], [, other]) => probedAt(one) - probedAt(other))
-  const probes = [...needed, ...oldestFirst.slice(0, restlessLinksMax)]
+  const need = (link: Link) => Number(wanted.has(link) || isYoung(roundsOf(state, link), minRounds))
+  const probedAt = (link: Link) => roundsOf(state, link).all.at(-1)?.atMillis ?? 0
+  const probes =
+    urgent.length <= urgentLinksMax
+      ? urgent
+      : urgent
+          .toSorted(
+            ([, { link: one }], [, { link: other }]) =>
+              need(other) - need(one) || probedAt(one) - probedAt(other)
+          )
+          .slice(0, urgentLinksMax)
   const probed = { ...state, open: new Set([...state.open, ...probes.map(([key]) => key)]) }
   return [considerProbes(probed, nowMillis, random), probes.map(([, probe]) => probe)]
 }
