@@ -14,10 +14,12 @@ import {
   blindNodes,
   groupsIn,
   joinReadings,
+  onlyOf,
   type ReportedGroup,
   reportedGroups,
   withGroupNamed
 } from "./core/platformReading.ts"
+import { inspectInBatches } from "./inspectInBatches.ts"
 import type { LastReports } from "./lastReports.ts"
 
 const inspectCall = PeerCall.make({
@@ -84,11 +86,7 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { r
   yield* (yield* EngineHealth).setReader(engine.name, {
     ...readerOf(engine.session),
     readAll,
-    // A finding must have the same key here as in `readAll`, or other agents could not use its age.
-    readRecent: (maxAge) =>
-      Effect.map(inspectWithin(engine.session, { maxAge }), (reading) =>
-        withGroupNamed(reading, reading.groups.map(driverIdOf))
-      )
+    readRecent: inspectInBatches(engine.session)
   })
 })
 
@@ -122,10 +120,4 @@ const askReaders = Effect.fnUntraced(function* (
     { concurrency: 16 }
   )
   return parts.flat()
-})
-
-/** A custom driver may ignore `InspectOptions.groups`. */
-const onlyOf = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => ({
-  ...reading,
-  groups: reading.groups.filter((group) => names.includes(driverIdOf(group)))
 })

@@ -3,6 +3,7 @@ import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/e
 import { fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
+import { driverIdOf } from "../../../../runtime/engines/core/leadership.ts"
 import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import { type GroupReport, votersKnownTo } from "./ClusterState.ts"
@@ -91,6 +92,12 @@ export const withGroupNamed = (reading: EngineReading, asked: ReadonlyArray<stri
   )
   return { ...reading, findings }
 }
+
+/** A custom driver may ignore `InspectOptions.groups`. */
+export const onlyOf = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => ({
+  ...reading,
+  groups: reading.groups.filter((group) => names.includes(driverIdOf(group)))
+})
 
 interface PlatformNodes {
   readonly nodes: ReadonlySet<string>
