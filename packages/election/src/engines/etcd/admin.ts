@@ -2,18 +2,15 @@
 import { Duration, Effect, Schema } from "effect"
 
 import { makeEngineHttp } from "../EngineHttp.ts"
-import { adminCalls } from "./core/adminCalls.ts"
+import { adminCalls, alarmNames, disarming } from "./core/adminCalls.ts"
 import { type EtcdEndpoint, makeEtcdClient } from "./EtcdClient.ts"
 import { withGrpc } from "./withGrpc.ts"
 
-/** The gateway gives an alarm's name, and gRPC its number. */
-const alarmNames = ["NONE", "NOSPACE", "CORRUPT"]
+export { bytesIn, grpcRequest } from "./core/etcdGrpc.ts"
 
 const Alarm = Schema.Struct({ memberID: Schema.optional(Schema.String), alarm: Schema.String })
 
 const Alarms = Schema.fromJsonString(Schema.Struct({ alarms: Schema.optional(Schema.Array(Alarm)) }))
-
-const deactivate = 2
 
 /** Connects to one member until the scope closes. Each failure is a sentence. */
 export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint) {
@@ -48,8 +45,7 @@ export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint
         alarms.map(({ alarm, memberID }) => ({ memberID, alarm: alarmNames[Number(alarm)] ?? alarm }))
       )
     ),
-    disarm: ({ alarm, memberID }: typeof Alarm.Type) =>
-      ask("maintenance/alarm", { action: deactivate, memberID, alarm: alarmNames.indexOf(alarm) }),
+    disarm: ({ alarm, memberID }: typeof Alarm.Type) => ask("maintenance/alarm", disarming(alarm, memberID)),
     defragment: (timeout: Duration.Duration) => ask("maintenance/defragment", {}, timeout)
   }
 })

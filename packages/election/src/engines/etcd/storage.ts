@@ -2,6 +2,7 @@
 import { type Duration, Effect } from "effect"
 
 import type { StorageReading } from "../../GroupMembers.ts"
+import { disarming } from "./core/adminCalls.ts"
 import { gaugeIn } from "./core/etcdMetrics.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
@@ -51,11 +52,8 @@ export const defragment = ({ client, local }: Cluster, timeout: Duration.Duratio
 /** Each member that ran out of space has an alarm of its own, which outlasts its removal. */
 export const clearAlarm = Effect.fnUntraced(function* (cluster: Cluster) {
   const { client, local, options } = cluster
-  for (const { member } of (yield* readStatus(cluster)).alarms.filter(isNoSpace)) {
-    const body = { action: deactivate, alarm: noSpace, memberID: BigInt(`0x${member}`).toString() }
+  for (const { alarm, member } of (yield* readStatus(cluster)).alarms.filter(isNoSpace)) {
+    const body = disarming(alarm, BigInt(`0x${member}`).toString())
     yield* client.ask(local, { path: "/v3/maintenance/alarm", body, timeout: options.transferTimeout })
   }
 })
-
-/** Values of the enums in `rpc.proto`. */
-const [deactivate, noSpace] = [2, 1]

@@ -1,4 +1,5 @@
 /** Replicas that are emptied, recovered or created again, and nodes that lose their state: whole agents on virtual time. */
+import { Unauthorized } from "@coterie/election"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -37,6 +38,17 @@ it.effect("a leader that no report shows is named only on the word of a voter th
     yield* says("status", /n2 lists the voters n2 and n4/)
     yield* Effect.sleep("2 seconds")
     assert.notStrictEqual((yield* probe).leader, "n4")
+  }).pipe(quickly)
+)
+
+it.effect("a group that refuses the agents gets no advice to recover, however the refusal is worded", () =>
+  Effect.gen(function* () {
+    const { replicas, says, state } = yield* oneGroup("voter")
+    state.readFailure = Object.defineProperty(new Unauthorized({ detail: "" }), "message", {
+      value: "no entry"
+    })
+    for (const replica of replicas) replica.isRunning = replica.node === "n3"
+    yield* says("why replicas t1", /refuses the agents' credentials[^]*n3 cannot read it: no entry/)
   }).pipe(quickly)
 )
 

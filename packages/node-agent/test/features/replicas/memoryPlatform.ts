@@ -64,6 +64,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
     log: [] as string[],
+    /** If set, every reading of members fails for this reason. */
+    readFailure: undefined as MembersUnreadable["reason"] | undefined,
     readings: 0,
     /** How often a replica was asked for its status. */
     statuses: 0,
@@ -107,6 +109,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   }
   const read = (node: string, name: string) => {
     state.readings += 1
+    if (state.readFailure)
+      return Effect.fail(new MembersUnreadable({ group: name, reason: state.readFailure }))
     const { group, leader, self } = seenFrom(node, name) ?? {}
     if (leader === undefined) return Effect.fail(new MembersUnreadable({ group: name, reason: noLeader }))
     const members = [...group.voters, ...group.learners].map((id) => ({

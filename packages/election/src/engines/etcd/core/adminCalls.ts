@@ -24,3 +24,15 @@ export const adminCalls: GrpcCalls = new Map([
     }
   ]
 ])
+
+/** The gateway gives an alarm's name, and gRPC its number. */
+export const alarmNames = ["NONE", "NOSPACE", "CORRUPT"]
+
+const deactivate = 2
+
+/** The body of the request that clears one member's alarm. */
+export const disarming = (alarm: string, memberID: string | undefined) => ({
+  action: deactivate,
+  memberID,
+  alarm: alarmNames.indexOf(alarm)
+})

@@ -195,6 +195,12 @@ const partsOf = (bytes: Uint8Array): ReadonlyArray<Part> | undefined => {
   return parts
 }
 
+/** The bytes of a field, without a copy. Empty if the message lacks it. */
+export const bytesIn = (message: Uint8Array, field: number): Uint8Array => {
+  const value = partsOf(message)?.find(({ number }) => number === field)?.value
+  return typeof value === "object" ? value : new Uint8Array()
+}
+
 /** Reads a message and passes over fields that nobody asks for; undefined when it is none. */
 const decode = (bytes: Uint8Array, fields: Fields): Readonly<Record<string, unknown>> | undefined => {
   const parts = partsOf(bytes)

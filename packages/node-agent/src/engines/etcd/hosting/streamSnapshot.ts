@@ -3,18 +3,20 @@ import { createHash } from "node:crypto"
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2"
 import { buffer } from "node:stream/consumers"
 
+import { bytesIn, grpcRequest } from "@coterie/election/etcdAdmin"
 import { Effect, Redacted } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type { Access } from "../../askReplica.ts"
 import { groupedOptions } from "../../groupedOptions.ts"
-import { fieldOf, messageOf } from "./core/protobuf.ts"
 
 /** The default of 64 KiB would make etcd wait after every second message. */
 const windowBytes = 2 * 1024 * 1024
 
 /** A flag and a length precede each message. */
 const prefixBytes = 5
+
+const emptyRequest = new Uint8Array(prefixBytes)
 
 const hashBytes = 32
 
@@ -39,16 +41,17 @@ export const streamSnapshot = Effect.fnUntraced(function* ({ engine, key }: Acce
   const token =
     auth &&
     (yield* attempt(`log in as ${key}.username`, async () => {
-      const request = messageOf([auth.username, Redacted.value(auth.password)])
+      const user = { name: auth.username, password: Redacted.value(auth.password) }
+      const request = grpcRequest("/v3/auth/authenticate", JSON.stringify(user))
       const response = await buffer(call(session, "Auth/Authenticate", request))
-      return new TextDecoder().decode(fieldOf(response, 2))
+      return new TextDecoder().decode(bytesIn(response, 2))
     }).pipe(
       Effect.catchIf(
         (why) => why.includes("authentication is not enabled"),
         () => Effect.undefined
       )
     ))
-  return verified(call(session, "Maintenance/Snapshot", messageOf([]), token))
+  return verified(call(session, "Maintenance/Snapshot", emptyRequest, token))
 })
 
 /** The last message holds the SHA-256 of the others, which hold whole pages. */
@@ -56,7 +59,7 @@ async function* verified(messages: AsyncIterable<Uint8Array>) {
   const hash = createHash("sha256")
   let isWhole = false
   for await (const message of messages) {
-    const blob = fieldOf(message, 3)
+    const blob = bytesIn(message, 3)
     isWhole = blob.length === hashBytes && hash.copy().digest().equals(blob)
     hash.update(blob)
     yield blob
@@ -75,9 +78,7 @@ async function* call(session: ClientHttp2Session, method: string, request: Uint8
   })
   const fields: IncomingHttpHeaders = {}
   const note = (more: IncomingHttpHeaders) => Object.assign(fields, more)
-  const frame = Buffer.concat([Buffer.alloc(prefixBytes), request])
-  frame.writeUInt32BE(request.length, 1)
-  stream.on("response", note).on("trailers", note).end(frame)
+  stream.on("response", note).on("trailers", note).end(request)
   let rest: Buffer = Buffer.of()
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])

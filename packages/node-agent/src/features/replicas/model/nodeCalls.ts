@@ -75,7 +75,9 @@ const NodeReport = Schema.Struct({
   programs: Schema.optional(Programs),
   backups: Schema.optional(BackupSummary),
   /** Why the host or the disk fails. `replicas` is then the last list that the host gave. */
-  problem: Text
+  problem: Text,
+  /** What the host says about its disk, if that is the problem. */
+  diskFailure: Text
 })
 /** All that a node knows about its replicas. */
 export type NodeReport = typeof NodeReport.Type
@@ -224,7 +226,9 @@ const StepRequest = Schema.Struct({
   /** Without a token, the agent only reads. */
   token: Schema.optional(Schema.Finite),
   /** The agent looks for damage, even if the step does not need that. */
-  inspects: Flag
+  inspects: Flag,
+  /** Without it, every failure is a sentence. */
+  acceptsTypedErrors: Flag
 })
 export type StepRequest = typeof StepRequest.Type
 
@@ -262,12 +266,18 @@ const StepReply = Schema.Struct({
 })
 export type StepReply = typeof StepReply.Type
 
+const StepFailure = Schema.Union([
+  Schema.String,
+  Schema.TaggedStruct("Unauthorized", { message: Schema.String })
+])
+export type StepFailure = typeof StepFailure.Type
+
 /** The timeout covers a reading with unreachable members and one change. It is also how long a lost message holds a group up. */
 export const stepCall = PeerCall.make({
   name: "replicas.step",
   request: StepRequest,
   reply: StepReply,
-  error: Schema.String,
+  error: StepFailure,
   timeout: "20 seconds",
   isSlow: true
 })

@@ -105,35 +105,51 @@ const repeated = (names: ReadonlyArray<string>): string | undefined => {
 /** A call that has timed out may still be at work. Its group stays locked until it ends, or for this many timeouts. */
 const timeoutsLocked = 4
 
+/** `thrown` is the host's own error. It is absent after a timeout or an invalid result. */
+export interface HostFailure {
+  readonly message: string
+  readonly thrown?: string
+}
+
+const failureOf = (method: string, what: string): HostFailure => ({ message: `${method}() ${what}` })
+
+interface CallOptions {
+  readonly timeouts?: number
+  readonly hide?: (text: string) => string
+}
+
 const boundedCalls = (settings: Settings) => {
-  const call = (method: string, run: () => Promise<unknown>, timeouts = 1, hide = (text: string) => text) =>
-    Effect.suspend(() => {
-      const duration = Duration.times(settings().hostTimeout, timeouts)
-      return Effect.timeoutOrElse(
-        Effect.tryPromise({
-          try: async () => run(),
-          catch: (cause) =>
-            `${method}() failed: ${shortened(hide(String(cause instanceof Error ? cause.message : cause)))}`
-        }),
-        {
-          duration,
-          orElse: () => Effect.fail(`${method}() did not return within ${formatDuration(duration)}`)
-        }
-      )
-    })
-  const ask = <A>(
+  const attempt = <A>(
     method: string,
     schema: Schema.Codec<A, unknown>,
     run: () => Promise<unknown>,
-    timeouts = 1
+    { hide = String, timeouts = 1 }: CallOptions = {}
   ) =>
-    Effect.flatMap(call(method, run, timeouts), (result) =>
-      Effect.mapError(
-        Schema.decodeUnknownEffect(schema)(result),
-        ({ message }) => `${method}() returned an invalid result: ${shortened(message)}`
+    Effect.suspend((): Effect.Effect<A, HostFailure> => {
+      const duration = Duration.times(settings().hostTimeout, timeouts)
+      return Effect.tryPromise({
+        try: async () => run(),
+        catch: (cause) => {
+          const thrown = shortened(hide(String(cause instanceof Error ? cause.message : cause)))
+          return { ...failureOf(method, `failed: ${thrown}`), thrown }
+        }
+      }).pipe(
+        Effect.timeoutOrElse({
+          duration,
+          orElse: () => Effect.fail(failureOf(method, `did not return within ${formatDuration(duration)}`))
+        }),
+        Effect.flatMap((result) =>
+          Effect.mapError(Schema.decodeUnknownEffect(schema)(result), ({ message }) =>
+            failureOf(method, `returned an invalid result: ${shortened(message)}`)
+          )
+        )
       )
-    )
-  return { call, ask }
+    })
+  const ask = <A>(...given: Parameters<typeof attempt<A>>) =>
+    Effect.mapError(attempt(...given), ({ message }) => message)
+  const call = (method: string, run: () => Promise<unknown>, timeouts = 1, hide = (text: string) => text) =>
+    ask(method, Schema.Unknown, run, { hide, timeouts })
+  return { ask, attempt, call }
 }
 
 const checkedBackups = (backups: BackupStore, settings: Settings) => {
@@ -154,16 +170,18 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
 export type CheckedHost = ReturnType<typeof checkedHost>
 
 export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
-  const { ask, call } = boundedCalls(settings)
+  const { ask, attempt, call } = boundedCalls(settings)
   const { forwarder } = host
   return {
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
-    disk: ask("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
+    disk: attempt("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
     prepare: (group: string, replica: string, spec?: typeof ReplicaSpec.Type) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
-      return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), timeoutsLocked)
+      return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), {
+        timeouts: timeoutsLocked
+      })
     },
     suppliesSettings: host.suppliesSettings === true,
     /** `hide` takes secrets out of the host's error. */

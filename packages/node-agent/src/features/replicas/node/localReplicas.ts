@@ -8,7 +8,7 @@ import type { Settings } from "../config.ts"
 import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
-import type { CheckedHost, Listed } from "./checkedHost.ts"
+import type { CheckedHost, HostFailure, Listed } from "./checkedHost.ts"
 import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
 import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
@@ -95,7 +95,8 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       records: records.reported(),
       replicas: listing.last().map(reported),
       ...listing.aboutHost(),
-      problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
+      problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu),
+      diskFailure: Result.isSuccess(fenced) ? listing.diskFailure() : undefined
     }
     const version = versionOf(current)
     const isKnown = known?.run === version.run && known.sequence === version.sequence
@@ -139,7 +140,7 @@ const loadsAfter = (before: ReadonlyMap<string, SteadyLoad>, listed: Listed) =>
     })
   )
 
-const failureOf = (result: Result.Result<unknown, string>) =>
+const failureOf = <E>(result: Result.Result<unknown, E>) =>
   Result.isFailure(result) ? result.failure : undefined
 
 /** The host's latest list. Calls overlap, so a result counts only if no later call has returned. */
@@ -147,6 +148,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
   let disk: NodeReport["disk"]
+  let diskFailure: HostFailure | undefined
   let stopFailure: string | undefined
   let programs: NodeReport["programs"]
   let backups: NodeReport["backups"]
@@ -163,7 +165,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     if (host.canFound) programs = yield* Effect.orElseSucceed(host.programs, () => programs)
     if (ticket > answered) {
       ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
-      problem ??= failureOf(space)
+      diskFailure = failureOf(space)
       disk = Result.isSuccess(space) ? space.success && roundedDisk(space.success) : disk
       tellDrivers()
     }
@@ -174,7 +176,8 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     tellDrivers,
     last: visible,
     noteStopFailure: (why: string | undefined) => void (stopFailure = why),
-    problem: () => stopFailure ?? problem,
+    problem: () => stopFailure ?? problem ?? diskFailure?.message,
+    diskFailure: () => ((stopFailure ?? problem) === undefined ? diskFailure?.thrown : undefined),
     aboutHost: () => ({ disk, programs, backups }),
     reportBackups: (summary: NodeReport["backups"]) => void (backups = summary)
   }

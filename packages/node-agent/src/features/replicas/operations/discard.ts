@@ -13,6 +13,7 @@ import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import { nodeOfMember } from "../state/core/ClusterState.ts"
+import { isInspected } from "../state/core/earlierReleases.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { checkedSnapshot, idOf, isMeant } from "./preconditions.ts"
 import { storeIdentity } from "./storeIdentity.ts"
@@ -33,10 +34,11 @@ export const discardReplica = Effect.fnUntraced(function* (request: ReplicaReque
   if (identity === undefined) return yield* refuse(`group ${group} is not confirmed, ${noMajority}`)
   if (identity.discarded.includes(name))
     return outcome(true, `${name} is discarded already; coterie why replicas ${group} shows the progress`)
-  const { reading } = yield* Effect.mapError(readGroup(inspectionWithout(name, snapshot), tools), (why) =>
-    refuse(`group ${group} cannot be read (${why}), ${noMajority}`)
+  const { reading } = yield* Effect.mapError(
+    readGroup(inspectionWithout(name, snapshot), tools),
+    ({ summary }) => refuse(`group ${group} cannot be read (${summary}), ${noMajority}`)
   )
-  if (reading.members.every(({ isCaughtUp }) => isCaughtUp === undefined))
+  if (!isInspected(reading))
     return yield* refuse(
       `an agent of an earlier release cannot tell whether the voters of group ${group} are sound; upgrade the agent of another voter first`
     )

@@ -22,6 +22,7 @@ import { readGroup } from "../reconciler/takeStep.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import { awaitsCommit, mayHaveBeenSource } from "../state/core/earlierReleases.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
 import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
@@ -104,9 +105,8 @@ const checkSource = (
   hadQuorum: boolean
 ) => {
   const { group, name, node, record } = survivor
-  // Earlier releases record no source, so any replica that they have voided may have been one.
-  const mayBeSource = spec.source === undefined && spec.voided?.includes(survivor.spec?.id ?? "") === true
-  const wasSource = spec.source === name || record?.wasSource === true || mayBeSource
+  // The registry knows only the latest source. A node knows all of its own, once it has heard of the commit.
+  const wasSource = spec.source === name || record?.wasSource === true || mayHaveBeenSource(survivor, spec)
   // The recovered replica may have moved on, so that the node has only the old one.
   const needsName = request.node !== name && (hadQuorum || isOutsider(survivor, spec))
   if (!needsName && (!wasSource || request.again === true)) return Effect.void
@@ -135,11 +135,10 @@ const buildAndCommit = Effect.fnUntraced(function* (
   const { command, node, snapshot } = copy
   const [{ group, survivor: source }, { id }] = [command, command.spec]
   const settle = Effect.isSuccess(settleCopy({ group, id, node }, registry, tools))
-  // An agent of an earlier release waits for no commit, and cannot take its copy back.
-  const awaitsCommit = snapshot.cluster.nodes.get(node)?.copies !== undefined
+  const isPending = awaitsCommit(snapshot.cluster.nodes.get(node))
   const checkStillLost = Effect.gen(function* () {
     yield* refreshNodes(group, tools)
-    if (!hadQuorum && awaitsCommit && (yield* hasQuorum(group, tools)))
+    if (!hadQuorum && isPending && (yield* hasQuorum(group, tools)))
       return yield* refuse(`group ${group} has regained its quorum`)
   })
   const attempt = Effect.gen(function* () {
@@ -152,7 +151,7 @@ const buildAndCommit = Effect.fnUntraced(function* (
   )
   // The old replicas stop before the copy serves.
   yield* refreshNodes(group, tools)
-  if (!(yield* settle) && awaitsCommit) return yield* unsettled("recovery", copy)
+  if (!(yield* settle) && isPending) return yield* unsettled("recovery", copy)
   yield* tools.records.store(yield* snapshotOf(group, tools))
   return warnings
 })

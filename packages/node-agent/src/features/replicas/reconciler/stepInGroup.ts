@@ -14,19 +14,25 @@ import { Effect } from "effect"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
-import { type HostCommand, stepCall, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
+import {
+  type HostCommand,
+  stepCall,
+  type StepFailure,
+  type StepReply,
+  type StepRequest
+} from "../model/nodeCalls.ts"
 import { withFlags } from "../node/core/settings.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
 import type { ClosePort } from "./servePorts.ts"
 
-/** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
+/** Fails if the group cannot be read, or the coordinator was deposed. */
 const stepInGroup = Effect.fnUntraced(function* (
   request: StepRequest,
   node: LocalNode,
   closePort: ClosePort | undefined
-): Effect.fn.Return<StepReply, string> {
+): Effect.fn.Return<StepReply, StepFailure> {
   const { facts, group, token } = request
   const { store, observer } = node
   const { damaged, step, view } = yield* chooseStep(request, node)
@@ -64,12 +70,14 @@ const cause = { kind: "replicas", reason: "the old leader's replica is being rem
 
 /** The diagnosis loads the members, so only a step that trusts their data asks for it. That takes a while, so the group is then read again. */
 const chooseStep = Effect.fnUntraced(function* (
-  { facts, group, inspects, token }: StepRequest,
+  { acceptsTypedErrors, facts, group, inspects, token }: StepRequest,
   { engine }: LocalNode
 ) {
   const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
-  const read = Effect.mapError(driver.read(group), ({ reason }) => reason.message)
+  const read = Effect.mapError(driver.read(group), ({ reason: { _tag, message } }): StepFailure =>
+    _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : message
+  )
   const first = yield* read
   const proposed = nextReplicaStep(facts, first.reading)
   const step = guarded(proposed, { isOpening: yield* restartsOpening(proposed, facts, first) })
@@ -99,7 +107,7 @@ export const serveSteps = Effect.fnUntraced(function* (node: LocalNode, closePor
 })
 
 /** A step ends before its caller's timeout, so that it sends no change after another agent has taken over. A custom driver may also throw. */
-const bounded = <A>(step: Effect.Effect<A, string>) =>
+const bounded = <A>(step: Effect.Effect<A, StepFailure>) =>
   step.pipe(
     Effect.catchDefect((defect) => Effect.fail(String(defect))),
     Effect.timeoutOrElse({

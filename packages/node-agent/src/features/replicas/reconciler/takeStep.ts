@@ -7,6 +7,7 @@ import { messageOf } from "../model/errors.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
+import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
@@ -33,7 +34,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   const facts = factsOf(task, status, cluster, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
   const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
   const outcome = Result.isFailure(reply)
-    ? ({ reading: undefined, kind: "Unreadable", summary: reply.failure, ...notDone } as const)
+    ? ({ reading: undefined, kind: "Unreadable", ...reply.failure, ...notDone } as const)
     : { ...reply.success, ...(yield* carryOut(reply.success, task, { status, cluster }, tools)) }
   if (Result.isSuccess(reply) && outcome.isDone) yield* recordStep(reply.success, task, status, cluster)
   if (Result.isSuccess(reply)) yield* closeHungPorts(reply.success.reading, status, tools)
@@ -80,22 +81,27 @@ const changingNodes = (snapshot: GroupSnapshot) => {
   return [...nodes, ...member]
 }
 
-/** The reply of the first agent whose reading is one of this group. Fails with a sentence if there is none. */
+/** The reply of the first agent whose reading is one of this group. If there is none, it fails as the first agent did. */
 export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tools: GroupTools) {
   const snapshot = snapshotOf(request.group, tools)
-  let first: string | undefined
+  let first: Pick<StepResult, "isUnauthorized" | "summary"> | undefined
   for (const node of delegatesOf(yield* snapshot)) {
     const reply = yield* Effect.result(
-      Effect.tap(tools.nodes.step(node, request), ({ reading }) =>
+      Effect.tap(tools.nodes.step(node, { ...request, acceptsTypedErrors: true }), ({ reading }) =>
         Effect.flatMap(snapshot, (now) => tools.records.confirm(reading, now))
       )
     )
     if (Result.isSuccess(reply)) return rechecked(reply.success, node, yield* snapshot)
-    first ??= `${node} cannot read it: ${messageOf(reply.failure)}`
+    const { failure } = reply
+    const isUnauthorized =
+      typeof failure === "string" ? tellsOfRefusal(failure) : failure._tag === "Unauthorized"
+    first ??= { summary: `${node} cannot read it: ${messageOf(failure)}`, isUnauthorized }
   }
   const [conflict] = (yield* snapshot).status.conflicts
   return yield* Effect.fail(
-    first ?? (conflict ? describeReason(...conflict) : "no replica is running on a node that responds")
+    first ?? {
+      summary: conflict ? describeReason(...conflict) : "no replica is running on a node that responds"
+    }
   )
 })
 
@@ -108,7 +114,7 @@ const rechecked = (reply: StepReply, delegate: string, { status, cluster }: Grou
   const reading = { ...reply.reading, members }
   if (reply.host === undefined || reply.host.order._tag === "Stop") return { ...reply, reading }
   const [node, order] = [reply.host.node, reply.host.order]
-  const evidence = { states: status.states, findsDamage: cluster.nodes.get(delegate)?.keepsRecords === true }
+  const evidence = { states: status.states, findsDamage: findsDamage(cluster.nodes.get(delegate)) }
   const { _tag: kind, summary } = guarded({ _tag: "Host", node, order, summary: reply.summary }, evidence)
   return kind === "Host" ? { ...reply, reading } : { reading, kind, summary }
 }

@@ -1,32 +1,21 @@
 /** Keeps each node's latest report. A node does not resend an unchanged report, so an idle cluster needs one small call per node and interval. */
 import { type Member, Membership } from "@coterie/membership"
-import { Duration, Effect, FiberMap, Stream } from "effect"
+import { Duration, Effect, FiberMap, Stream, Struct } from "effect"
 
 import type { Settings } from "../config.ts"
-import type { NodeReport, ReportReply, ReportRequest, Version } from "../model/nodeCalls.ts"
+import type { ReportReply, ReportRequest, Version } from "../model/nodeCalls.ts"
 import type { Assignment } from "../model/records.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
+import { type GroupReport, groupReportsOf, type NodeFacts } from "./core/ClusterState.ts"
 
 /** What the coordinator has heard from one member. */
-export interface Contact extends Pick<
-  ReportReply,
-  "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles" | "storage"
-> {
+export interface Contact extends NodeFacts {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
   /** Undefined until it has reported. */
   readonly version?: Version | undefined
   readonly groupReports?: ReadonlyMap<string, GroupReport> | undefined
-  readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly keepsRecords?: boolean | undefined
-  readonly programs?: NodeReport["programs"]
-  readonly backups?: NodeReport["backups"]
-  readonly disk?: NodeReport["disk"]
-  readonly copies?: NodeReport["copies"]
-  readonly held?: NodeReport["held"]
-  readonly cpu?: number | undefined
-  readonly problem?: string | undefined
 }
 
 export interface Reports {
@@ -122,20 +111,7 @@ const heard = (
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder)
     return { ...before, state: "responds", cpu: undefined, storage: undefined, ...now }
-  const { backups, copies, disk, held, knownNodes, problem, programs, records } = report
-  const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
-  return {
-    state: "responds",
-    ...now,
-    version,
-    groupReports,
-    keepsRecords,
-    knownNodes,
-    problem,
-    programs,
-    backups,
-    disk,
-    copies,
-    held
-  }
+  const facts = Struct.omit(report, ["admitted", "intents", "records", "replicas", "retired"])
+  const [groupReports, keepsRecords] = [groupReportsOf(node, report), report.records !== undefined]
+  return { state: "responds", ...now, ...facts, version, groupReports, keepsRecords }
 }

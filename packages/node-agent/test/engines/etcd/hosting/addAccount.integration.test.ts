@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
 
 import { addAccount } from "../../../../src/engines/etcd/hosting/addAccount.ts"
+import { streamSnapshot } from "../../../../src/engines/etcd/hosting/streamSnapshot.ts"
 
 const engine = { username: "coterie", password: Redacted.make("secret"), password_file: "password" }
 
@@ -31,5 +32,7 @@ for (const { available, name, program } of requireVersions("etcd", "the agents' 
         const { token } = yield* call("authenticate", { name: "coterie", password: "secret" })
         yield* call("user/list", {}, { authorization: token })
         assert.deepStrictEqual(yield* add, [])
+        const snapshot = yield* streamSnapshot({ engine, key: "backend" }, url)
+        assert.isNotEmpty(yield* Effect.promise(() => Array.fromAsync(snapshot)))
       })
   )

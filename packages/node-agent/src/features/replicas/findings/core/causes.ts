@@ -3,7 +3,6 @@ import type { Finding } from "@coterie/election"
 
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState } from "../../state/core/groupStatus.ts"
-import { diskFailureOf } from "../../state/core/hostFaults.ts"
 import { deadMachines } from "./machineDown.ts"
 import { denialOf, permissionMissing } from "./registryRules.ts"
 import { hostFailing } from "./rules.ts"
@@ -16,7 +15,7 @@ export const causesIn = (round: Round): ReadonlyArray<Finding> => [
 
 const failedDisks = (round: Round): ReadonlyArray<Finding> =>
   [...round.cluster.nodes.values()].flatMap((node) => {
-    const problem = diskFailureOf(node)
+    const problem = node.diskFailure
     if (problem === undefined) return []
     const members = [...node.groupReports.values()].flatMap(({ replicas }) =>
       replicas.flatMap(({ isRunning, name }) => (isRunning ? [] : name))

@@ -7,7 +7,6 @@ import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
-import { refusalIn } from "../../state/core/GroupProgress.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { denialOf, foundingProblem } from "./registryRules.ts"
@@ -56,7 +55,9 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
 
 /** Such a group probably serves its clients, so a recovery would only lose writes. */
 const explainRefusal = (group: GroupStatus, round: Round): ReadonlyArray<string> | undefined => {
-  const advice = denialOf(group, round)?.remedy ?? refusalIn(group.progress)
+  const advice =
+    denialOf(group, round)?.remedy ??
+    (group.progress?.isUnauthorized === true ? group.progress.summary : undefined)
   if (advice === undefined) return undefined
   return [
     `${group.group} refuses the agents' credentials, so nothing is repaired; it may still serve its clients`,

@@ -1,9 +1,9 @@
 /** Brings an entry of the registry up to date: a new group becomes ready, and a tombstone ends once no node is awaited. */
-import { withId } from "../../model/core/groupIds.ts"
 import type { GroupSpec, RegistryEntry } from "../../model/RegistryEntry.ts"
-import { isBootstrapping, votersKnownTo } from "../../state/core/ClusterState.ts"
+import { isBootstrapping } from "../../state/core/ClusterState.ts"
+import { settleEarlierRecovery } from "../../state/core/earlierReleases.ts"
 import { groupPhase } from "../../state/core/groupPhase.ts"
-import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+import type { GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { awaitedBy } from "../../state/core/tombstones.ts"
 import { correctSpec } from "./correctSpec.ts"
 
@@ -26,15 +26,6 @@ const followSpec = (spec: GroupSpec | undefined, { cluster, status }: GroupSnaps
   if (spec?.isRecovering === true) return settleEarlierRecovery(spec, status)
   const hasBecomeReady = spec?.founding !== undefined && groupPhase(status, cluster) === "Ready"
   return hasBecomeReady ? { ...spec, founding: undefined } : correctSpec(spec, { cluster, status })
-}
-
-/** Earlier releases stored a recovery's id before its copy was built. The latest id whose replicas have run is the group. */
-const settleEarlierRecovery = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
-  const hasRun = (id: string) =>
-    replicas.some((one) => one.spec?.id === id && votersKnownTo(one) !== undefined)
-  if (hasRun(spec.id)) return { ...spec, isRecovering: undefined, voided: spec.earlier?.ids }
-  const id = spec.earlier?.ids.findLast((one) => spec.voided?.includes(one) !== true && hasRun(one))
-  return id === undefined ? spec : { ...withId(spec, id, []), voided: spec.voided }
 }
 
 /** A first replica that has just started needs this long to be seen with a leader. */

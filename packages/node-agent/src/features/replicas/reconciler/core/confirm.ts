@@ -21,6 +21,7 @@ import {
   votersKnownTo
 } from "../../state/core/ClusterState.ts"
 import { hasOtherId } from "../../state/core/conflicts.ts"
+import { isUnrecordedRival, unreadAddresses } from "../../state/core/earlierReleases.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { describeReason } from "../../state/core/Reason.ts"
 
@@ -70,14 +71,9 @@ export const confirm = (
   return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, cluster))
 }
 
-/** An agent of an earlier release reads no addresses. The hosts list those of their members, and the chain knows the others. */
-const addressesIn = ({ members }: Reading, { identity, replicas }: GroupStatus): ReadonlyArray<string> => {
-  const addresses = members.flatMap(
-    ({ name, peerAddress }) =>
-      peerAddress ?? replicas.find((one) => one.name === name)?.peerAddress ?? identity?.addresses ?? []
-  )
-  return [...new Set(addresses)]
-}
+const addressesIn = ({ members }: Reading, group: GroupStatus): ReadonlyArray<string> => [
+  ...new Set(members.flatMap(({ name, peerAddress }) => peerAddress ?? unreadAddresses(name, group)))
+]
 
 /** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
 export const keepingRivals = (
@@ -87,14 +83,11 @@ export const keepingRivals = (
   const views = replicas.flatMap(({ follows, name, view }) =>
     follows !== undefined && identity.members.includes(name) && !conflicts.has(name) ? (view ?? []) : []
   )
-  // An agent of an earlier release keeps no record, so the conflict ends when its replica stops.
-  const isUnrecorded = ({ follows, name, record }: ReportedReplica) =>
-    record === undefined && conflicts.has(name) && follows !== undefined
   // The group's next elections will reach that term. A view that still lists the replica may merely be old.
   const hasLaterTerm = ({ name, record }: ReportedReplica) =>
     views.length > 0 &&
     views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
-  const rivals = replicas.filter((replica) => isUnrecorded(replica) || hasLaterTerm(replica))
+  const rivals = replicas.filter((replica) => isUnrecordedRival(replica, conflicts) || hasLaterTerm(replica))
   return withoutRemovalOf(
     identity,
     rivals.map(({ name }) => name)

@@ -6,6 +6,7 @@ import { sizeOf } from "../../scheduler/core/diskRoom.ts"
 import type { Task } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
+import { findsDamage } from "../../state/core/earlierReleases.ts"
 import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 
@@ -79,7 +80,7 @@ const delegatesMax = 3
 export const delegatesOf = ({ status, cluster: { nodes } }: GroupSnapshot) => {
   const { conflicts, intents, states, leader, replicas, voters } = status
   const rank = ({ name, node }: (typeof replicas)[number]) =>
-    (nodes.get(node)?.keepsRecords === true ? 0 : 1.5) +
+    (findsDamage(nodes.get(node)) ? 0 : 1.5) +
     (name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 3)
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
   const able = replicas.filter(

@@ -23,23 +23,14 @@ export interface GroupReport {
   readonly records: Array<MembershipRecord>
 }
 
-export interface NodeStatus
-  extends
-    HostState,
-    Pick<
-      ReportReply,
-      "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles" | "storage"
-    > {
+/** What a node says about itself, besides its groups. */
+export type NodeFacts = Omit<ReportReply, "report" | "version"> &
+  Omit<NodeReport, "admitted" | "intents" | "records" | "replicas" | "retired">
+
+export interface NodeStatus extends HostState, NodeFacts {
   readonly zone?: string | undefined
-  readonly programs?: NodeReport["programs"]
-  readonly backups?: NodeReport["backups"]
-  readonly disk?: NodeReport["disk"]
-  readonly copies?: NodeReport["copies"]
-  readonly held?: NodeReport["held"]
   /** Its latest failure as a target, for an hour. */
   readonly failure?: { readonly problem: string; readonly atMillis: number } | undefined
-  readonly cpu?: number | undefined
-  readonly problem?: string | undefined
   /** Membership lists it, and it is not known to lack the feature. */
   readonly isListed: boolean
   /** Its agent is about to stop, so it gets no replica. */
@@ -48,7 +39,7 @@ export interface NodeStatus
   readonly isWrittenOff: boolean
   /** Its agent stores identities and looks for damage. Those of earlier releases do neither. */
   readonly keepsRecords?: boolean | undefined
-  /** The names under which it still has a replica of a deleted group. `holdings` leaves those replicas out. */
+  /** The names under which it still has a replica of a deleted group. `groupReports` leaves those replicas out. */
   readonly deleting?: ReadonlySet<string> | undefined
   /** By group. Empty for a dead node. */
   readonly groupReports: ReadonlyMap<string, GroupReport>

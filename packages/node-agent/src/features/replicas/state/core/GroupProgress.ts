@@ -11,6 +11,8 @@ export interface GroupProgress {
   readonly kind: StepReply["kind"] | "Unreadable"
   readonly step: Step
   readonly summary: string
+  /** The group is unreadable because its engine refuses the agents' credentials. */
+  readonly isUnauthorized?: boolean | undefined
   /** Why the last step was refused. */
   readonly failure: string | undefined
   /** When the present step was first chosen, and how often since. */
@@ -46,7 +48,7 @@ interface MoveProgress {
 /** What came of one step. */
 export interface StepResult
   extends
-    Pick<GroupProgress, "failure" | "hadPlan" | "kind" | "reading" | "summary">,
+    Pick<GroupProgress, "failure" | "hadPlan" | "isUnauthorized" | "kind" | "reading" | "summary">,
     Pick<StepReply, "host" | "sent"> {
   /** The step was carried out. */
   readonly isDone: boolean
@@ -79,7 +81,7 @@ export const afterStep = (
   limits: ProgressLimits,
   inherited?: Silences
 ): GroupProgress => {
-  const { failure, hadPlan, isDone, kind, reading, summary } = result
+  const { failure, hadPlan, isDone, isUnauthorized, kind, reading, summary } = result
   const { now, pollMillis } = limits
   const step = stepOf(result)
   const isRepeat = before !== undefined && stepKey(before.step) === stepKey(step)
@@ -94,6 +96,7 @@ export const afterStep = (
     kind,
     step,
     summary,
+    isUnauthorized,
     failure,
     stepSince: isRepeat ? before.stepSince : now,
     repeats,
@@ -193,7 +196,3 @@ export const backOff = (
   const forMillis = Math.min(giveUpMillis, isRepeat ? 2 * before.forMillis : firstBackoffMillis)
   return { problem, forMillis, untilMillis: now + forMillis }
 }
-
-/** The last step's failure, if the engine refused the agents. Agents pass such failures to each other only as sentences. */
-export const refusalIn = (progress: GroupProgress | undefined): string | undefined =>
-  progress?.summary.includes("refused the credentials") === true ? progress.summary : undefined

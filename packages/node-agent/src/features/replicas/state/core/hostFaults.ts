@@ -11,7 +11,3 @@ export const excessOf = ({ disk }: NodeStatus): number =>
 /** Its agent responds, but its disk is dead, read-only or full, or its host fails for another reason. */
 export const hasHostFault = (node: NodeStatus | undefined): boolean =>
   node?.state === "failing" || (node?.state === "up" && excessOf(node) > 0)
-
-/** A node reports its host's failure as a sentence that begins with the method. */
-export const diskFailureOf = ({ problem = "" }: NodeStatus): string | undefined =>
-  /^disk\(\) failed: (.+)/.exec(problem)?.[1]
