@@ -6,8 +6,6 @@ import { existsSync } from "node:fs"
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
 
-import { missingFor } from "@coterie/tools-engines"
-
 import { allSteps, type Plan, planSeed } from "./deployments/core/planSeed.ts"
 import {
   type EngineName,
@@ -18,6 +16,7 @@ import {
 } from "./deployments/core/settings.ts"
 import { describeSeed, tableOf } from "./deployments/report.ts"
 import { hasPassed, runSeeds, serversOf, type TrialOptions } from "./deployments/runSeeds.ts"
+import { oneOf, orUsage, requireNamespaces } from "./harness/commandLine.ts"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
@@ -26,11 +25,7 @@ const all = Object.keys(seedsPerRound) as ReadonlyArray<EngineName>
 const usage = `usage: npm run trial:deployments -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--with SETTING,...] [--steps STEP,...] [--throttle] [--parallel N] [--program FILE] [--no-reduce] [--keep]`
 
 const namesIn = <Name extends string>(flag: string, list: string, known: ReadonlyArray<Name>) =>
-  list.split(",").map((given) => {
-    const name = known.find((one) => one === given)
-    if (name === undefined) throw new Error(`--${flag} takes ${known.join(", ")}, not "${given}"`)
-    return name
-  })
+  list.split(",").map((given) => oneOf(flag, given, known))
 
 const settingsIn = (list: string, engine: EngineName): ReadonlyArray<Setting> => {
   const settings = list === "stock" ? [] : namesIn("with", list, settingsOf(engine))
@@ -54,8 +49,7 @@ const readCommand = (): TrialOptions => {
       keep: { type: "boolean", default: false }
     }
   })
-  const missing = missingFor("network-namespaces")
-  if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  requireNamespaces()
   const program = values.program === undefined ? undefined : resolve(values.program)
   if (program !== undefined && !existsSync(program)) throw new Error(`--program: there is no file ${program}`)
   const plansOf = (engine: EngineName): ReadonlyArray<Plan> => {
@@ -80,17 +74,8 @@ const readCommand = (): TrialOptions => {
   }
 }
 
-const orUsage = (): TrialOptions => {
-  try {
-    return readCommand()
-  } catch (cause) {
-    console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
-    return process.exit(2)
-  }
-}
-
 const results = await untilSignal(
-  runSeeds({ ...orUsage(), onResult: (result) => console.log(describeSeed(result)) })
+  runSeeds({ ...orUsage(readCommand, usage), onResult: (result) => console.log(describeSeed(result)) })
 )
 console.log(`\n${tableOf(results)}`)
 process.exitCode = results.every(hasPassed) ? 0 : 1

@@ -6,12 +6,13 @@
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
 
-import { locate, locateCompanion, missingFor } from "@coterie/tools-engines"
+import { locate, locateCompanion } from "@coterie/tools-engines"
 
 import { type EngineName, engines } from "./diagnosis/engines/engines.ts"
 import { scenesOf } from "./diagnosis/record/scenes.ts"
 import { describeSeed, tableOf } from "./diagnosis/report.ts"
 import { runSeeds, serversOf, type TrialOptions } from "./diagnosis/runSeeds.ts"
+import { oneOf, orUsage, requireNamespaces } from "./harness/commandLine.ts"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
@@ -22,8 +23,7 @@ const usage = `usage: npm run trial:diagnosis -- [--engine ${all.join("|")}]... 
 const recordings = resolve(import.meta.dirname, "../../../packages/node-agent/test/diagnosis/testdata")
 
 const engineOf = (given: string): EngineName => {
-  const engine = all.find((name) => name === given)
-  if (engine === undefined) throw new Error(`--engine is one of ${all.join(", ")}, not "${given}"`)
+  const engine = oneOf("engine", given, all)
   if (serversOf(engine).length === 0 || (engine === "etcd" && locate("etcdctl") === undefined))
     throw new Error(`${engine} or its client is missing; run npm run engines:install`)
   return engine
@@ -38,40 +38,34 @@ const patternOf = (given: string, chosen: ReadonlyArray<EngineName>): RegExp => 
 }
 
 const readCommand = (): TrialOptions => {
-  try {
-    const { values } = parseArgs({
-      options: {
-        engine: { type: "string", multiple: true, default: [...all] },
-        seed: { type: "string", multiple: true, default: ["1"] },
-        parallel: { type: "string", default: "6" },
-        program: { type: "string" },
-        record: { type: "string" }
-      }
-    })
-    const missing = missingFor("network-namespaces")
-    if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
-    const chosen = values.engine.map(engineOf)
-    return {
-      engines: chosen,
-      seeds: values.seed.flatMap((range) => seedsOf(range)),
-      parallel: wholeNumber("parallel", values.parallel),
-      program: values.program === undefined ? undefined : resolve(values.program),
-      record:
-        values.record === undefined
-          ? undefined
-          : { scenes: patternOf(values.record, chosen), folder: recordings }
+  const { values } = parseArgs({
+    options: {
+      engine: { type: "string", multiple: true, default: [...all] },
+      seed: { type: "string", multiple: true, default: ["1"] },
+      parallel: { type: "string", default: "6" },
+      program: { type: "string" },
+      record: { type: "string" }
     }
-  } catch (cause) {
-    console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
-    return process.exit(2)
+  })
+  requireNamespaces()
+  const chosen = values.engine.map(engineOf)
+  return {
+    engines: chosen,
+    seeds: values.seed.flatMap((range) => seedsOf(range)),
+    parallel: wholeNumber("parallel", values.parallel),
+    program: values.program === undefined ? undefined : resolve(values.program),
+    record:
+      values.record === undefined
+        ? undefined
+        : { scenes: patternOf(values.record, chosen), folder: recordings }
   }
 }
 
-const options = readCommand()
+const options = orUsage(readCommand, usage)
 if (options.engines.includes("nats") && locateCompanion("nats", "nats") === undefined)
   console.log("The program `nats` is not installed, so the own tool of NATS is only /healthz.")
 const results = await untilSignal(
   runSeeds({ ...options, onResult: (result) => console.log(describeSeed(result)) })
 )
 if (options.record === undefined) console.log(`\n${tableOf(results)}`)
-process.exitCode = results.every(({ broken }) => broken.length === 0) ? 0 : 1
+process.exitCode = results.every(({ failures }) => failures.length === 0) ? 0 : 1

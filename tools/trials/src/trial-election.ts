@@ -11,28 +11,26 @@ import { Effect } from "effect"
 
 import { type ElectionTrialReport, electionTrial } from "./election/electionTrial.ts"
 import { brokenOnRedis, redisTables, redisTrial } from "./election/redis/redisTrial.ts"
+import { oneOf, orUsage } from "./harness/commandLine.ts"
 import { redisSetups } from "./harness/redisSetups.ts"
 import { markdownTable } from "./harness/table.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 
+const usage = "usage: npm run trial:election [-- --rounds 100] [--stop 10] [--over SETUP]... [--json]"
+
 const readCommand = () => {
-  try {
-    const { values } = parseArgs({
-      options: {
-        rounds: { type: "string", default: "20" },
-        stop: { type: "string", default: "10" },
-        over: { type: "string", multiple: true, default: [] },
-        json: { type: "boolean", default: false }
-      }
-    })
-    const { json, over, rounds, stop } = values
-    const setups = redisSetups.filter((setup) => over.includes(setup))
-    if (setups.length < over.length) return `--over is one of ${redisSetups.join(", ")}`
-    return { json, setups, rounds: wholeNumber("rounds", rounds), stopSeconds: wholeNumber("stop", stop) }
-  } catch (cause) {
-    return cause instanceof Error ? cause.message : String(cause)
-  }
+  const { values } = parseArgs({
+    options: {
+      rounds: { type: "string", default: "20" },
+      stop: { type: "string", default: "10" },
+      over: { type: "string", multiple: true, default: [] },
+      json: { type: "boolean", default: false }
+    }
+  })
+  const { json, over, rounds, stop } = values
+  const setups = over.map((given) => oneOf("over", given, redisSetups))
+  return { json, setups, rounds: wholeNumber("rounds", rounds), stopSeconds: wholeNumber("stop", stop) }
 }
 
 const table = ({ resources, rounds, seconds }: ElectionTrialReport): string =>
@@ -52,7 +50,7 @@ const table = ({ resources, rounds, seconds }: ElectionTrialReport): string =>
     )
   ].join("\n\n")
 
-type Command = Exclude<ReturnType<typeof readCommand>, string>
+type Command = ReturnType<typeof readCommand>
 
 const say = (line: string) => console.error(line)
 
@@ -79,10 +77,5 @@ const run = async ({ json, rounds, stopSeconds }: Command) => {
   }
 }
 
-const command = readCommand()
-if (typeof command === "string") {
-  console.error(
-    `${command}\nusage: npm run trial:election [-- --rounds 100] [--stop 10] [--over SETUP]... [--json]`
-  )
-  process.exitCode = 2
-} else await (command.setups.length === 0 ? run(command) : runOnRedis(command))
+const command = orUsage(readCommand, usage)
+await (command.setups.length === 0 ? run(command) : runOnRedis(command))

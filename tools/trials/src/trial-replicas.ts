@@ -5,8 +5,9 @@
  */
 import { parseArgs } from "node:util"
 
-import { locate, missingFor } from "@coterie/tools-engines"
+import { locate } from "@coterie/tools-engines"
 
+import { oneOf, orUsage, requireNamespaces } from "./harness/commandLine.ts"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
@@ -25,18 +26,13 @@ const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|"
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
-  const engine = engineNames.find((name) => name === given)
-  if (engine === undefined) throw new Error(`--engine is ${engineNames.join(" or ")}, not "${given}"`)
+  const engine = oneOf("engine", given, engineNames)
   if (locate(engine) === undefined) throw new Error(`${engine} is missing; run npm run engines:install`)
   return engine
 }
 
 const kindsOf = <Kind extends string>(flag: string, kinds: ReadonlyArray<Kind>, list: string | undefined) =>
-  list?.split(",").map((given) => {
-    const kind = kinds.find((name) => name === given)
-    if (kind === undefined) throw new Error(`--${flag} takes ${kinds.join(", ")}, not "${given}"`)
-    return kind
-  })
+  list?.split(",").map((given) => oneOf(flag, given, kinds))
 
 const readFlags = () =>
   parseArgs({
@@ -143,8 +139,7 @@ const withApplications = (flags: Flags): Trial => {
 
 const readCommand = (): Trial => {
   const flags = readFlags()
-  const missing = missingFor("network-namespaces")
-  if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  requireNamespaces()
   if ("minutes" in flags && flags.unattended !== true) throw new Error("--minutes needs --unattended")
   if (flags.applications === true) return withApplications(flags)
   const isBuiltIn = flags["built-in"] === true
@@ -156,14 +151,5 @@ const readCommand = (): Trial => {
   return isBuiltIn ? withBuiltIn(flags) : withExample(flags)
 }
 
-const orUsage = (): Trial => {
-  try {
-    return readCommand()
-  } catch (cause) {
-    console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
-    return process.exit(2)
-  }
-}
-
-const results = await orUsage()()
+const results = await orUsage(readCommand, usage)()
 process.exitCode = results.every(({ failures }) => failures.length === 0) ? 0 : 1

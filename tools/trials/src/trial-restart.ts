@@ -8,6 +8,7 @@ import { parseArgs } from "node:util"
 import { Cause, Duration, Effect, Random } from "effect"
 
 import { bundleAgent } from "./harness/bundleAgent.ts"
+import { orUsage } from "./harness/commandLine.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { brokenBy, tryHandOvers } from "./restart/handOvers.ts"
 import { untilKilled, withCoterie, withScript } from "./restart/rounds.ts"
@@ -16,25 +17,19 @@ import { startSite } from "./restart/Site.ts"
 import { handOverTable, type RestartRow, restartTable } from "./restart/tables.ts"
 
 const parts = [...Object.keys(scenarios), "handovers"]
+const usage = `usage: npm run trial:restart -- [--seed N] [${parts.join("|")} ...]`
 
 const readCommand = () => {
-  try {
-    const { positionals, values } = parseArgs({
-      options: { seed: { type: "string", default: "1" } },
-      allowPositionals: true
-    })
-    const unknown = positionals.find((part) => !parts.includes(part))
-    if (unknown !== undefined) throw new Error(`there is no part "${unknown}"`)
-    return { seed: wholeNumber("seed", values.seed), chosen: positionals.length === 0 ? parts : positionals }
-  } catch (cause) {
-    console.error(
-      `${cause instanceof Error ? cause.message : String(cause)}\nusage: npm run trial:restart -- [--seed N] [${parts.join("|")} ...]`
-    )
-    return process.exit(2)
-  }
+  const { positionals, values } = parseArgs({
+    options: { seed: { type: "string", default: "1" } },
+    allowPositionals: true
+  })
+  const unknown = positionals.find((part) => !parts.includes(part))
+  if (unknown !== undefined) throw new Error(`there is no part "${unknown}"`)
+  return { seed: wholeNumber("seed", values.seed), chosen: positionals.length === 0 ? parts : positionals }
 }
 
-const { chosen, seed } = readCommand()
+const { chosen, seed } = orUsage(readCommand, usage)
 const rows: Array<RestartRow> = []
 const broken: Array<string> = []
 

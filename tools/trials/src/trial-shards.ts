@@ -7,7 +7,9 @@ import { parseArgs } from "node:util"
 
 import { Effect } from "effect"
 
+import { oneOf, orUsage } from "./harness/commandLine.ts"
 import { redisSetups } from "./harness/redisSetups.ts"
+import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { bundleHost } from "./shards/bundleHost.ts"
@@ -18,35 +20,24 @@ const usage =
   "usage: npm run trial:shards -- [--seed N | --seed FIRST-LAST] [--over postgres|peers|kubernetes|valkey-cluster|...] [--calm SECONDS] [--bad-days]"
 
 const readCommand = () => {
-  try {
-    const { values } = parseArgs({
-      options: {
-        seed: { type: "string", default: "1" },
-        over: { type: "string" },
-        calm: { type: "string" },
-        "bad-days": { type: "boolean", default: false }
-      }
-    })
-    const [first = 1, last = first, ...more] = values.seed.split("-").map((text) => wholeNumber("seed", text))
-    if (last < first || more.length > 0)
-      return `--seed is a number or a range such as 1-50, not "${values.seed}"`
-    const places = (["postgres", "peers", "kubernetes", ...redisSetups] satisfies Array<Place>).filter(
-      (place) =>
-        values.over === undefined ? place === "postgres" || place === "peers" : values.over === place
-    )
-    if (places.length === 0)
-      return `--over is postgres, peers, kubernetes, ${redisSetups.join(", ")}, not "${values.over}"`
-    const badDays = values["bad-days"]
-    if (badDays && values.over === "peers") return "--bad-days needs a store"
-    const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index)
-    return {
-      seeds,
-      places: places.filter((place) => !badDays || place !== "peers"),
-      badDays,
-      calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm)
+  const { values } = parseArgs({
+    options: {
+      seed: { type: "string", default: "1" },
+      over: { type: "string" },
+      calm: { type: "string" },
+      "bad-days": { type: "boolean", default: false }
     }
-  } catch (cause) {
-    return cause instanceof Error ? cause.message : String(cause)
+  })
+  const known: ReadonlyArray<Place> = ["postgres", "peers", "kubernetes", ...redisSetups]
+  const places =
+    values.over === undefined ? (["postgres", "peers"] as const) : [oneOf("over", values.over, known)]
+  const badDays = values["bad-days"]
+  if (badDays && values.over === "peers") throw new Error("--bad-days needs a store")
+  return {
+    seeds: seedsOf(values.seed),
+    places: places.filter((place) => !badDays || place !== "peers"),
+    badDays,
+    calmSeconds: values.calm === undefined ? 0 : wholeNumber("calm", values.calm)
   }
 }
 
@@ -67,7 +58,7 @@ const runSeeds = Effect.fnUntraced(function* ({
   calmSeconds,
   places,
   seeds
-}: Exclude<typeof command, string>) {
+}: ReturnType<typeof readCommand>) {
   const program = yield* bundleHost
   const failed: Array<number> = []
   for (const seed of seeds) {
@@ -85,10 +76,4 @@ const runSeeds = Effect.fnUntraced(function* ({
   return failed.length === 0
 }, Effect.scoped)
 
-const command = readCommand()
-if (typeof command === "string") {
-  console.error(`${command}\n${usage}`)
-  process.exitCode = 2
-} else {
-  process.exitCode = (await untilSignal(runSeeds(command))) ? 0 : 1
-}
+process.exitCode = (await untilSignal(runSeeds(orUsage(readCommand, usage)))) ? 0 : 1

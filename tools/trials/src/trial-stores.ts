@@ -5,6 +5,7 @@ import { parseArgs } from "node:util"
 import { Effect } from "effect"
 
 import { bundleProgram } from "./harness/bundleProgram.ts"
+import { oneOf, orUsage } from "./harness/commandLine.ts"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
@@ -24,9 +25,7 @@ const readCommand = () => {
       log: { type: "boolean", default: false }
     }
   })
-  const store = storeNames.find((name) => name === values.over)
-  if (store === undefined && values.over !== undefined)
-    throw new Error(`--over is one of ${storeNames.join(", ")}, not "${values.over}"`)
+  const store = values.over === undefined ? undefined : oneOf("over", values.over, storeNames)
   if (values.mixed && values.other === undefined) throw new Error("--mixed needs --other")
   const plans = seedsOf(values.seed).map((seed) => planSeed(store ?? storeOf(seed), seed))
   return { ...values, plans, parallel: wholeNumber("parallel", values.parallel) }
@@ -58,9 +57,4 @@ const runSeeds = Effect.fnUntraced(function* ({
   return passed.length === plans.length
 }, Effect.scoped)
 
-try {
-  process.exitCode = (await untilSignal(runSeeds(readCommand()))) ? 0 : 1
-} catch (cause) {
-  console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
-  process.exitCode = 2
-}
+process.exitCode = (await untilSignal(runSeeds(orUsage(readCommand, usage)))) ? 0 : 1

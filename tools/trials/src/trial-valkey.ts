@@ -5,6 +5,7 @@
  * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
  */
 
+import { orUsage } from "./harness/commandLine.ts"
 import { markdownTable } from "./harness/table.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { balanceTrial } from "./valkey/balanceTrial.ts"
@@ -12,6 +13,9 @@ import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
 import { hostsTrial } from "./valkey/chaos/hostsTrial.ts"
 import { readTrialCommand, type TrialCommand } from "./valkey/readTrialCommand.ts"
 import { scaleOutTrial } from "./valkey/scaleOutTrial.ts"
+
+const usage =
+  "usage: npm run trial:valkey -- [--server valkey|redis] [--scenario NAME]... [--seed N | --seed FIRST-LAST] [--jobs N] [--json]"
 
 const trialOf = ({ server, trial }: TrialCommand) => {
   if (trial._tag === "Balance") return balanceTrial(server, trial.scenarios)
@@ -29,13 +33,4 @@ const run = async (command: TrialCommand): Promise<void> => {
   )
 }
 
-const readCommand = (): TrialCommand => {
-  try {
-    return readTrialCommand(process.argv.slice(2))
-  } catch (cause) {
-    console.error(cause instanceof Error ? cause.message : String(cause))
-    return process.exit(2)
-  }
-}
-
-await run(readCommand())
+await run(orUsage(() => readTrialCommand(process.argv.slice(2)), usage))

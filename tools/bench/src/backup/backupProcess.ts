@@ -5,6 +5,7 @@ import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 import { promisify } from "node:util"
 
+import { recordHistory } from "@coterie/tools-trials/harness/recordHistory"
 import { BackedUpPlatform } from "@coterie/tools-trials/replicas/backups/BackedUpPlatform"
 import type { SeedJob } from "@coterie/tools-trials/replicas/builtIn/Site"
 
@@ -44,7 +45,7 @@ const round = async (urls: ReadonlyArray<string>) => {
   )
   const { name, node } = JSON.parse(agent.stdout) as { name: string; node: string }
   const machine = fleet.machineOf(node)
-  fs.rmSync(platform.pathOn(machine, `backups/${name}`))
+  fs.rmSync(machine.pathOf(`backups/${name}`))
   const tool = await timed(
     tools[job.plan.engine](urls.find((url) => url.includes(new URL(machine.url).hostname)) ?? "")
   )
@@ -62,7 +63,7 @@ const measure = async (): Promise<BackupRun> => {
       await fleet.engine.write(urls[0] ?? "", String(writes)).then(() => writes++, String)
   })()
   const agents = machines
-    .map((one) => platform.agentPid(one))
+    .map((one) => Number(one.pidOf("agent")))
     .map((pid) => ({ pid, before: megabytesOf(pid, "VmRSS") }))
   // Resets the peak.
   for (const { pid } of agents) fs.writeFileSync(`/proc/${pid}/clear_refs`, "5")
@@ -78,9 +79,4 @@ const measure = async (): Promise<BackupRun> => {
   }
 }
 
-await measure().then(
-  (run) => fs.writeFileSync(join(job.folder, "history.json"), JSON.stringify(run)),
-  (error: unknown) => console.error(String(error))
-)
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+await recordHistory(job.folder, measure)

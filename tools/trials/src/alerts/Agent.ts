@@ -1,34 +1,31 @@
 /** Real agents that the trial restarts, kills and configures wrongly. */
-import { randomBytes } from "node:crypto"
-import { writeFileSync } from "node:fs"
-import { join } from "node:path"
 
 import { httpAnswer, type HttpQuestion } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { makeProgram, trialFolder } from "./Program.ts"
+import { type AgentAddresses, clusterOf } from "../harness/clusterOf.ts"
+import { logDirectory } from "../harness/directories.ts"
+import { type Launcher, makeLauncher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
 import { until } from "./Scenario.ts"
 
 /** Where an agent runs, and its own sections of the configuration. */
-export interface AgentPlace {
-  readonly id: string
-  /** Each as `host:port`. */
-  readonly ops: string
-  readonly peer: string
+export interface AgentPlace extends AgentAddresses {
   readonly namespace?: string
   readonly settings: object
 }
 
 /** One agent. */
-export type Agent = Effect.Success<ReturnType<typeof makeAgent>>
+export type Agent = ReturnType<typeof makeAgent>
 
 /** Starts the agents of one cluster from the program `bin`; they end with the scope. */
 export const startAgents = Effect.fnUntraced(function* (bin: string, places: ReadonlyArray<AgentPlace>) {
-  const folder = yield* trialFolder
-  writeFileSync(join(folder, "cluster.keys"), randomBytes(32).toString("base64"), { mode: 0o600 })
-  const peers = places.map(({ id, peer }) => ({ id, address: `http://${peer}` }))
-  const membership = { peers, keys_file: "cluster.keys" }
-  const agents = yield* Effect.forEach(places, (place) => makeAgent(place, { bin, folder, membership }))
+  const launcher = yield* makeLauncher(bin, yield* logDirectory("alerts"))
+  const configOf = clusterOf(places)
+  const api = { allowPlaintext: true, allowRemoteChanges: true }
+  const agents = places.map((place) =>
+    makeAgent(place, configOf(place, { api, ...place.settings }), launcher)
+  )
   yield* Effect.forEach(agents, ({ start }) => start(), { concurrency: "unbounded" })
   return agents
 })
@@ -40,35 +37,18 @@ interface Mishap {
   readonly isDiskFull?: boolean
 }
 
-interface Shared {
-  readonly bin: string
-  readonly folder: string
-  readonly membership: object
-}
-
-const makeAgent = Effect.fnUntraced(function* (place: AgentPlace, { bin, folder, membership }: Shared) {
-  const { id, ops, peer, settings } = place
-  const file = join(folder, `${id}.yaml`)
-  const logged = (logPath: string) => makeProgram([bin, "agent", "-c", file], { ...place, logPath })
-  const [usual, onFullDisk] = [yield* logged(join(folder, `${id}.log`)), yield* logged("/dev/full")]
-  let program = usual
-
-  /** JSON is YAML. */
-  const configure = (changes: object = {}) =>
-    Effect.sync(() => {
-      const api = { ops, allowPlaintext: true, allowRemoteChanges: true }
-      const own = { node: { id, stateFolder: "state" }, peer: { listen: peer }, api }
-      const text = JSON.stringify({ cluster: "trial", membership, ...own, ...settings, ...changes })
-      writeFileSync(file, text, { mode: 0o600 })
-    })
+const makeAgent = ({ id, namespace, ops }: AgentPlace, config: object, launcher: Launcher) => {
+  let program: Program | undefined
   const ask = (path: string, question?: HttpQuestion) =>
     httpAnswer(`http://${ops}${path}`, { timeoutMillis: 30_000, ...question })
-  const kill = Effect.promise(() => program.kill())
+  const kill = Effect.promise(async () => program?.kill())
   const start = Effect.fnUntraced(function* ({ changes = {}, isDiskFull = false }: Mishap = {}) {
     yield* kill
-    yield* configure(changes)
-    program = isDiskFull ? onFullDisk : usual
-    program.start()
+    const place = {
+      ...(namespace !== undefined && { namespace }),
+      ...(isDiskFull && { logPath: "/dev/full" })
+    }
+    program = launcher.agent(id, { ...config, ...changes }, place)
     yield* until(`${id} has started`, async () => (await ask("/health/startup")).status === 200)
   })
   return {
@@ -78,11 +58,15 @@ const makeAgent = Effect.fnUntraced(function* (place: AgentPlace, { bin, folder,
     /** Starts the agent, after killing it if it runs. */
     start,
     /** SIGTERM, with the time that the systemd unit allows. */
-    stop: Effect.promise(() => program.stop(40_000)),
+    stop: Effect.promise(async () => program?.stop(40_000)),
     /** Writes the configuration with these sections changed, and sends SIGHUP. */
-    reload: (changes?: object) => Effect.map(configure(changes), () => program.signal("SIGHUP"))
+    reload: (changes?: object) =>
+      Effect.sync(() => {
+        launcher.configure(id, { ...config, ...changes })
+        program?.signal("SIGHUP")
+      })
   }
-})
+}
 
 /** Waits as the manual says before the next node is restarted. */
 export const awaitRecovery = (agent: Agent): Effect.Effect<void> =>

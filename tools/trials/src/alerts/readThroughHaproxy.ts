@@ -4,8 +4,9 @@ import { type IncomingMessage, request } from "node:http"
 import { text } from "node:stream/consumers"
 
 import { type EngineNode, httpAnswer, startHaproxy } from "@coterie/tools-engines"
-import { Effect, Schedule } from "effect"
+import { Effect } from "effect"
 
+import { keepRaising } from "../harness/keepRaising.ts"
 import { say, until } from "./Scenario.ts"
 
 /** How long each client's reads take. Some are slow, so that reads are under way whenever HAProxy takes a server out. */
@@ -45,7 +46,7 @@ const query = (proxy: string, millis: number) =>
 /** Reads while `work` runs, and gives the promises that were broken: every read is answered at the first attempt, within the bound. */
 export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effect.Effect<unknown>) =>
   Effect.gen(function* () {
-    const acknowledged = yield* startWriter(nodes)
+    const { writes: acknowledged } = yield* startWriter(nodes)
     const proxy = yield* Effect.orDie(startHaproxy(manualsConfiguration(nodes)))
     const read = async (millis: number): Promise<string> => {
       const dueMillis = performance.now() - boundMillis
@@ -75,10 +76,9 @@ export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effec
   }).pipe(Effect.scoped)
 
 /** Raises one value about ten times a second, at each node in turn, until the scope closes. */
-const startWriter = Effect.fnUntraced(function* (nodes: ReadonlyArray<EngineNode>) {
-  const acknowledged: Array<{ readonly value: number; readonly atMillis: number }> = []
+const startWriter = (nodes: ReadonlyArray<EngineNode>) => {
   let sent = 0
-  const write = Effect.tryPromise(async () => {
+  return keepRaising(async () => {
     const value = (sent += 1)
     const statements = [
       "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v)",
@@ -88,8 +88,6 @@ const startWriter = Effect.fnUntraced(function* (nodes: ReadonlyArray<EngineNode
       method: "POST",
       body: JSON.stringify(statements)
     })
-    if (status === 200 && !body.includes('"error"')) acknowledged.push({ value, atMillis: performance.now() })
-  })
-  yield* Effect.forkScoped(Effect.repeat(Effect.ignore(write), Schedule.spaced("100 millis")))
-  return acknowledged
-})
+    return status === 200 && !body.includes('"error"') ? value : Promise.reject(new Error(body))
+  }, "100 millis")
+}

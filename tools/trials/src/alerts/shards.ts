@@ -3,30 +3,31 @@ import { existsSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
-import { type EngineProcess, freePorts } from "@coterie/tools-engines"
+import { freePorts } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import { bundleProgram } from "../harness/bundleProgram.ts"
-import { makeProgram, trialFolder } from "./Program.ts"
+import { logDirectory } from "../harness/directories.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
 import { type Cluster, during, type Fault, until } from "./Scenario.ts"
 
 /** Starts the processes; they end with the scope. */
 export const startShards = Effect.gen(function* () {
-  const folder = yield* trialFolder
+  const folder = yield* logDirectory("alerts")
   const program = yield* bundleProgram(new URL("shardHost.ts", import.meta.url))
   const ports = yield* Effect.promise(() => freePorts(3))
-  const hosts = yield* Effect.forEach(ports, (port, index) => {
+  const launcher = yield* makeLauncher(program, folder)
+  const hosts = new Map<string, Program>()
+  const restart = Effect.fnUntraced(function* (port: number, index: number) {
     const id = `p${index + 1}`
-    return makeProgram([program, id, String(port), folder], { id, logPath: join(folder, `${id}.log`) })
-  })
-  const restart = Effect.fnUntraced(function* (host: EngineProcess) {
-    const ready = join(folder, `${host.spec.id}.ready`)
-    yield* Effect.promise(() => host.stop(30_000))
+    const ready = join(folder, `${id}.ready`)
+    yield* Effect.promise(async () => hosts.get(id)?.stop(30_000))
     rmSync(ready, { force: true })
-    host.start()
-    yield* until(`${host.spec.id} is ready`, () => Promise.resolve(existsSync(ready)))
+    hosts.set(id, launcher.run([id, String(port), folder], { logPath: join(folder, `${id}.log`) }))
+    yield* until(`${id} is ready`, () => Promise.resolve(existsSync(ready)))
   })
-  const restartAll = Effect.forEach(hosts, restart, { concurrency: "unbounded" })
+  const restartAll = Effect.forEach(ports, restart, { concurrency: "unbounded" })
   yield* restartAll
 
   const flag = (name: string) =>
@@ -38,7 +39,7 @@ export const startShards = Effect.gen(function* () {
     Effect.sync(() => new DatabaseSync(join(folder, "rooms.db"), { timeout: 30_000 })),
     (database) => Effect.sync(() => database.close())
   ).pipe(Effect.map((database) => database.exec("BEGIN EXCLUSIVE")))
-  const drainAll = Effect.sync(() => hosts.map((host) => host.signal("SIGUSR2")))
+  const drainAll = Effect.sync(() => hosts.forEach((host) => host.signal("SIGUSR2")))
 
   const faults: ReadonlyArray<Fault> = [
     { name: "handlers hang", alerts: ["CoterieShardCallsFailing"], cause: flag("handlers-hang") },
@@ -64,7 +65,7 @@ export const startShards = Effect.gen(function* () {
   ]
   return {
     targets: ports.map((port) => `127.0.0.1:${port}`),
-    rollingRestart: Effect.as(Effect.forEach(hosts, restart), []),
+    rollingRestart: Effect.as(Effect.forEach(ports, restart), []),
     faults
   } satisfies Cluster
 })

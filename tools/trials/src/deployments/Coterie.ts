@@ -1,16 +1,16 @@
 /** Coterie as an operator meets it: the program, perhaps with agents, and the command that restarts a node. */
-import { randomBytes } from "node:crypto"
-import { readFileSync } from "node:fs"
 import { createServer } from "node:net"
 import { constants } from "node:os"
-import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
-import { EngineProcess, httpAnswer } from "@coterie/tools-engines"
+import { httpAnswer } from "@coterie/tools-engines"
 
 import { demand } from "../diagnosis/Engine.ts"
 import { retry } from "../diagnosis/faults.ts"
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import { clusterOf } from "../harness/clusterOf.ts"
+import { Launcher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import type { Outcome } from "./core/brokenDemands.ts"
 import { type Deployment, leaderOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"
@@ -35,7 +35,7 @@ const managerPort = 7000
 const askManager = `exec 3<>/dev/tcp/127.0.0.1/${managerPort}; echo "$1" >&3; read -r code <&3; exit $code`
 
 const opsOf = ({ port }: Node) => `127.0.0.1:${port + 8}`
-const peerOf = ({ port }: Node) => `127.0.0.1:${port + 9}`
+const addressesOf = (node: Node) => ({ id: node.name, ops: opsOf(node), peer: `127.0.0.1:${node.port + 9}` })
 
 const flagsOf = (prefix: string, keys: object = {}) =>
   Object.entries(keys).map(([key, value]) => `--${prefix}${key.replace("_", "-")}=${value}`)
@@ -47,7 +47,7 @@ const actingOn = (kind: string): object => {
 }
 
 /** Lets it run for 10 ms in every 100 ms, as a container's CPU limit of 100m does. */
-const throttle = async (child: EngineProcess): Promise<void> => {
+const throttle = async (child: Program): Promise<void> => {
   while (child.exit === undefined) {
     child.signal("SIGSTOP")
     await pause(90)
@@ -67,7 +67,7 @@ export class Coterie {
   readonly #site: Site
   readonly #deployment: Deployment
   readonly #timeline: Timeline
-  #runs = 0
+  readonly #launcher: Launcher
   /** The leaders when the command began. Only their turns are slow, which keeps a seed short. */
   #leaders: ReadonlyArray<Node | undefined> = []
   #ledAtStop: Array<string> = []
@@ -79,6 +79,7 @@ export class Coterie {
     this.#site = site
     this.#deployment = deployment
     this.#timeline = timeline
+    this.#launcher = new Launcher(site.job.coterie, site.job.folder)
     site.write("restart.sh", askManager)
     createServer((socket) =>
       socket
@@ -104,31 +105,17 @@ export class Coterie {
   /** Starts the agents, if any, and waits until they have a leader. */
   async startAgents(): Promise<void> {
     const { entries, kind, login, systemLogin, withAgent } = this.#deployment
-    const peers = withAgent.map((node) => ({ id: node.name, address: `http://${peerOf(node)}` }))
-    const membership = { keys: [randomBytes(32).toString("base64")], peers }
+    const configOf = clusterOf(withAgent.map(addressesOf))
     for (const node of withAgent) {
       const servers = entries.length > 1 ? entries.map((entry) => this.#urlOf(entry)) : undefined
-      const config = {
-        cluster: "trial",
-        node: {
-          id: node.name,
-          stateFolder: `${node.data}-agent`,
-          ...(this.by === "zone" && { zone: node.host.zone })
-        },
-        peer: { listen: peerOf(node) },
-        api: { ops: opsOf(node) },
-        membership,
+      const config = configOf(addressesOf(node), {
+        node: { stateFolder: `${node.data}-agent`, ...(this.by === "zone" && { zone: node.host.zone }) },
         decommission: { enabled: true },
         ...(this.#site.has("acting-agents") && actingOn(kind)),
         drain: { readinessDelay: "100ms" },
         backend: { kind, url: this.#urlOf(node), servers, ...login, system: systemLogin, tls: this.#tls }
-      }
-      // JSON is YAML.
-      this.#spawn(`agent-${node.name}`, [
-        "agent",
-        "-c",
-        this.#site.write(`${node.name}.yaml`, JSON.stringify(config))
-      ])
+      })
+      this.#launcher.agent(node.name, config)
     }
     for (const node of withAgent) await retry(() => httpAnswer(`http://${opsOf(node)}/health/ready`))
     if (this.agent !== undefined)
@@ -141,12 +128,13 @@ export class Coterie {
     await beIdle?.()
     this.#leaders = await Promise.all(groups.map((group) => leaderOf(group).catch(() => undefined)))
     this.#ledAtStop = []
-    const child = this.#spawn(`${++this.#runs}-${name}`, [name, ...this.#accessFor(name), ...words])
-    const { isThrottled = false } = this.#site.job.plan
+    const { folder: directory, plan } = this.#site.job
+    const child = this.#launcher.run([name, ...this.#accessFor(name), ...words], { directory })
+    const { isThrottled = false } = plan
     if (isThrottled) void throttle(child)
     const command = [name, ...words].join(" ")
     this.#timeline.note(`$ coterie ${command}`)
-    const printed = () => readFileSync(child.spec.logPath, "utf8").trim()
+    const printed = () => child.printed().trim()
     if (interruption !== undefined) {
       while (child.exit === undefined && printed() === "") await pause(20)
       const at = performance.now() + interruption.afterMillis
@@ -200,14 +188,5 @@ export class Coterie {
 
   #urlOf(node: Node): string {
     return `${this.#deployment.scheme}://${node.address()}`
-  }
-
-  #spawn(id: string, words: ReadonlyArray<string>): EngineProcess {
-    const { coterie, folder } = this.#site.job
-    // The condition lets `--program` name the `bin.ts` of another checkout.
-    const command = [process.execPath, "--conditions=@coterie/source", coterie, ...words] as const
-    const child = new EngineProcess({ id, command, directory: folder, logPath: join(folder, `${id}.log`) })
-    child.start()
-    return child
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import type { Outcome } from "./core/brokenDemands.ts"
 import type { Plan, Step } from "./core/planSeed.ts"
 import { isSound } from "./core/settings.ts"

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises"
 
 import { demand } from "../diagnosis/Engine.ts"
+import { gapsBetween } from "../harness/latencies.ts"
 import { type Group, leaderOf, membersOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"
 
@@ -32,8 +33,7 @@ export class Writers {
 
   /** For how long the usual client has waited since then, by `performance.now()`. */
   pausedSince(start: number): number {
-    const times = [start, ...this.#times.filter((time) => time > start), performance.now()]
-    const gaps = times.map((time, index) => time - (times[index - 1] ?? time))
+    const gaps = gapsBetween(this.#times, start, performance.now())
     return gaps.filter((gap) => gap > gapMillis).reduce((sum, gap) => sum + gap, 0)
   }
 

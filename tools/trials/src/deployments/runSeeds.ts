@@ -1,14 +1,12 @@
 /** Runs plans, several at once, and reduces those that fail. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join, resolve } from "node:path"
+import { rmSync } from "node:fs"
+import { resolve } from "node:path"
 
 import { requireVersions } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import { bundleAgent } from "../harness/bundleAgent.ts"
-import { bundleProgram } from "../harness/bundleProgram.ts"
-import { runIsolated } from "../harness/runIsolated.ts"
+import { makeRunner } from "../harness/runPlans.ts"
 import { brokenDemands, type Outcome, type Violation } from "./core/brokenDemands.ts"
 import type { Plan } from "./core/planSeed.ts"
 import type { EngineName } from "./core/settings.ts"
@@ -58,52 +56,44 @@ export const serversOf = (engine: EngineName): ReadonlyArray<string | undefined>
     .flatMap((name) => requireVersions(name, "the trial of deployments"))
     .map(({ program }) => program)
 
+const violations = ({ outcomes }: History, { settings }: Plan): ReadonlyArray<Violation> =>
+  outcomes.flatMap((outcome) => brokenDemands(outcome, settings))
+
 const docs = resolve(import.meta.dirname, "../../../../docs")
 
 /** Gives the results in the order of the plans. */
 export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
   const coterie = options.program ?? (yield* bundleAgent)
-  const seedProcess = yield* bundleProgram(new URL("seedProcess.ts", import.meta.url))
-
-  const run = Effect.fnUntraced(function* (plan: Plan): Effect.fn.Return<SeedResult> {
-    const start = performance.now()
-    const folder = mkdtempSync(join(tmpdir(), `coterie-deployments-${plan.engine}-${plan.seed}-`))
-    const servers = serversOf(plan.engine).map((program) => program ?? "false")
-    const job: SeedJob = { plan, servers, coterie, docs, folder }
-    const log = yield* runIsolated([process.execPath, seedProcess, JSON.stringify(job)], folder)
-    const file = join(folder, "history.json")
-    const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
-    const { leftBehind, outcomes = [], writes = 0 } = history ?? {}
-    const broken = outcomes.flatMap((outcome) => brokenDemands(outcome, plan.settings))
-    const unfinished = history === undefined ? log || "it timed out" : undefined
-    return {
-      plan,
-      outcomes,
-      writes,
-      leftBehind,
-      broken,
-      unfinished,
-      folder,
-      seconds: (performance.now() - start) / 1000
-    }
+  const runPlan = yield* makeRunner<Plan, History>({
+    trial: "deployments",
+    seedProcess: new URL("seedProcess.ts", import.meta.url),
+    prepare: (plan, folder) => {
+      const servers = serversOf(plan.engine).map((program) => program ?? "false")
+      return { job: { plan, servers, coterie, docs, folder } satisfies SeedJob }
+    },
+    judge: (history, plan) => violations(history, plan).map(({ demand }) => demand)
   })
 
   const reduce = Effect.fnUntraced(function* (plan: Plan, { demand }: Violation) {
     let reduced = plan
     for (const setting of plan.settings) {
       const fewer = { ...reduced, settings: reduced.settings.filter((other) => other !== setting) }
-      const { broken, folder } = yield* run(fewer)
+      const { failures, folder } = yield* runPlan(fewer, true)
       rmSync(folder, { recursive: true })
-      if (broken.some((violation) => violation.demand === demand)) reduced = fewer
+      if (failures.includes(demand)) reduced = fewer
     }
     return reduced
   })
 
   const judge = Effect.fnUntraced(function* (plan: Plan) {
-    const first = yield* run(plan)
+    const { failures, history, ...run } = yield* runPlan(plan, options.keeps)
+    const first: SeedResult =
+      history === undefined
+        ? { ...run, outcomes: [], writes: 0, broken: [], unfinished: failures[0] }
+        : { ...run, ...history, broken: violations(history, plan), unfinished: undefined }
     const [violation] = options.reduces ? first.broken : []
-    const result = violation === undefined ? first : { ...first, reduced: yield* reduce(plan, violation) }
-    if (hasPassed(result) && options.keeps !== true) rmSync(result.folder, { recursive: true })
+    const result: SeedResult =
+      violation === undefined ? first : { ...first, reduced: yield* reduce(plan, violation) }
     options.onResult?.(result)
     return result
   })

@@ -1,7 +1,8 @@
 /** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
 import { join } from "node:path"
 
-import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { recordHistory } from "../harness/recordHistory.ts"
+import { Timeline } from "../harness/Timeline.ts"
 import { brokenDemands, type Outcome } from "./core/brokenDemands.ts"
 import { Coterie } from "./Coterie.ts"
 import { engines } from "./engines/engines.ts"
@@ -34,11 +35,5 @@ const runSeed = async (site: Site): Promise<History> => {
   return history()
 }
 
-try {
-  const site = new Site(JSON.parse(process.argv[2] ?? "") as SeedJob)
-  site.write("history.json", JSON.stringify(await runSeed(site)))
-} catch (error) {
-  console.error(String(error))
-}
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+const job = JSON.parse(process.argv[2] ?? "") as SeedJob
+await recordHistory(job.folder, () => runSeed(new Site(job)))

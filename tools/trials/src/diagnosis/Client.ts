@@ -1,7 +1,7 @@
 /** The truth: a client that keeps writing and reading every part of the data, through any server that lets it. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import type { Round } from "./core/History.ts"
 import type { Access, Servers } from "./Engine.ts"
 

@@ -1,11 +1,12 @@
 /** Coterie as an operator meets it: `coterie check`, agents with their `/v1/status`, and `coterie ok-to-stop`. */
-import { randomBytes } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 import type { Finding } from "@coterie/election"
-import { EngineProcess, httpAnswer } from "@coterie/tools-engines"
+import { httpAnswer } from "@coterie/tools-engines"
 
+import { clusterOf } from "../harness/clusterOf.ts"
+import { Launcher } from "../harness/Launcher.ts"
 import type { Look, Stop } from "./core/History.ts"
 import type { Engine, Servers, Way } from "./Engine.ts"
 import { runCommand } from "./runCommand.ts"
@@ -32,18 +33,22 @@ interface Report extends Partial<StopReport> {
 }
 
 const opsAddress = (index: number) => `127.0.0.1:${7480 + 10 * index}`
-const peerAddress = (index: number) => `127.0.0.1:${7481 + 10 * index}`
+const addressesOf = (index: number) => ({
+  id: `a${index + 1}`,
+  ops: opsAddress(index),
+  peer: `127.0.0.1:${7481 + 10 * index}`
+})
 
 /** The `coterie` program, for one cluster. */
 export class Coterie {
-  readonly #program: string
+  readonly #launcher: Launcher
   readonly #engine: Engine
   readonly #servers: Servers
   readonly #folder: string
   readonly #passwordFile: string
 
   constructor(program: string, engine: Engine, servers: Servers, folder: string) {
-    this.#program = program
+    this.#launcher = new Launcher(program, folder)
     this.#engine = engine
     this.#servers = servers
     this.#folder = folder
@@ -54,20 +59,11 @@ export class Coterie {
   /** Starts an agent beside each of these servers. The trial asks the first. */
   startAgents(beside: ReadonlyArray<Server>): void {
     const { kind, login } = this.#engine
-    const peers = beside.map((_, index) => ({ id: `a${index + 1}`, address: `http://${peerAddress(index)}` }))
-    const membership = { keys: [randomBytes(32).toString("base64")], peers }
+    const configOf = clusterOf(beside.map((_, index) => addressesOf(index)))
+    const stateFolder = join(this.#folder, "data", "agents")
     for (const [index, server] of beside.entries()) {
-      const id = `a${index + 1}`
-      const config = {
-        cluster: "trial",
-        node: {
-          id,
-          stateFolder: join(this.#folder, "data", "agents"),
-          ...(beside.length > 1 && { zone: server.zone })
-        },
-        peer: { listen: peerAddress(index) },
-        api: { ops: opsAddress(index) },
-        membership,
+      const config = configOf(addressesOf(index), {
+        node: { stateFolder, ...(beside.length > 1 && { zone: server.zone }) },
         backend: {
           kind,
           url: this.#urlOf(server),
@@ -75,12 +71,8 @@ export class Coterie {
           ...(login === "system" && { system: { username: "sys", password } }),
           ...(server.tls !== undefined && { tls: { ca: server.tls.certificate } })
         }
-      }
-      const file = join(this.#folder, `${id}.yaml`)
-      // JSON is YAML.
-      writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
-      const command = [process.execPath, this.#program, "agent", "-c", file] as const
-      new EngineProcess({ id, command, logPath: join(this.#folder, `${id}.log`) }).start()
+      })
+      this.#launcher.agent(config.node.id, config)
     }
   }
 
@@ -132,8 +124,7 @@ export class Coterie {
   async #run(words: ReadonlyArray<string>, within: ReadonlyArray<string> = []): Promise<Verdict> {
     const { code, stderr, stdout } = await runCommand([
       ...within,
-      process.execPath,
-      this.#program,
+      ...this.#launcher.words,
       ...words,
       "--json"
     ])

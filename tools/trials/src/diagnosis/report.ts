@@ -1,28 +1,21 @@
 /** What the trial prints. */
 import { markdownTable } from "../harness/table.ts"
 import { scoresOf } from "./core/score.ts"
-import type { SeedResult } from "./runSeeds.ts"
+import type { Result } from "./runSeeds.ts"
 
 /** A line for the seed, and one for each demand that it broke. */
-export const describeSeed = ({
-  broken,
-  engine,
-  folder,
-  history,
-  scene,
-  seconds,
-  seed
-}: SeedResult): string => {
-  const faults = (history === undefined ? [] : scoresOf(history)).map(
+export const describeSeed = ({ failures, folder, history, plan, seconds }: Result): string => {
+  const { engine, scene, seed } = plan
+  const faults = (history ? scoresOf(history) : []).map(
     ({ byCoterie, byOwnTools, fault }) =>
       `${fault} (check ${byCoterie ? "names" : "misses"} it, own tools ${byOwnTools ? "name" : "miss"} it)`
   )
-  const head = `${engine} ${scene ?? `seed ${seed}`} ${broken.length === 0 ? "passed" : "FAILED"} in ${seconds.toFixed(0)} s: ${faults.join(" + ")}`
-  return [head, ...broken, ...(broken.length === 0 ? [] : [`logs: ${folder}`])].join("\n  ")
+  const head = `${engine} ${scene?.name ?? `seed ${seed}`} ${failures.length === 0 ? "passed" : "FAILED"} in ${seconds.toFixed(0)} s: ${faults.join(" + ")}`
+  return [head, ...failures, ...(failures.length === 0 ? [] : [`logs: ${folder}`])].join("\n  ")
 }
 
 /** A row for each engine, and their sum. */
-export const tableOf = (results: ReadonlyArray<SeedResult>): string =>
+export const tableOf = (results: ReadonlyArray<Result>): string =>
   markdownTable(
     [
       "engine",
@@ -35,7 +28,7 @@ export const tableOf = (results: ReadonlyArray<SeedResult>): string =>
       "stops: yes",
       "stops: no"
     ],
-    [...Map.groupBy(results, ({ engine }) => engine), ["all", results] as const].map(([engine, seeds]) => {
+    [...Map.groupBy(results, ({ plan }) => plan.engine), ["all", results] as const].map(([engine, seeds]) => {
       const histories = seeds.flatMap(({ history }) => history ?? [])
       const scores = histories.flatMap(scoresOf)
       const stops = histories.flatMap((history) => history.stops)
@@ -48,7 +41,7 @@ export const tableOf = (results: ReadonlyArray<SeedResult>): string =>
         stops.filter(({ answer }) => answer?.isOk === true),
         stops.filter(({ answer }) => answer?.isOk === false)
       ]
-      const passed = `${seeds.filter(({ broken }) => broken.length === 0).length} of ${seeds.length}`
+      const passed = `${seeds.filter(({ failures }) => failures.length === 0).length} of ${seeds.length}`
       return [engine, passed].concat(counted.map(({ length }) => String(length)))
     })
   )

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises"
 import type { Finding } from "@coterie/election"
 import type { TlsFiles } from "@coterie/tools-engines"
 
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import { Client } from "./Client.ts"
 import { expectsService, failedFor, names, outageMillis, recoveryMillis } from "./core/brokenDemands.ts"
 import type { History, Injected, Look, LookAtHurt, Remedy, Stop } from "./core/History.ts"

@@ -1,6 +1,5 @@
-/** Runs seeds, several at once. Each has its own namespaces for network, mounts and processes, so it reaches nothing else and leaves nothing behind. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
+/** Runs seeds, several at once. */
+import { mkdirSync } from "node:fs"
 import { dirname, join } from "node:path"
 
 import { locate, locateCompanion, requireVersions, selfSignedFor } from "@coterie/tools-engines"
@@ -8,8 +7,7 @@ import type { TlsFiles } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import { bundleAgent } from "../harness/bundleAgent.ts"
-import { bundleProgram } from "../harness/bundleProgram.ts"
-import { runIsolated } from "../harness/runIsolated.ts"
+import { runPlans, type SeedResult } from "../harness/runPlans.ts"
 import { brokenDemands } from "./core/brokenDemands.ts"
 import type { History } from "./core/History.ts"
 import { type EngineName, engines } from "./engines/engines.ts"
@@ -28,18 +26,10 @@ export interface SeedJob {
   readonly scene?: { readonly name: string; readonly to: string } | undefined
 }
 
-/** How a seed ended. */
-export interface SeedResult {
-  readonly engine: EngineName
-  readonly seed: number
-  readonly scene?: string | undefined
-  readonly seconds: number
-  /** Absent for a scene, and if the seed could not be run to its end; `broken` then says why. */
-  readonly history: History | undefined
-  readonly broken: ReadonlyArray<string>
-  /** Holds the logs. It is kept only if something is broken. */
-  readonly folder: string
-}
+type Plan = Pick<SeedJob, "engine" | "scene" | "seed" | "server">
+
+/** The history of a scene is null. */
+export type Result = SeedResult<Plan, History | null>
 
 /** What to run. */
 export interface TrialOptions {
@@ -50,7 +40,7 @@ export interface TrialOptions {
   readonly program?: string | undefined
   /** Records the scenes whose names match into a folder for each engine, and runs no seeds. */
   readonly record?: { readonly scenes: RegExp; readonly folder: string } | undefined
-  readonly onResult?: (result: SeedResult) => void
+  readonly onResult?: (result: Result) => void
 }
 
 /** The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after a kill. */
@@ -63,26 +53,25 @@ export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
     .flatMap(({ program }) => program ?? [])
     .slice(engine === "nats" ? -1 : 0)
 
-const jobsOf = (engine: EngineName, { record, seeds }: TrialOptions) => {
+const plansOf = (engine: EngineName, { record, seeds }: TrialOptions) => {
   const versions = serversOf(engine)
-  const job = (seed: number, scene?: SeedJob["scene"]) => ({
+  const plan = (seed: number, scene?: SeedJob["scene"]) => ({
     engine,
     seed,
     scene,
     server: versions[seed % versions.length] ?? engine
   })
-  if (record === undefined) return seeds.map((seed) => job(seed))
+  if (record === undefined) return seeds.map((seed) => plan(seed))
   const to = join(record.folder, engine)
   mkdirSync(to, { recursive: true })
   return scenesOf(engines[engine]).flatMap(({ name }, index) =>
-    record.scenes.test(name) ? [job(index + 1, { name, to })] : []
+    record.scenes.test(name) ? [plan(index + 1, { name, to })] : []
   )
 }
 
 /** Gives the results by seed and engine. Seeds take turns between an engine's versions. */
 export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
   const coterie = options.program ?? (yield* bundleAgent)
-  const seedProcess = yield* bundleProgram(new URL("seedProcess.ts", import.meta.url))
   const certificate = Effect.map(
     selfSignedFor(
       [1, 2, 3, 4, 5, 6].map((host) => `127.0.1.${host}`),
@@ -99,36 +88,19 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     process.env["PATH"],
     ...clients.flatMap((client) => (client === undefined ? [] : dirname(client)))
   ].join(":")
-  const jobs = options.engines.flatMap((engine) => jobsOf(engine, options))
-  const runJob = Effect.fnUntraced(function* ({ engine, scene, seed, server }: (typeof jobs)[number]) {
-    const start = performance.now()
-    const folder = mkdtempSync(join(tmpdir(), `coterie-diagnosis-${engine}-${seed}-`))
-    const job: SeedJob = { engine, seed, server, coterie, folder, trusted, untrusted, scene }
-    const log = yield* runIsolated(
-      [`PATH=${path}`, process.execPath, seedProcess, JSON.stringify(job)],
-      folder
-    )
-    const file = join(folder, "history.json")
-    const isFinished = existsSync(file)
-    const history =
-      isFinished && scene === undefined ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
-    const broken = history ? brokenDemands(history) : isFinished ? [] : [`unfinished: ${log}`]
-    if (broken.length === 0) rmSync(folder, { recursive: true })
-    const result: SeedResult = {
-      engine,
-      seed,
-      scene: scene?.name,
-      seconds: (performance.now() - start) / 1000,
-      history,
-      broken,
-      folder
+  const plans = options.engines
+    .flatMap((engine) => plansOf(engine, options))
+    .toSorted((a, b) => a.seed - b.seed)
+  return yield* runPlans<Plan, History | null>(
+    { ...options, plans },
+    {
+      trial: "diagnosis",
+      seedProcess: new URL("seedProcess.ts", import.meta.url),
+      prepare: (plan, folder) => ({
+        job: { ...plan, coterie, folder, trusted, untrusted } satisfies SeedJob,
+        variables: [`PATH=${path}`]
+      }),
+      judge: (history) => (history === null ? [] : brokenDemands(history))
     }
-    options.onResult?.(result)
-    return result
-  })
-  return yield* Effect.forEach(
-    jobs.toSorted((a, b) => a.seed - b.seed),
-    runJob,
-    { concurrency: options.parallel }
   )
 }, Effect.scoped)

@@ -1,8 +1,8 @@
 /** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
-import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { recordHistory } from "../harness/recordHistory.ts"
+import { Timeline } from "../harness/Timeline.ts"
 import { planSeed } from "./core/planSeed.ts"
 import { Coterie } from "./Coterie.ts"
 import type { Servers } from "./Engine.ts"
@@ -44,15 +44,9 @@ const withAgent = needsZones && !engine.hasZones ? servers : [servers[0]]
 const timeline = new Timeline(join(folder, "timeline.log"))
 timeline.note(`${job.server}, hosts ${hosts}, zones ${zones}, agents: ${withAgent.length}`)
 const coterie = new Coterie(job.coterie, engine, servers, folder)
-try {
-  const parts = { engine, plan, servers, coterie, withAgent, untrusted, timeline }
-  const result =
-    scene === undefined || job.scene === undefined
-      ? await runSeed(parts)
-      : await recordScene(parts, scene, { folder, to: job.scene.to }).then(() => "recorded")
-  writeFileSync(join(folder, "history.json"), JSON.stringify(result))
-} catch (error) {
-  console.error(String(error))
-}
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+const parts = { engine, plan, servers, coterie, withAgent, untrusted, timeline }
+await recordHistory(folder, () =>
+  scene === undefined || job.scene === undefined
+    ? runSeed(parts)
+    : recordScene(parts, scene, { folder, to: job.scene.to }).then(() => null)
+)

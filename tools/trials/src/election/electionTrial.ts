@@ -2,8 +2,6 @@
  * Real processes elect a leader that keeps writing two fenced resources, a SQLite row and a key of etcd, while it is stopped, killed, cut off
  * from its peers, or restarted. What comes of it is read from what the resources themselves recorded.
  */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setTimeout as delay } from "node:timers/promises"
 
@@ -11,6 +9,7 @@ import { startEtcdCluster } from "@coterie/tools-engines"
 import { startWan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
+import { tempDirectory } from "../harness/directories.ts"
 import { startContenders } from "./contenderCluster.ts"
 import { FencedKey } from "./fencedKey.ts"
 import { type Attempt, FencedRow, fencingViolations } from "./fencedRow.ts"
@@ -63,10 +62,7 @@ const startResources = Effect.fnUntraced(function* (place: {
   readonly underlayAddress: string
   readonly namespace: string
 }) {
-  const folder = yield* Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-trial-"))),
-    (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
-  )
+  const folder = yield* tempDirectory("trial")
   const { address: host, namespace, underlayAddress: controlHost } = place
   const { nodes } = yield* startEtcdCluster({ placements: [{ host, controlHost, namespace }] })
   const key = new FencedKey(nodes[0]?.url ?? "")

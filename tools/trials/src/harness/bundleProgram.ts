@@ -1,21 +1,18 @@
 /** A program as a bundle. It starts several times as fast as its sources, and a long run keeps the code that it began with. */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
 import { basename, join } from "node:path"
 import { fileURLToPath } from "node:url"
 
 import { Effect, type Scope } from "effect"
 import { build, type Plugin } from "rolldown"
 
+import { tempDirectory } from "./directories.ts"
+
 /** Bundles a module, with Coterie's packages from this checkout or from another. Gives the program's path; it is removed when the scope closes. */
 export const bundleProgram = Effect.fnUntraced(function* (
   module: URL,
   checkout?: string
 ): Effect.fn.Return<string, never, Scope.Scope> {
-  const dir = yield* Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-bench-program-"))),
-    (folder) => Effect.sync(() => rmSync(folder, { recursive: true, force: true }))
-  )
+  const dir = yield* tempDirectory("bench-program")
   yield* Effect.promise(() =>
     build({
       input: fileURLToPath(module),

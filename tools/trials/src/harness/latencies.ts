@@ -30,11 +30,18 @@ export const summarize = (samples: ReadonlyArray<Sample>): Summary => {
   }
 }
 
+/** The time between each two of these ascending times. With bounds, they count from `from` and until `to`. */
+export const gapsBetween = (times: ReadonlyArray<number>, from = times[0] ?? 0, to = times.at(-1) ?? 0) =>
+  [...times.filter((time) => time > from), to].map((time, index, all) => time - (all[index - 1] ?? from))
+
+export const longestGap = (times: ReadonlyArray<number>, from?: number, to?: number): number =>
+  gapsBetween(times, from, to).reduce((longest, gap) => Math.max(longest, gap), 0)
+
 /** Longest time in ms between the ends of two consecutive successes. */
 export const longestGapMillis = (samples: ReadonlyArray<Sample>): number => {
   const ends = samples
     .filter(({ ok }) => ok)
     .map(({ latencyMillis, startMillis }) => startMillis + latencyMillis)
     .toSorted((a, b) => a - b)
-  return ends.reduce((longest, end, index) => Math.max(longest, end - (ends[index - 1] ?? end)), 0)
+  return longestGap(ends)
 }

@@ -1,15 +1,17 @@
 /** `examples/platform.ts` on the nodes of a WAN. Its etcd groups begin on the first three nodes, and the other nodes join later. */
 import { execFile } from "node:child_process"
-import { randomBytes } from "node:crypto"
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { parseArgs, promisify } from "node:util"
 
-import { EngineProcess, pollUntil } from "@coterie/tools-engines"
-import { startWan, type Wan } from "@coterie/tools-wan"
+import { pollUntil } from "@coterie/tools-engines"
+import { startWan, type Wan, type WanNode } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
+import { clusterOf } from "../harness/clusterOf.ts"
+import { Launcher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
 import { engines } from "../replicas/engines.ts"
 
 /** What the trials read of `GET /v1/replicas`. */
@@ -27,18 +29,26 @@ export const firstNodes = [0, 1, 2]
 
 export const idOf = (node: number): string => `n${node + 1}`
 
+const addressesOf = ({ address, index }: WanNode) => ({
+  id: idOf(index),
+  ops: `${address}:7480`,
+  peer: `${address}:7481`
+})
+
 /** Its agents and replicas end with the WAN. */
 export class Platform {
   /** It has a directory and a log for each node. */
   readonly directory = mkdtempSync(join(tmpdir(), "coterie-joins-"))
-  readonly #key = randomBytes(32).toString("base64")
-  readonly #agents = new Map<number, EngineProcess>()
+  readonly #configOf: ReturnType<typeof clusterOf>
+  readonly #agents = new Map<number, Program>()
   readonly #wan: Wan
-  readonly #program: ReadonlyArray<string>
+  readonly #launcher: Launcher
 
   constructor(wan: Wan, program: string) {
     this.#wan = wan
-    this.#program = [process.execPath, "--conditions=@coterie/source", resolve(program)]
+    this.#launcher = new Launcher(resolve(program), this.directory)
+    const peers = firstNodes.map((node) => addressesOf(wan.node(node)))
+    this.#configOf = clusterOf(peers, "swim")
   }
 
   /** Starts the first nodes, and waits until the groups are whole. */
@@ -52,26 +62,20 @@ export class Platform {
 
   /** `wrapper` is a command that runs the agent's command. It gets the node's id first. */
   start(node: number, wrapper: ReadonlyArray<string> = []): void {
-    const [{ directory }, id, { address, execPrefix }] = [this, idOf(node), this.#wan.node(node)]
-    const peers = firstNodes.map((one) => ({ id: idOf(one), address: `${this.#wan.node(one).address}:7481` }))
-    const config = {
-      cluster: "trial",
-      node: { id, stateFolder: id },
-      api: { ops: `${address}:7480`, allowPlaintext: true },
-      peer: { listen: `${address}:7481` },
-      membership: { mode: "swim", keys: [this.#key], peers },
+    const [{ directory }, id, place] = [this, idOf(node), this.#wan.node(node)]
+    const config = this.#configOf(addressesOf(place), {
+      node: { stateFolder: id },
+      api: { allowPlaintext: true },
       backend: { kind: "etcd" },
       replicas: { mode: "act", interval: "2s", movesPerNode: 4 },
       locality: { mode: "act", interval: "2s", persistence: "2s", settle: "2s", cooldown: "5s" }
-    }
-    const file = join(directory, `${id}.json`)
-    writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
+    })
     mkdirSync(join(directory, id), { recursive: true })
-    const prefix = wrapper.length === 0 ? [] : [...wrapper, id]
-    const command = [...execPrefix, ...prefix, ...this.#program, "agent", "--config", file] as const
-    const agent = new EngineProcess({ id, command, directory, logPath: join(directory, `${id}.log`) })
-    agent.start()
-    this.#agents.set(node, agent)
+    const within = wrapper.length === 0 ? [] : [...wrapper, id]
+    this.#agents.set(
+      node,
+      this.#launcher.agent(id, config, { directory, namespace: place.namespace, within })
+    )
   }
 
   /** The node's directory as its running agent sees it, mounts included. */
@@ -86,7 +90,7 @@ export class Platform {
 
   /** Runs a command of the agent on the first node. */
   ask(...words: ReadonlyArray<string>): Promise<string> {
-    return this.#run(...this.#program, ...words, `--endpoint=${this.#endpoint}`)
+    return this.#run(...this.#launcher.words, ...words, `--endpoint=${this.#endpoint}`)
   }
 
   /** Waits until so many nodes have replicas, every group is whole, and no move is running or planned. */

@@ -1,16 +1,16 @@
 /** Real agents beside the nodes of a trial, each in its node's network namespace, and what they say they did. */
-import { type ChildProcess, spawn } from "node:child_process"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 
 import { Decision } from "@coterie/locality"
-import { httpAnswer, pollUntil } from "@coterie/tools-engines"
+import { httpAnswer } from "@coterie/tools-engines"
 import type { WanNode } from "@coterie/tools-wan"
 import { Effect, Schema, type Scope } from "effect"
 
-const bin = fileURLToPath(new URL("../../../../packages/node-agent/src/bin.ts", import.meta.url))
+import { agentSources } from "../harness/bundleAgent.ts"
+import { type AgentAddresses, clusterOf } from "../harness/clusterOf.ts"
+import { logDirectory } from "../harness/directories.ts"
+import { type Launcher, makeLauncher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
+
 const opsPort = 7480
 const peerPort = 7481
 /** Bound for a busy machine; an idle one takes a few seconds. */
@@ -41,15 +41,11 @@ export interface TrialAgents {
  */
 export const startAgents = (
   nodes: ReadonlyArray<WanNode>,
-  settings: Readonly<Record<string, unknown>>
+  settings: Readonly<Record<string, object>>
 ): Effect.Effect<TrialAgents, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const folder = yield* Effect.acquireRelease(
-      Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-trial-"))),
-      (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
-    )
-    const fleet = new Fleet(nodes, folder, settings)
-    yield* Effect.addFinalizer(() => Effect.promise(() => fleet.stopAll()))
+    const launcher = yield* makeLauncher(agentSources, yield* logDirectory("trial"))
+    const fleet = new Fleet(nodes, launcher, settings)
     const all = nodes.map(({ index }) => index)
     yield* Effect.forEach(all, (node) => Effect.promise(() => fleet.start(node)))
     const collect = Effect.promise(() => Promise.all(all.map((node) => fleet.collect(node))))
@@ -75,36 +71,28 @@ class Fleet {
   /** Metrics of agents at their stop. */
   readonly kept: Array<string> = []
   readonly #nodes: ReadonlyArray<WanNode>
-  readonly #folder: string
-  readonly #settings: Readonly<Record<string, unknown>>
-  readonly #running = new Map<number, ChildProcess>()
+  readonly #launcher: Launcher
+  readonly #settings: Readonly<Record<string, object>>
+  readonly #running = new Map<number, Program>()
 
-  constructor(nodes: ReadonlyArray<WanNode>, folder: string, settings: Readonly<Record<string, unknown>>) {
+  constructor(nodes: ReadonlyArray<WanNode>, launcher: Launcher, settings: Readonly<Record<string, object>>) {
     this.#nodes = nodes
-    this.#folder = folder
+    this.#launcher = launcher
     this.#settings = settings
   }
 
   async start(node: number): Promise<void> {
     const place = this.#place(node)
-    const file = join(this.#folder, `${idOf(node)}.yaml`)
-    // JSON is YAML; it may hold a password.
-    writeFileSync(file, JSON.stringify(this.#configOf(place)), { mode: 0o600 })
-    const [command, ...words] = place.execPrefix
-    const agent = spawn(
-      command,
-      [...words, process.execPath, "--conditions=@coterie/source", bin, "agent", "-c", file],
-      { stdio: ["ignore", "ignore", process.env["TRIAL_LOGS"] === undefined ? "ignore" : "inherit"] }
-    )
+    const config = clusterOf(this.#nodes.map(addressesOf))(addressesOf(place), {
+      membership: { keys: undefined },
+      // The trial reads the API, and drains, from outside the namespace.
+      api: { allowPlaintext: true, allowRemoteDrain: true },
+      drain: { readinessDelay: "0s" },
+      ...this.#settings
+    })
+    const agent = this.#launcher.agent(idOf(node), config, { namespace: place.namespace })
     this.#running.set(node, agent)
-    await pollUntil(
-      async () => {
-        const starts = agent.exitCode === null && (await this.#ask(node, "/health/startup")) === ""
-        return starts ? `the agent of ${idOf(node)} has not started` : undefined
-      },
-      { timeoutMillis: startMillis, intervalMillis: 200 }
-    )
-    if (agent.exitCode !== null) throw new Error(`the agent of ${idOf(node)} ended with ${agent.exitCode}`)
+    await agent.started(async () => (await this.#ask(node, "/health/startup")) !== "", startMillis)
   }
 
   async stop(node: number): Promise<void> {
@@ -113,11 +101,7 @@ class Fleet {
     await this.collect(node)
     this.kept.push(await this.metrics(node))
     this.#running.delete(node)
-    await end(agent)
-  }
-
-  async stopAll(): Promise<void> {
-    await Promise.all([...this.#running.values()].map(end))
+    await agent.stop(10_000)
   }
 
   async drain(node: number): Promise<void> {
@@ -159,36 +143,13 @@ class Fleet {
   #url(node: number): string {
     return `http://${this.#place(node).underlayAddress}:${opsPort}`
   }
-
-  #configOf({ address, index, underlayAddress }: WanNode) {
-    return {
-      cluster: "trial",
-      node: { id: idOf(index), stateFolder: join(this.#folder, "state") },
-      peer: { listen: `${address}:${peerPort}` },
-      membership: {
-        peers: this.#nodes.map((node) => ({
-          id: idOf(node.index),
-          address: `http://${node.address}:${peerPort}`
-        }))
-      },
-      // The trial reads the API, and drains, from outside the namespace.
-      api: { ops: `${underlayAddress}:${opsPort}`, allowPlaintext: true, allowRemoteDrain: true },
-      drain: { readinessDelay: "0s" },
-      ...this.#settings
-    }
-  }
 }
 
 /** A node's name, for people. */
 export const idOf = (node: number): string => `n${node + 1}`
 
-const end = (agent: ChildProcess): Promise<void> =>
-  new Promise((resolve) => {
-    if (agent.exitCode !== null || agent.signalCode !== null) return resolve()
-    const hard = setTimeout(() => agent.kill("SIGKILL"), 10_000)
-    agent.once("exit", () => {
-      clearTimeout(hard)
-      resolve()
-    })
-    agent.kill("SIGTERM")
-  })
+const addressesOf = ({ address, index, underlayAddress }: WanNode): AgentAddresses => ({
+  id: idOf(index),
+  ops: `${underlayAddress}:${opsPort}`,
+  peer: `${address}:${peerPort}`
+})

@@ -1,10 +1,5 @@
 /** Says how old an answer was. Writer and readers share one process, and only the judge compares their times. */
-
-/** A write that was acknowledged. Values and times both rise. */
-export interface Acknowledged {
-  readonly value: number
-  readonly atMillis: number
-}
+import type { Acknowledged } from "../harness/keepRaising.ts"
 
 /** A read that was answered. */
 export interface Answer {

@@ -4,12 +4,13 @@ import { readFileSync } from "node:fs"
 import { openReads, type ReadsOptionsInput } from "@coterie/locality"
 import { type EngineNode, startHaproxy } from "@coterie/tools-engines"
 import { startWan, type Wan } from "@coterie/tools-wan"
-import { Effect, Latch, Schedule } from "effect"
+import { Effect, Schedule } from "effect"
 
+import { type Acknowledged, keepRaising } from "../harness/keepRaising.ts"
 import { startAgents } from "../placement/agents.ts"
 import type { ReadsEngine } from "./engines.ts"
 import { far, faultsOn, useReno } from "./faults.ts"
-import { type Acknowledged, judge } from "./judge.ts"
+import { judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
 import { delayedMillis, describeSpeed, type ReadsReport, servedMin } from "./report.ts"
 import { measureSpeed } from "./speed.ts"
@@ -31,7 +32,7 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   if (near === undefined || farNode === undefined) return yield* Effect.die("the trial needs three nodes")
   const lead = (node: number) => Effect.asVoid(untilLeads(engine, nodes[node] ?? near, nodes))
   yield* lead(0)
-  const { withoutWrites, writes } = yield* startWriter(engine, near.url)
+  const { withoutWrites, writes } = yield* keepRaising(() => engine.write(near.url), "50 millis")
   const proxyUrl = yield* startProxy(engine, wan, farNode)
   const store = `${engine.name}:${farNode.url}`
   const reads = yield* scopedReads({ store })
@@ -143,22 +144,6 @@ const untilLeads = (engine: ReadsEngine, node: EngineNode, nodes: ReadonlyArray<
       (leads) => leads
     )
   )
-
-/** Writes about ten times a second until the scope closes. */
-const startWriter = Effect.fnUntraced(function* (engine: ReadsEngine, url: string) {
-  const writes: Array<Acknowledged> = []
-  const isWriting = Latch.makeUnsafe(true)
-  const write = Effect.tryPromise(async () => {
-    const value = await engine.write(url)
-    writes.push({ value, atMillis: performance.now() })
-  })
-  yield* isWriting
-    .whenOpen(Effect.ignore(write))
-    .pipe(Effect.delay("50 millis"), Effect.forever, Effect.forkScoped)
-  const withoutWrites = (effect: Effect.Effect<unknown>) =>
-    Effect.all([isWriting.close, effect, isWriting.open])
-  return { writes, withoutWrites }
-})
 
 /** An agent beside the far node, and HAProxy with the manual's configuration, without its backup servers. */
 const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, farNode: EngineNode) {

@@ -4,9 +4,11 @@ import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { promisify } from "node:util"
 
-import { EngineProcess, httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
+import { httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
+import { Launcher } from "../harness/Launcher.ts"
+import type { Program } from "../harness/Program.ts"
 import { type LeadersReport, watchLeaders } from "./watchLeaders.ts"
 
 /** Waits for a condition of the trial, for two minutes at most. */
@@ -35,15 +37,17 @@ const firstFreePort = async (): Promise<number> => {
 
 /** Agents and commands, as processes of the bundled program. */
 export class Agents {
-  readonly #program: string
+  readonly #launcher: Launcher
+  readonly #place: { readonly within: ReadonlyArray<string> }
   readonly #directory: string
-  readonly #agents = new Map<string, { readonly process: EngineProcess; readonly url: string }>()
-  readonly #commands: Array<EngineProcess> = []
+  readonly #agents = new Map<string, { readonly process: Program; readonly url: string }>()
+  readonly #commands: Array<Program> = []
   #watch: ReturnType<typeof watchLeaders> | undefined
 
   /** Files go to `directory`. */
   constructor(program: string, directory: string) {
-    this.#program = program
+    this.#launcher = new Launcher(program, directory)
+    this.#place = { within: [`STATE_DIRECTORY=${join(directory, "state")}`] }
     this.#directory = directory
   }
 
@@ -122,18 +126,14 @@ export class Agents {
   /** Starts a command at an agent that the command does not name. */
   begin(line: string): { readonly printed: () => string; readonly ended: () => Promise<string | undefined> } {
     const words = line.split(" ")
-    const command = this.#spawn(`command-${this.#commands.length}`, [
-      ...words,
-      `--endpoint=${this.#endpoint(words)}`
-    ])
+    const command = this.#launcher.run([...words, `--endpoint=${this.#endpoint(words)}`], this.#place)
     this.#commands.push(command)
-    const printed = () => readFileSync(command.spec.logPath, "utf8")
     const ended = () =>
       until(`the end of coterie ${line}`, () => command.exit !== undefined).then(
         () => command.exit,
         () => undefined
       )
-    return { printed, ended }
+    return { printed: command.printed, ended }
   }
 
   /** Runs a command to its end, which must have this exit code. Returns what it printed. */
@@ -146,7 +146,7 @@ export class Agents {
 
   /** Ends the watch on the agents' leadership. */
   async report(): Promise<AgentsReport> {
-    const printed = this.#commands.flatMap(({ spec }) => readFileSync(spec.logPath, "utf8").split("\n"))
+    const printed = this.#commands.flatMap((command) => command.printed().split("\n"))
     const chores = printed.filter((line) => /^ +\d+\. .*(restart|membership\.peers)/.test(line)).length
     return { twoLeaders: 0, leaderlessMillis: 0, ...(await this.#watch?.stop()), chores }
   }
@@ -154,30 +154,18 @@ export class Agents {
   /** Ends every process. */
   async close(): Promise<void> {
     await this.#watch?.stop()
-    const agents = [...this.#agents.values()].map(({ process }) => process)
-    await Promise.all([...agents, ...this.#commands].map((process) => process.kill()))
+    await this.#launcher.killAll()
   }
 
   async #startAgent(id: string): Promise<void> {
     const file = this.#path(`coterie-${id}.yaml`)
     const url = `http://${/ops: "?([\d.:]+)/.exec(readFileSync(file, "utf8"))?.[1]}`
-    const started = this.#spawn(`agent-${id}`, ["agent", "-c", file])
-    this.#agents.set(id, { process: started, url })
+    this.#agents.set(id, { process: this.#launcher.agent(id, file, this.#place), url })
     await this.#answering(url)
   }
 
-  #spawn(id: string, words: ReadonlyArray<string>): EngineProcess {
-    const spawned = new EngineProcess({
-      id,
-      command: ["env", `STATE_DIRECTORY=${this.#path("state")}`, process.execPath, this.#program, ...words],
-      logPath: this.#path(`${id}.log`)
-    })
-    spawned.start()
-    return spawned
-  }
-
   async #shell(line: string): Promise<string> {
-    const script = `coterie() { "${process.execPath}" "${this.#program}" "$@"; }; ${line}`
+    const script = `coterie() { "${this.#launcher.words.join('" "')}" "$@"; }; ${line}`
     return (await promisify(execFile)("sh", ["-c", script], { cwd: this.#directory })).stdout
   }
 

@@ -1,11 +1,10 @@
 /** One machine of the platform. It runs `examples/platform.ts` unchanged. */
 import { execFileSync } from "node:child_process"
-import { randomBytes } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { EngineProcess, pollUntil } from "@coterie/tools-engines"
-
+import { clusterOf } from "../harness/clusterOf.ts"
+import { Program } from "../harness/Program.ts"
 import { agentVoters, type EngineName, replaceAfterMs } from "./core/planSeed.ts"
 import { Disk } from "./Disk.ts"
 import { ask } from "./engines.ts"
@@ -25,21 +24,14 @@ export interface Site {
 const ipOf = (node: string): string => `127.0.1.${node.slice(1)}`
 const [apiPort, peerPort] = [7480, 7481]
 
-const key = randomBytes(32).toString("base64")
+const addressesOf = (id: string) => ({ id, ops: `${ipOf(id)}:${apiPort}`, peer: `${ipOf(id)}:${peerPort}` })
+const configOf = clusterOf(agentVoters.map(addressesOf), "swim")
 
 const shortWaits = { interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" }
 
-const configOf = (id: string, { engine, hasDefaultSettings = false }: Site) => ({
-  cluster: "trial",
-  node: { id, stateFolder: id },
-  api: { ops: `${ipOf(id)}:${apiPort}` },
-  peer: { listen: `${ipOf(id)}:${peerPort}` },
-  membership: {
-    mode: "swim",
-    ...(!hasDefaultSettings && { profile: "local" }),
-    keys: [key],
-    peers: agentVoters.map((voter) => ({ id: voter, address: `${ipOf(voter)}:${peerPort}` }))
-  },
+const sectionsOf = (id: string, { engine, hasDefaultSettings = false }: Site) => ({
+  node: { stateFolder: id },
+  membership: hasDefaultSettings ? {} : { profile: "local" },
   backend: { kind: engine },
   decommission: { enabled: true },
   replicas: { mode: "act", ...(!hasDefaultSettings && shortWaits) },
@@ -52,7 +44,7 @@ export class Node {
   readonly url: string
   readonly disk: Disk
   isDrained = false
-  readonly #agent: EngineProcess
+  readonly #agent: Program
   /** Marks the packets of its processes. */
   readonly #user: number
   /** Each start of the agent begins a process group, which the replicas that it starts belong to. */
@@ -64,9 +56,9 @@ export class Node {
     this.#user = 7000 + Number(id.slice(1))
     this.disk = new Disk(join(site.data, id), this.#user, { ip: ipOf(id), port: apiPort })
     const config = join(site.data, `${id}.json`)
-    writeFileSync(config, JSON.stringify(configOf(id, site)), { mode: 0o600 })
+    writeFileSync(config, JSON.stringify(configOf(addressesOf(id), sectionsOf(id, site))), { mode: 0o600 })
     const asUser = `setpriv --reuid=${this.#user} --inh-caps=+dac_override,+fowner --ambient-caps=+dac_override,+fowner`
-    this.#agent = new EngineProcess({
+    this.#agent = new Program({
       id,
       command: ["env", ...asUser.split(" "), process.execPath, site.program, "agent", "--config", config],
       directory: site.data,
@@ -87,11 +79,7 @@ export class Node {
   async start(): Promise<void> {
     this.#agent.start()
     if (this.#agent.pid !== undefined) this.#processGroups.push(this.#agent.pid)
-    const hasStartedOrEnded = async () =>
-      this.#agent.exit === undefined ? ask(`${this.url}/health/startup`).then(() => undefined) : undefined
-    await pollUntil(hasStartedOrEnded, { timeoutMillis: 90_000, intervalMillis: 200 })
-    if (this.#agent.exit !== undefined)
-      throw new Error(`${this.id} did not start:\n${this.#agent.logTail(5)}`)
+    await this.#agent.started(() => ask(`${this.url}/health/startup`))
   }
 
   /** Kills the agent and leaves the replicas running. */

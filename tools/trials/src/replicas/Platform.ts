@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises"
 import type { Replica } from "@coterie/rebalancer"
 import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
 
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import { nodeOf, type Outage, wantedVoters } from "./core/brokenPromises.ts"
 import type { Change, Fault } from "./core/planSeed.ts"
 import { ask, type Engine, engines } from "./engines.ts"

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises"
 import type { Replica } from "@coterie/rebalancer"
 import { pollUntil } from "@coterie/tools-engines"
 
-import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../harness/Timeline.ts"
 import type { GroupHistory, MembersReading, Protected } from "./core/brokenPromises.ts"
 import { compareVoters, type Copy, lacking, valueOf } from "./core/compareVoters.ts"
 import type { Engine } from "./engines.ts"

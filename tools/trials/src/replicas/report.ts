@@ -1,8 +1,8 @@
 /** What the trial prints. */
+import type { SeedResult } from "../harness/runPlans.ts"
 import { markdownTable } from "../harness/table.ts"
 import { type History, necessaryMoves, pausesOf } from "./core/brokenPromises.ts"
 import type { Plan, Round } from "./core/planSeed.ts"
-import type { SeedResult } from "./runSeeds.ts"
 
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
@@ -30,7 +30,8 @@ export const describeVerdict = (
   ].join("\n")
 
 /** The seed's verdict and plan. */
-export const describeSeed = (result: SeedResult): string => describeVerdict(result, describePlan(result.plan))
+export const describeSeed = (result: SeedResult<Plan, History>): string =>
+  describeVerdict(result, describePlan(result.plan))
 
 const joinCells = ({ join }: History): ReadonlyArray<string> =>
   join === undefined
@@ -52,7 +53,7 @@ export const seedCells = ({ groups, moves, outages }: History): ReadonlyArray<st
 ]
 
 /** Two tables: the join of the fifth node, and the whole seed. */
-export const tablesOf = (results: ReadonlyArray<SeedResult>): string => {
+export const tablesOf = (results: ReadonlyArray<SeedResult<Plan, History>>): string => {
   const table = (header: ReadonlyArray<string>, cells: typeof joinCells) =>
     markdownTable(
       header,

@@ -1,11 +1,13 @@
 /** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
 import { execFileSync } from "node:child_process"
-import { chmodSync, cpSync, globSync, mkdirSync, writeFileSync } from "node:fs"
+import { chmodSync, cpSync, globSync, mkdirSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 
-import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { longestGap } from "../harness/latencies.ts"
+import { recordHistory } from "../harness/recordHistory.ts"
+import { Timeline } from "../harness/Timeline.ts"
 import { accidents, beforeAnyMove } from "./accidents.ts"
-import { type History, type Join, pausesOf } from "./core/brokenPromises.ts"
+import type { History, Join } from "./core/brokenPromises.ts"
 import { Platform, Unsettled } from "./Platform.ts"
 import type { SeedJob } from "./runSeeds.ts"
 
@@ -18,15 +20,13 @@ const measureJoin = async (platform: Platform): Promise<Join> => {
   const { firstMoveMs } = await platform.change({ kind: "join", node: "n5" })
   await platform.settle()
   const endMs = timeline.now()
-  const pauses = platform.tenants.flatMap(({ acknowledgedMs }) =>
-    pausesOf({ acknowledgedMs: [startMs, ...acknowledgedMs.filter((atMs) => atMs > startMs), endMs] }, [])
-  )
+  const pauses = platform.tenants.map(({ acknowledgedMs }) => longestGap(acknowledgedMs, startMs, endMs))
   return {
     firstMoveMs,
     settledMs: endMs - startMs,
     counts: platform.nodes.map(({ disk }) => disk.replicas.length),
     moves: platform.moves - movesBefore,
-    longestPauseMs: pauses.reduce((longest, { ms }) => Math.max(longest, ms), 0)
+    longestPauseMs: Math.max(...pauses)
   }
 }
 
@@ -62,17 +62,18 @@ const runSeed = async (platform: Platform): Promise<History> => {
   return { groups, outages: platform.outages, join: measured, moves: platform.moves, unsettled }
 }
 
-try {
+const keepLogs = (): void => {
+  for (const log of globSync(join(data, "*/*/log")))
+    cpSync(log, join(folder, `${basename(dirname(log))}.log`))
+}
+
+process.on("exit", keepLogs)
+await recordHistory(folder, () => {
   // Each node runs as a user of its own.
   chmodSync(folder, 0o755)
   // Unlike tmpfs, ramfs takes no memory for the 128 MB that each etcd preallocates.
   mkdirSync(data)
   execFileSync("mount", ["-t", "ramfs", "ramfs", data])
   const platform = new Platform({ engine: plan.engine, program, data, logs: folder }, plan.groups, timeline)
-  writeFileSync(join(folder, "history.json"), JSON.stringify(await runSeed(platform)))
-} catch (error) {
-  console.error(String(error))
-}
-for (const log of globSync(join(data, "*/*/log"))) cpSync(log, join(folder, `${basename(dirname(log))}.log`))
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+  return runSeed(platform)
+})

@@ -1,14 +1,15 @@
 /** A cluster of one engine, perhaps with an agent beside each node, and a service manager that restarts both. */
-import { execFileSync } from "node:child_process"
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { type EngineNode, engines, freePorts, listens, locate } from "@coterie/tools-engines"
 import { Effect, Schedule } from "effect"
 
-import { makeSpawner, until } from "./commandLine.ts"
+import { clusterOf } from "../harness/clusterOf.ts"
+import { tempDirectory } from "../harness/directories.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
 import type { Cluster, Kind, Scenario } from "./scenarios.ts"
+import { until } from "./until.ts"
 
 /** How long a node is down. */
 const downTime = "1 second"
@@ -20,8 +21,7 @@ const startCluster = Effect.fnUntraced(function* ({ engine, start, upgradesFrom 
   const [now, before] = [locate(engine), upgradesFrom === undefined ? locate(engine) : upgradesFrom()]
   if (now === undefined || before === undefined)
     return yield* Effect.die(`${engine} is missing; run npm run engines:install`)
-  const folder = mkdtempSync(join(tmpdir(), "coterie-installed-"))
-  yield* Effect.addFinalizer(() => Effect.sync(() => rmSync(folder, { recursive: true })))
+  const folder = yield* tempDirectory("installed")
   const link = join(folder, engines[engine].binary)
   symlinkSync(before, link)
   const cluster = yield* start(link)
@@ -49,28 +49,6 @@ const makeRestarter = Effect.map(Effect.scope, (scope) => {
     restart: (nodes: ReadonlyArray<EngineNode>, isSlow: boolean) =>
       Effect.forEach(nodes, (node) => restartOne(node, isSlow), { concurrency: "unbounded", discard: true })
   }
-})
-
-/** Starts the agents, if any. `begin` starts a command. */
-const startCoterie = Effect.fnUntraced(function* (
-  program: string,
-  kind: Kind,
-  cluster: Cluster,
-  hasAgents: boolean
-) {
-  const spawn = yield* makeSpawner(cluster.directory)
-  const coterie = (name: string, words: ReadonlyArray<string>) =>
-    spawn(name, [process.execPath, program, ...words])
-  const { endpoint, files } = hasAgents
-    ? yield* Effect.promise(() => writeAgentFiles(program, kind, cluster))
-    : { endpoint: undefined, files: [] }
-  const agents = new Map(
-    files.map(({ id, path }) => [id, coterie(`agent-${id}`, ["agent", "-c", path]).command])
-  )
-  const access = hasAgents ? [`--endpoint=${endpoint}`] : engineFlags(kind, cluster)
-  const begin = (...[name = "", ...words]: ReadonlyArray<string>) =>
-    coterie("command", [name, ...access, ...words])
-  return { agents, begin }
 })
 
 /** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the engine. */
@@ -146,25 +124,31 @@ const engineFlags = (kind: Kind, { directory, nodes }: Cluster): ReadonlyArray<s
   return [address, "--system-username=sys", `--system-password-file=${password}`]
 }
 
-const writeAgentFiles = async (program: string, kind: Kind, { directory, nodes }: Cluster) => {
-  const keys = join(directory, "keys")
-  writeFileSync(keys, execFileSync(process.execPath, [program, "keyring", "generate"]), { mode: 0o600 })
-  const addresses = (await freePorts(2 * nodes.length)).map((port) => `127.0.0.1:${port}`)
-  const peers = nodes.map(({ id }, index) => ({ id, address: `http://${addresses[2 * index + 1]}` }))
-  const files = nodes.map(({ id, url }, index) => {
-    const configuration = {
-      cluster: "trial",
-      node: { id, stateFolder: join(directory, "state") },
-      api: { ops: addresses[2 * index] },
-      peer: { listen: addresses[2 * index + 1] },
-      membership: { keys_file: keys, peers, interval: "500ms" },
-      election: { voters: peers.slice(0, 3).map((peer) => peer.id), lease: "3s" },
-      drain: { readinessDelay: "100ms" },
-      backend: { kind, url, ...(kind === "nats" && { system: { username: "sys", password: "sys" } }) }
-    }
-    const path = join(directory, `agent-${id}.yaml`)
-    writeFileSync(path, JSON.stringify(configuration), { mode: 0o600 })
-    return { id, path }
+/** Starts the agents, if any. `begin` starts a command. */
+const startCoterie = Effect.fnUntraced(function* (
+  program: string,
+  kind: Kind,
+  cluster: Cluster,
+  hasAgents: boolean
+) {
+  const launcher = yield* makeLauncher(program, cluster.directory)
+  const ports = hasAgents ? yield* Effect.promise(() => freePorts(2 * cluster.nodes.length)) : []
+  const places = (hasAgents ? cluster.nodes : []).map(({ id, url }, index) => ({
+    id,
+    url,
+    ops: `127.0.0.1:${ports[2 * index]}`,
+    peer: `127.0.0.1:${ports[2 * index + 1]}`
+  }))
+  const configOf = clusterOf(places)
+  const sectionsOf = (url: string) => ({
+    membership: { interval: "500ms" },
+    election: { voters: places.slice(0, 3).map(({ id }) => id), lease: "3s" },
+    drain: { readinessDelay: "100ms" },
+    backend: { kind, url, ...(kind === "nats" && { system: { username: "sys", password: "sys" } }) }
   })
-  return { endpoint: addresses[0], files }
-}
+  const access = hasAgents ? [`--endpoint=${places[0]?.ops}`] : engineFlags(kind, cluster)
+  return {
+    agents: new Map(places.map((at) => [at.id, launcher.agent(at.id, configOf(at, sectionsOf(at.url)))])),
+    begin: (...[name = "", ...words]: ReadonlyArray<string>) => launcher.run([name, ...access, ...words])
+  }
+})

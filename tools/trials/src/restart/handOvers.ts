@@ -4,8 +4,9 @@ import { readFileSync } from "node:fs"
 import { type RedisSetup, type RedisSetupOptions, startRedisSetup, version } from "@coterie/tools-engines"
 import { Effect, Schedule, type Scope } from "effect"
 
-import { makeSpawner, until } from "./commandLine.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
 import { sentinelClients, writesIn } from "./sentinelClients.ts"
+import { until } from "./until.ts"
 
 const downAfterMillis = 5000
 
@@ -62,18 +63,20 @@ export const tryHandOvers = Effect.fnUntraced(function* (
   engine: RedisSetupOptions["engine"]
 ) {
   const setup = yield* startRedisSetup({ engine, topology: "sentinel", downAfterMillis })
-  const spawn = yield* makeSpawner(setup.directory)
+  const launcher = yield* makeLauncher(program, setup.directory)
   const server = `${engine.replace(/\d$/, "")} ${version(engine)}`
   const clients = sentinelClients()
   const ports = setup.sentinels.map(({ node }) => String(node.ports["client"]))
-  const coterie = (words: ReadonlyArray<string>) =>
-    spawn("command", [process.execPath, program, ...words]).ended
+  const coterie = (words: ReadonlyArray<string>) => launcher.run(words).ended
   let promotionsSeen = 0
 
   const round = Effect.fnUntraced(function* (how: HandOverReport["how"], condition: Condition) {
     const before = yield* setup.settled("any")
     yield* before.primary.command("DEL", ...clients.keys())
-    const writers = [...clients].map(([name, words]) => ({ name, run: spawn(name, [...words, ...ports]) }))
+    const writers = [...clients].map(([name, words]) => ({
+      name,
+      run: launcher.spawn(name, [...words, ...ports])
+    }))
     const moreWrites = Effect.forEach(writers, ({ name, run: { printed } }) =>
       Effect.suspend(() => {
         const { length } = printed()
@@ -91,7 +94,7 @@ export const tryHandOvers = Effect.fnUntraced(function* (
     if (how !== "Coterie") yield* until("the promotion", () => promotionsIn(setup) > promotionsSeen)
     const { primary } = yield* setup.settled("any")
     yield* moreWrites
-    yield* Effect.forEach(writers, ({ run }) => Effect.promise(() => run.command.kill()))
+    yield* Effect.forEach(writers, ({ run }) => Effect.promise(() => run.kill()))
     const unasked = Math.max(0, promotionsIn(setup) - promotionsSeen - (isAsked ? 1 : 0))
     promotionsSeen = promotionsIn(setup)
     const written = yield* Effect.forEach(writers, ({ name, run }) => readBack(primary, name, run.printed()))

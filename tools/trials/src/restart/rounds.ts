@@ -3,8 +3,8 @@ import { startWriter, version } from "@coterie/tools-engines"
 import { type Duration, Effect, Fiber, Schedule } from "effect"
 
 import { leads, runningVersion } from "./askNode.ts"
-import { until } from "./commandLine.ts"
 import type { Site } from "./Site.ts"
+import { until } from "./until.ts"
 
 /** The demands that a round has broken. */
 type Broken = ReadonlyArray<string>
@@ -50,13 +50,7 @@ const leadersOf = ({ cluster: { nodes }, scenario: { kind } }: Site): Effect.Eff
 
 /** Runs `coterie restart`, and serves its requests until it ends and no node is down. */
 const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duration.Duration) {
-  const { command, ended } = site.begin(
-    "restart",
-    "--wait=1m",
-    ...(site.scenario.flags ?? []),
-    "--",
-    ...site.command
-  )
+  const command = site.begin("restart", "--wait=1m", ...(site.scenario.flags ?? []), "--", ...site.command)
   const killing = yield* Effect.forkChild(
     killsAfter === undefined
       ? Effect.void
@@ -74,7 +68,7 @@ const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duratio
   }
   yield* Fiber.interrupt(killing)
   yield* until("the slow node", () => site.paused.size === 0)
-  const said = yield* ended
+  const said = yield* command.ended
   console.error(said)
   return { said, served, broken }
 })

@@ -3,6 +3,8 @@ import { createRequire } from "node:module"
 
 import { locatePython } from "@coterie/tools-engines"
 
+import { longestGap } from "../harness/latencies.ts"
+
 // Each adds numbers to the set of its name, 5 ms apart, and prints every acknowledged number with the time in ms.
 const ioredis = `
 const Redis = require(${JSON.stringify(createRequire(import.meta.url).resolve("ioredis"))})
@@ -38,12 +40,9 @@ export const sentinelClients = (): ReadonlyMap<string, readonly [string, ...Read
 
 /** The acknowledged numbers in a client's output, and the longest time between two of them. */
 export const writesIn = (printed: string) => {
-  const lines = Array.from(printed.matchAll(/^(\d+) (\d+)\n/gm), ([, value = "", at]) => ({
-    value,
-    at: Number(at)
-  }))
+  const lines = [...printed.matchAll(/^(\d+) (\d+)\n/gm)]
   return {
-    values: lines.map(({ value }) => value),
-    pauseMillis: lines.reduce((most, { at }, index) => Math.max(most, at - (lines[index - 1]?.at ?? at)), 0)
+    values: lines.map(([, value = ""]) => value),
+    pauseMillis: longestGap(lines.map((line) => Number(line[2])))
   }
 }

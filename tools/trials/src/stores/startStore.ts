@@ -1,12 +1,11 @@
 /** The real store of a plan, and what crowds it. */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
 import { join } from "node:path"
 
 import { startEtcdCluster, startPgBouncer, startPostgres, startRedisSetup } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 import { Pool } from "pg"
 
+import { tempDirectory } from "../harness/directories.ts"
 import { waitFor } from "../shards/startCluster.ts"
 import { leaseMillis, lockedJob, type Plan } from "./core/planSeed.ts"
 import type { Database } from "./core/protocol.ts"
@@ -118,10 +117,9 @@ const etcd = Effect.fnUntraced(function* ({ distanceMillis }: Plan) {
 })
 
 const sqlite = () =>
-  Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-trial-stores-"))),
-    (folder) => Effect.sync(() => rmSync(folder, { recursive: true, force: true }))
-  ).pipe(Effect.map((folder) => ({ url: `sqlite:${join(folder, "coterie.db")}` })))
+  tempDirectory("trial-stores").pipe(
+    Effect.map((folder) => ({ url: `sqlite:${join(folder, "coterie.db")}` }))
+  )
 
 /** Starts the servers; they end with the scope. */
 export const startStore = (plan: Plan): Effect.Effect<TrialStore, Error, Scope.Scope> =>

@@ -2,6 +2,7 @@
 import { parseArgs } from "node:util"
 
 import { CommandError } from "../harness/CommandError.ts"
+import { seedsOf } from "../harness/seedsOf.ts"
 import { wholeNumber } from "../harness/wholeNumber.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
 import type { Server } from "./Server.ts"
@@ -39,7 +40,7 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
       json,
       trial: {
         _tag: "Chaos",
-        seeds: readSeeds(seed ?? "1"),
+        seeds: seedsOf(seed ?? "1"),
         jobs: Math.max(1, wholeNumber("jobs", values.jobs))
       }
     }
@@ -61,11 +62,4 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
     json,
     trial: { _tag: "Balance", scenarios: scenarios.filter(({ name }) => names.includes(name)) }
   }
-}
-
-const readSeeds = (text: string): ReadonlyArray<number> => {
-  const [, from = text, to = text] = /^(\d+)-(\d+)$/.exec(text) ?? []
-  const [first, last] = [wholeNumber("seed", from), wholeNumber("seed", to)]
-  if (first > last) throw new CommandError(`a range of seeds ascends, such as 1-20, and "${text}" does not`)
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index)
 }

@@ -1,11 +1,11 @@
 /** The trial of growing: a fourth shard joins three under light, even traffic, and an agent with `mode: act` fills it. */
-import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 
-import { type EngineNode, EngineProcess, freePorts, type ValkeyCluster } from "@coterie/tools-engines"
+import { type EngineNode, freePorts, type ValkeyCluster } from "@coterie/tools-engines"
 import { Effect, Schedule } from "effect"
 
+import { agentSources } from "../harness/bundleAgent.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
 import { preload } from "./preload.ts"
 import type { Results } from "./Results.ts"
 import { type Server, startCluster } from "./Server.ts"
@@ -20,8 +20,6 @@ const busiestMax = 1.05
 
 /** The trial ends when no slot has moved for this long: four plans. */
 const quietMillis = 25_000
-
-const program = fileURLToPath(new URL("../../../../packages/node-agent/src/bin.ts", import.meta.url))
 
 /** Every slot has the same keys and the same chance of a write, so a primary's true load is its number of slots. */
 export const scaleOutTrial = Effect.fnUntraced(function* (server: Server) {
@@ -81,20 +79,15 @@ const writeLightly = (client: SlotClient) => {
 
 const startAgent = Effect.fnUntraced(function* ({ directory, primaries }: ValkeyCluster) {
   const [peer, ops] = (yield* Effect.promise(() => freePorts(2))).map((port) => `127.0.0.1:${port}`)
-  const file = join(directory, "agent.yaml")
-  const config = {
+  const launcher = yield* makeLauncher(agentSources, directory)
+  launcher.agent("a", {
     cluster: "scale-out",
     node: { id: "a", stateFolder: join(directory, "data", "agent") },
     peer: { listen: peer },
     api: { ops },
     backend: { kind: "valkey", url: `valkey://${primaries.map(addressOf)[0]}` },
     rebalancer: { mode: "act", interval: "5s" }
-  }
-  writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
-  const command = [process.execPath, "--conditions=@coterie/source", program, "agent", "-c", file] as const
-  const agent = new EngineProcess({ id: "agent", command, logPath: join(directory, "agent.log") })
-  yield* Effect.addFinalizer(() => Effect.promise(() => agent.kill()))
-  agent.start()
+  })
 })
 
 /** Empties both servers of a one-shard cluster, and has them join the other cluster as a primary and its replica. */

@@ -3,10 +3,10 @@ import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
 import { bundleAgent } from "../../src/harness/bundleAgent.ts"
-import { until } from "../../src/restart/commandLine.ts"
 import { withCoterie } from "../../src/restart/rounds.ts"
 import { scenarios } from "../../src/restart/scenarios.ts"
 import { type Site, startSite } from "../../src/restart/Site.ts"
+import { until } from "../../src/restart/until.ts"
 
 class Shared extends Context.Service<Shared, Site>()(
   "@coterie/tools-trials/test/restart/trial.long.nightly.integration.test/Shared"
@@ -55,7 +55,7 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)(
             yield* site.begin("restart", "n3", "--", "true").ended,
             /^exit code 5.*is restarting nodes/s
           )
-          first.command.signal("SIGINT")
+          first.signal("SIGINT")
           assert.match(yield* first.ended, /^exit code 130.*stopped at n2/s)
           assert.strictEqual(yield* drained(site), "no node is drained")
           yield* site.begin("restart", "--cancel").ended
@@ -68,7 +68,7 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)(
           const words = ["restart", "n1", "--", ...site.command]
           const first = site.begin(...words)
           yield* until("the wait", () => first.printed().includes("the same process still answers"))
-          first.command.signal("SIGKILL")
+          first.signal("SIGKILL")
           yield* site.serveRequest(false)
           yield* Effect.repeat(
             Effect.delay(

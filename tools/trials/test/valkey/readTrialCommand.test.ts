@@ -25,7 +25,7 @@ describe("the command line of trial:valkey", () => {
 
   it.each([
     ["--server dragonfly", "--server is valkey or redis"],
-    ["--scenario chaos --seed 5-3", "a range of seeds ascends"],
+    ["--scenario chaos --seed 5-3", "a range such as 1-20"],
     ["--scenario chaos --seed many", "--seed is a whole number"],
     ["--seed 1", "--seed needs --scenario chaos"],
     ["--scenario chaos --scenario other", "chaos runs alone"],

@@ -4,10 +4,10 @@ import { dirname, resolve } from "node:path"
 import { locate, locateCompanion, locatePython, pythonPath } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
+import { runPlans, type SeedResult, type TrialOptions } from "../../harness/runPlans.ts"
 import { markdownTable } from "../../harness/table.ts"
 import { commandOf, installEngine, type Programs } from "../builtIn/runSeeds.ts"
 import type { SeedJob } from "../builtIn/Site.ts"
-import { runPlans, type SeedResult, type TrialOptions } from "../runSeeds.ts"
 import type { Installed } from "./applications.ts"
 import { type History, judge, type Observation, type Plan } from "./core/judge.ts"
 
@@ -29,6 +29,7 @@ export const runApplications = Effect.fnUntraced(function* (options: TrialOption
   }
   const repository = resolve(import.meta.dirname, "../../../../..")
   return yield* runPlans(options, {
+    trial: "applications",
     seedProcess: new URL("seedProcess.ts", import.meta.url),
     prepare: (plan, folder) => ({
       job: { plan, coterie, folder, installed, repository } satisfies Job,

@@ -5,7 +5,9 @@ import { join } from "node:path"
 
 import { engines } from "@coterie/tools-engines"
 
-import { Timeline } from "../../valkey/chaos/Timeline.ts"
+import { longestGap } from "../../harness/latencies.ts"
+import { recordHistory } from "../../harness/recordHistory.ts"
+import { Timeline } from "../../harness/Timeline.ts"
 import { Fleet } from "../builtIn/Fleet.ts"
 import { addressOf, startNetwork } from "../builtIn/Machine.ts"
 import { platformName } from "../builtIn/Site.ts"
@@ -70,9 +72,7 @@ const start = (name: ApplicationName, configuration: string, fleet: Fleet) => {
     const [first, fromMs, lossesBefore] = [writes.length, timeline.now(), losses()]
     return (): Observation => {
       const times = writes.slice(first).flatMap(({ atMs, hasFailed }) => (hasFailed ? [] : atMs))
-      const gapMs = Math.max(
-        ...[...times, timeline.now()].map((atMs, index) => atMs - (times[index - 1] ?? fromMs))
-      )
+      const gapMs = longestGap(times, fromMs, timeline.now())
       const failedWrites = writes.length - first - times.length
       return {
         step,
@@ -113,7 +113,7 @@ const run = async (): Promise<undefined> => {
   }
 }
 
-const history: History = { failure: await run().catch(String), observations }
-fs.writeFileSync(join(folder, "history.json"), JSON.stringify(history))
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+await recordHistory(folder, async (): Promise<History> => ({
+  failure: await run().catch(String),
+  observations
+}))

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto"
 import fs from "node:fs"
 import { join } from "node:path"
 
-import { Timeline } from "../../valkey/chaos/Timeline.ts"
+import { Timeline } from "../../harness/Timeline.ts"
 import { Fleet, itemOf } from "../builtIn/Fleet.ts"
 import { type Machine, startNetwork } from "../builtIn/Machine.ts"
 import type { SeedJob } from "../builtIn/Site.ts"
@@ -33,11 +33,6 @@ export class BackedUpPlatform {
     await Promise.all(this.machines.map((machine) => this.fleet.start(machine)))
   }
 
-  /** A path below the machine's /var/lib/coterie, as the trial sees it. */
-  pathOn({ etc }: Machine, path: string): string {
-    return join(etc, "../lib/coterie", path)
-  }
-
   /** The URLs of the group's voters, the leader first. */
   urlsOf(group: string): Promise<ReadonlyArray<string>> {
     return this.fleet.eventually(`${group} lacks a voter`, async () => {
@@ -54,8 +49,7 @@ export class BackedUpPlatform {
     await fleet.eventually(`${group} has no accounts`, () => fleet.site.addUsers(url))
     await fleet.until(
       `${group} has no scheduled backup`,
-      async () =>
-        this.machines.find((one) => fs.globSync(this.pathOn(one, `backups/${group}_*`)).length === 0)?.id
+      async () => this.machines.find((one) => fs.globSync(one.pathOf(`backups/${group}_*`)).length === 0)?.id
     )
     for (let serial = 0; serial < megabytes; serial++)
       await fleet.eventually(`${group} cannot be filled`, () => fleet.site.writeMegabyte(url, serial))
@@ -71,18 +65,5 @@ export class BackedUpPlatform {
         fs.mkdirSync(join(machine.etc, "..", name), { recursive: true })
       fs.writeFileSync(join(machine.etc, "keys"), keys)
     }
-  }
-
-  agentPid({ id }: Machine): number {
-    const own = `net:[${fs.statSync(`/run/netns/${id}`).ino}]`
-    const isAgent = (pid: string) => {
-      try {
-        const command = fs.readFileSync(`/proc/${pid}/cmdline`, "utf8")
-        return fs.readlinkSync(`/proc/${pid}/ns/net`) === own && /^(?!nsenter).*\bagent\b.-c/s.test(command)
-      } catch {
-        return false
-      }
-    }
-    return Number(fs.readdirSync("/proc").find(isAgent))
   }
 }

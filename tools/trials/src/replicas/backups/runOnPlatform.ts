@@ -1,10 +1,10 @@
 /** Runs a program that drives a `BackedUpPlatform`, in namespaces of its own. */
 import { Effect } from "effect"
 
+import { runPlans } from "../../harness/runPlans.ts"
 import type { Plan } from "../builtIn/core/planSteps.ts"
 import { commandOf, installEngine } from "../builtIn/runSeeds.ts"
 import type { SeedJob } from "../builtIn/Site.ts"
-import { runPlans } from "../runSeeds.ts"
 
 /** The program gets a `SeedJob`, and writes `history.json` unless it fails. Gives one result for each engine. */
 export const runOnPlatform = Effect.fnUntraced(function* <History>(
@@ -17,6 +17,7 @@ export const runOnPlatform = Effect.fnUntraced(function* <History>(
   return yield* runPlans<Plan, History>(
     { plans, parallel: 1 },
     {
+      trial: "backups",
       seedProcess,
       prepare: (plan, folder) => ({
         job: { plan, coterie, folder } satisfies SeedJob,

@@ -5,6 +5,7 @@ import fs from "node:fs"
 import { basename, join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
+import { recordHistory } from "../../harness/recordHistory.ts"
 import { itemOf } from "../builtIn/Fleet.ts"
 import type { Machine } from "../builtIn/Machine.ts"
 import type { SeedJob } from "../builtIn/Site.ts"
@@ -19,7 +20,7 @@ const groups = ["t1", "t2"]
 const history: Array<string> = []
 
 const filesLike = (pattern: string) =>
-  machines.flatMap((one) => fs.globSync(platform.pathOn(one, `backups/${pattern}`)))
+  machines.flatMap((one) => fs.globSync(one.pathOf(`backups/${pattern}`)))
 
 const sizeOf = (path: string) => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
@@ -56,8 +57,8 @@ const killAt = async (step: string, isReached: (path: string) => boolean): Promi
   const [before, watching] = [filesLike("*.db"), new AbortController()]
   let victim: Machine | undefined
   for (const machine of machines) {
-    const pid = platform.agentPid(machine)
-    for (const path of ["backups", `state/trial/${machine.id}`].map((one) => platform.pathOn(machine, one)))
+    const pid = Number(machine.pidOf("agent"))
+    for (const path of ["backups", `state/trial/${machine.id}`].map((one) => machine.pathOf(one)))
       fs.watch(path, { signal: watching.signal }, (_, name) => {
         if (victim !== undefined || !isReached(join(path, name ?? ""))) return
         process.kill(pid, "SIGKILL")
@@ -103,7 +104,7 @@ const restore = async (group: string, values: ReadonlyArray<string>): Promise<vo
   history.push(`restored ${basename(file)}: 3 voters have all ${values.length} writes`)
 }
 
-try {
+await recordHistory(folder, async () => {
   fs.mkdirSync(remote)
   await platform.start()
   await Promise.all(groups.map((group, index) => platform.create(group, index === 0 ? plan.megabytes : 0)))
@@ -113,9 +114,5 @@ try {
   await platform.wipe()
   await platform.start()
   await Promise.all(groups.map((group, index) => restore(group, itemOf(written, index))))
-  fs.writeFileSync(join(folder, "history.json"), JSON.stringify(history))
-} catch (error) {
-  console.error(String(error))
-}
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+  return history
+})

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
 
-import type { Timeline } from "../../valkey/chaos/Timeline.ts"
+import type { Timeline } from "../../harness/Timeline.ts"
 import { type GroupHistory, nodeOf, type Outage } from "../core/brokenPromises.ts"
 import { agentVoters } from "../core/planSeed.ts"
 import type { Engine } from "../engines.ts"

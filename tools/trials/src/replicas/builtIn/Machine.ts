@@ -6,6 +6,7 @@ import { join } from "node:path"
 import type { Replica } from "@coterie/rebalancer"
 import { EngineProcess, pollUntil } from "@coterie/tools-engines"
 
+import { Program } from "../../harness/Program.ts"
 import { DataDisk } from "./DataDisk.ts"
 
 /** A replica's process, as the kernel shows it. */
@@ -51,7 +52,7 @@ export class Machine {
   readonly #coterie: ReadonlyArray<string>
   readonly #log: string
   readonly #power: EngineProcess
-  #agent: EngineProcess | undefined
+  #agent: Program | undefined
   #dataDisk: DataDisk | undefined
   #isSuspended = false
 
@@ -146,13 +147,9 @@ export class Machine {
       "-c",
       "/etc/coterie/coterie.yaml"
     ]
-    const agent = new EngineProcess({ id: this.id, command: this.#inside(words), logPath: this.#log })
-    this.#agent = agent
-    agent.start()
-    const look = async () =>
-      agent.exit === undefined ? hasStarted(this.url).then(() => undefined) : undefined
-    await pollUntil(look, { timeoutMillis: 90_000, intervalMillis: 200 })
-    if (agent.exit !== undefined) throw new Error(`${this.id} did not start:\n${agent.logTail(5)}`)
+    this.#agent = new Program({ id: this.id, command: this.#inside(words), logPath: this.#log })
+    this.#agent.start()
+    await this.#agent.started(() => hasStarted(this.url))
   }
 
   /** Kills the agent and leaves the replicas running. */

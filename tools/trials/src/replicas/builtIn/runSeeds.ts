@@ -1,13 +1,14 @@
 /** Runs plans with `coterie` itself and its built-in host. */
 import { execFileSync } from "node:child_process"
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { mkdirSync, symlinkSync } from "node:fs"
 import { join, resolve } from "node:path"
 
 import { engines, locate, locateOther } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
-import { runPlans, type TrialOptions } from "../runSeeds.ts"
+import { tempDirectory } from "../../harness/directories.ts"
+import { runPlans, type TrialOptions } from "../../harness/runPlans.ts"
+import { oneThread } from "../runSeeds.ts"
 import { type History, judge } from "./core/judge.ts"
 import type { Plan } from "./core/planSteps.ts"
 import type { SeedJob } from "./Site.ts"
@@ -29,10 +30,7 @@ export const commandOf = Effect.fnUntraced(function* (
     return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
   if (program?.endsWith(".js") === true) return [process.execPath, resolve(program)]
   if (program !== undefined) return [resolve(program)]
-  const folder = yield* Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-executable-"))),
-    (path) => Effect.sync(() => rmSync(path, { recursive: true }))
-  )
+  const folder = yield* tempDirectory("executable")
   execFileSync(process.execPath, [join(nodeAgent, "buildExecutable.ts"), folder], { stdio: "pipe" })
   return [join(folder, "coterie")]
 })
@@ -50,13 +48,14 @@ export const installEngine = (
   // etcd 3.4 restores with etcdctl, and later versions with etcdutl.
   for (const tool of ["etcdctl", "etcdutl"] as const) symlinkSync(locate(tool) ?? "missing", join(bin, tool))
   // The machines have no file of CAs.
-  return ["NODE_EXTRA_CA_CERTS=", `PATH=${bin}:${process.env["PATH"]}`]
+  return [oneThread, "NODE_EXTRA_CA_CERTS=", `PATH=${bin}:${process.env["PATH"]}`]
 }
 
 /** Gives the results in the order of the plans. */
 export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOptions<Plan, History> & Programs) {
   const coterie = yield* commandOf(options.program)
   return yield* runPlans(options, {
+    trial: "replicas",
     seedProcess: new URL("seedProcess.ts", import.meta.url),
     prepare: (plan, folder) => ({
       job: { plan, coterie, folder } satisfies SeedJob,

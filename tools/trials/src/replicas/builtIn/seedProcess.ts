@@ -1,8 +1,8 @@
 /** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
-import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { Timeline } from "../../valkey/chaos/Timeline.ts"
+import { recordHistory } from "../../harness/recordHistory.ts"
+import { Timeline } from "../../harness/Timeline.ts"
 import { suffer } from "./accidents.ts"
 import type { History } from "./core/judge.ts"
 import { isAccident } from "./core/planSteps.ts"
@@ -41,11 +41,7 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
   }
 }
 
-try {
+await recordHistory(folder, () => {
   startNetwork()
-  writeFileSync(join(folder, "history.json"), JSON.stringify(await runSeed(new Fleet(job, timeline))))
-} catch (error) {
-  console.error(String(error))
-}
-// The kernel ends every other process of the namespace with this one.
-process.exit()
+  return runSeed(new Fleet(job, timeline))
+})

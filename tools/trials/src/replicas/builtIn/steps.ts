@@ -1,7 +1,8 @@
 /** What the operator does, with the program's own commands. Each step begins at rest, and ends with every machine on. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import { nodeOf, pausesOf } from "../core/brokenPromises.ts"
+import { longestGap } from "../../harness/latencies.ts"
+import { nodeOf } from "../core/brokenPromises.ts"
 import { agentVoters } from "../core/planSeed.ts"
 import type { AccidentKind, Plan, Step, StepKind } from "./core/planSteps.ts"
 import { type Fleet, type Group, itemOf } from "./Fleet.ts"
@@ -151,9 +152,7 @@ const fill = async (fleet: Fleet, { name, tenant }: Group, megabytes: number): P
 
 const timesSince = (startMs: number, { timeline }: Fleet, { tenant }: Group) => {
   const endMs = timeline.now()
-  const acknowledgedMs = [startMs, ...tenant.acknowledgedMs.filter((atMs) => atMs > startMs), endMs]
-  const longestPauseMs = Math.max(...pausesOf({ acknowledgedMs }, []).map(({ ms }) => ms))
-  return { ms: endMs - startMs, longestPauseMs }
+  return { ms: endMs - startMs, longestPauseMs: longestGap(tenant.acknowledgedMs, startMs, endMs) }
 }
 
 /** More than the gain at which a defragmentation begins. */

@@ -1,11 +1,12 @@
 /** Three agents that place primaries, each on the host of one of the first primaries. The trial knows them only by their HTTP API. */
-import { randomBytes } from "node:crypto"
-import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { EngineProcess, freePorts, pollUntil } from "@coterie/tools-engines"
+import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { Effect, Schema, type Scope } from "effect"
 
+import { clusterOf } from "../../harness/clusterOf.ts"
+import { makeLauncher } from "../../harness/Launcher.ts"
+import type { Program } from "../../harness/Program.ts"
 import type { History } from "./core/History.ts"
 import type { Setup } from "./core/script.ts"
 import { agentLogin, hostAddress, type Node, type Servers } from "./Servers.ts"
@@ -40,61 +41,37 @@ interface Agent {
   readonly id: string
   readonly url: string
   readonly server: Node
-  readonly process: EngineProcess
+  readonly process: Program
 }
 
 /** Starts the agents and waits until one leads. They are killed with the scope; their logs lie beside the servers'. */
-export const startAgents = (
-  program: string,
-  servers: Servers,
-  options: AgentOptions
-): Effect.Effect<Agents, never, Scope.Scope> =>
-  Effect.gen(function* () {
-    const all = configure(program, servers, options, yield* Effect.promise(() => freePorts(2 * agentCount)))
-    yield* Effect.addFinalizer(() =>
-      Effect.promise(() => Promise.all(all.map(({ process }) => process.kill())))
-    )
-    for (const { process } of all) process.start()
-    const agents = new Agents(all)
-    yield* Effect.promise(() => agents.leader())
-    return agents
-  })
-
-const configure = (
+export const startAgents = Effect.fnUntraced(function* (
   program: string,
   { directory, nodes }: Servers,
-  { movesSlots, setup: { preferredZone, zones } }: AgentOptions,
-  ports: ReadonlyArray<number>
-): ReadonlyArray<Agent> => {
-  const key = randomBytes(32).toString("base64")
+  { movesSlots, setup: { preferredZone, zones } }: AgentOptions
+): Effect.fn.Return<Agents, never, Scope.Scope> {
+  const launcher = yield* makeLauncher(program, directory)
+  const ports = yield* Effect.promise(() => freePorts(2 * agentCount))
   const places = nodes.slice(0, agentCount).map((server, index) => ({
     id: `a${index}`,
     server,
     peer: `${hostAddress(server.host)}:${ports[2 * index]}`,
     ops: `127.0.0.1:${ports[2 * index + 1]}`
   }))
-  return places.map(({ id, ops, peer, server }) => {
-    const config = {
-      cluster: "chaos",
-      node: { id, zone: zones[server.host], stateFolder: join(directory, "data", "agents") },
-      peer: { listen: peer },
-      api: { ops },
-      membership: {
-        keys: [key],
-        peers: places.map((place) => ({ id: place.id, address: `http://${place.peer}` }))
-      },
+  const configOf = clusterOf(places)
+  const all = places.map(({ server, ...place }) => {
+    const config = configOf(place, {
+      node: { zone: zones[server.host], stateFolder: join(directory, "data", "agents") },
       backend: { kind: "valkey", url: `valkey://${server.address}`, ...agentLogin },
       rebalancer: movesSlots ? { mode: "act", interval: "1s" } : {},
       primaries: { mode: "act", cooldown: "1s", preferredZone }
-    }
-    const file = join(directory, `${id}.yaml`)
-    // JSON is YAML.
-    writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
-    const command = [process.execPath, program, "agent", "-c", file] as const
-    const logPath = join(directory, `${id}.log`)
-    return { id, server, url: `http://${ops}`, process: new EngineProcess({ id, command, logPath }) }
+    })
+    return { id: place.id, server, url: `http://${place.ops}`, process: launcher.agent(place.id, config) }
   })
-}
+  const agents = new Agents(all)
+  yield* Effect.promise(() => agents.leader())
+  return agents
+})
 
 /** Running agents. */
 export class Agents {

@@ -1,8 +1,8 @@
 /** Hosts that fail and return, with their servers and their agent. */
+import type { Timeline } from "../../harness/Timeline.ts"
 import type { Agents } from "./Agents.ts"
 import type { Observer } from "./Observer.ts"
 import { type Node, readInfo, type Servers } from "./Servers.ts"
-import type { Timeline } from "./Timeline.ts"
 import { until } from "./until.ts"
 import type { Workload } from "./Workload.ts"
 

@@ -1,7 +1,7 @@
 /** Reads the servers five times a second, and keeps what the checker needs: jobs, failovers, emptied shards, the size of the slot map. */
+import type { Timeline } from "../../harness/Timeline.ts"
 import type { History, Job, Promotion } from "./core/History.ts"
 import { fillOf, type Node, type Range, type Servers } from "./Servers.ts"
-import type { Timeline } from "./Timeline.ts"
 
 /** Time between two readings. */
 export const readingInterval = "200 millis"

@@ -7,6 +7,7 @@ import { Effect } from "effect"
 
 import { bundleAgent } from "../../harness/bundleAgent.ts"
 import { drawFrom } from "../../harness/randomNumbers.ts"
+import { Timeline } from "../../harness/Timeline.ts"
 import type { Results } from "../Results.ts"
 import type { Server } from "../Server.ts"
 import { startAgents } from "./Agents.ts"
@@ -14,7 +15,6 @@ import { ringOf, type Setup } from "./core/script.ts"
 import { awaitSpread, loseHost, returnHost } from "./Hosts.ts"
 import { Observer, readingInterval } from "./Observer.ts"
 import { startServers } from "./Servers.ts"
-import { Timeline } from "./Timeline.ts"
 import { Workload } from "./Workload.ts"
 
 const data = { fill: 0.1, valueBytes: [1000] } as const

@@ -6,6 +6,7 @@ import type { EngineStartError } from "@coterie/tools-engines"
 import { Data, Effect } from "effect"
 
 import { drawFrom } from "../../harness/randomNumbers.ts"
+import { Timeline } from "../../harness/Timeline.ts"
 import type { Server } from "../Server.ts"
 import { startAgents } from "./Agents.ts"
 import { brokenPromises } from "./core/brokenPromises.ts"
@@ -14,7 +15,6 @@ import { scriptOf } from "./core/script.ts"
 import { Observer, readingInterval } from "./Observer.ts"
 import { Operator } from "./Operator.ts"
 import { readInfo, type Servers, startServers } from "./Servers.ts"
-import { Timeline } from "./Timeline.ts"
 import { Workload } from "./Workload.ts"
 
 /** What a run showed. */
