@@ -16,12 +16,12 @@ const groupsPerBatch = 8
 /** Returns the `readRecent` of a platform's reader. Each batch has the whole timeout. */
 export const inspectInBatches = (session: () => EngineSession) => {
   const turn = Semaphore.makeUnsafe(1)
-  return Effect.fnUntraced(function* (maxAgeNow: NonNullable<InspectOptions["maxAge"]>) {
+  return Effect.fnUntraced(function* (maxAgeNow: InspectOptions["maxAge"]) {
     const askedAtMillis = yield* monotonicMillis
     const inspect = Effect.fnUntraced(function* (selection: Pick<InspectOptions, "groups">) {
       // What another inspection has read while this one waited is recent enough.
       const waited = Duration.millis((yield* monotonicMillis) - askedAtMillis)
-      const maxAge = (group: string) => Duration.sum(maxAgeNow(group), waited)
+      const maxAge = (group: string) => Duration.sum(maxAgeNow?.(group) ?? Duration.zero, waited)
       const reading = yield* inspectWithin(session, { ...selection, maxAge })
       // A finding must have the same key here as in `readAll`, or other agents could not use its age.
       return withGroupNamed(reading, reading.groups.map(driverIdOf))
