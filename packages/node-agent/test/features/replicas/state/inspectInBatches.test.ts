@@ -10,7 +10,7 @@ const names = Array.from({ length: 20 }, (_, index) => `t${10 + index}`)
 const inspectTwice = Effect.fnUntraced(function* (gone?: string) {
   let [running, most] = [0, 0]
   const inspect = Effect.fnUntraced(function* ({ groups }: { groups?: Array<string> }) {
-    if (groups?.includes(gone)) return yield* Effect.fail({ kind: "UnknownGroup", detail: gone })
+    if (groups?.includes(gone) === true) return yield* Effect.fail({ kind: "UnknownGroup", detail: gone })
     const chosen = groups ?? names.filter((name) => name !== gone)
     running += chosen.length
     most = Math.max(most, running)
