@@ -241,7 +241,8 @@ for (const { available, name, program } of requireVersions("etcd", "the etcd dri
             })
             yield* beside.status("default")
             yield* two.node.restart
-            assert.strictEqual((yield* beside.status("default")).leader, one.id)
+            // The restart may cause an election, so any member may lead.
+            assert.strictEqual((yield* beside.status("default")).self, two.id)
           })
       )
     })
