@@ -20,7 +20,7 @@ import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { start } from "./AgentProcess.ts"
 import { type Lifetime, lifetimeNow } from "./lifetime.ts"
 import { connectMachines, type Machine } from "./Machines.ts"
-import { startKubelet, until } from "./pods/startKubelet.ts"
+import { ask, startKubelet, until } from "./pods/startKubelet.ts"
 
 const suite = "manifests for Kubernetes"
 const deploy = join(import.meta.dirname, "../../../../deploy")
@@ -171,7 +171,8 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
               .ended
           const read = async <A>(schema: Schema.Codec<A, unknown>, command: string) =>
             Schema.decodeSync(Schema.fromJsonString(schema))((await coterie(`${command} --json`)).stdout)
-          return { ...pod, coterie, read }
+          const metrics = async () => (await ask(machine, "127.0.0.1/7480", "/metrics")).body
+          return { ...pod, coterie, metrics, read }
         }
       }
 
@@ -194,7 +195,8 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
         )
         assert.isAbove(term, 1e12)
 
-        // The node learns of its decommission from a document whose version begins with the term.
+        // The node learns of its decommission from a document whose version begins with the term. It exits only if it has seen an earlier version.
+        await until(third.metrics, (text) => /^coterie_document_pull\w*_iterations_total [1-9]/m.test(text))
         await until(
           () => second.coterie("decommission third"),
           ({ code }) => code === 0

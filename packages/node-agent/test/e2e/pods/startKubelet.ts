@@ -155,7 +155,7 @@ const makeVolumes = (
 }
 
 /** A request from a machine to `ADDRESS/PORT`. Bash starts far sooner than Node. */
-const ask = async (from: Machine, target: string, path: string, body = "") => {
+export const ask = async (from: Machine, target: string, path: string, body = "") => {
   const request = `${body === "" ? "GET" : "POST"} ${path} HTTP/1.0\r\ncontent-length: ${body.length}\r\n\r\n${body}`
   const script = `exec 3<>/dev/tcp/${target} && printf %s "$0" >&3 && cat <&3`
   const [command = "", ...words] = from.within
