@@ -9,7 +9,7 @@ import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
 import type { LatencyMatrix } from "./latency/core/latencyMatrix.ts"
-import type { RttProbe } from "./latency/probes/RttProbe.ts"
+import type { ProbeTarget, RttProbe } from "./latency/probes/RttProbe.ts"
 import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "./LocalityOptions.ts"
 import type { PlanNode } from "./placement/core/policy/assumptions.ts"
 import type { QuorumView } from "./placement/core/policy/QuorumView.ts"
@@ -32,6 +32,11 @@ export interface LocalityInputs {
    * attempts. Default: no check.
    */
   readonly checkTransfer?: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
+  /**
+   * Names a replica's machine. Replicas on one machine share their probes, which saves most of them if each group has its own ports. Whether a
+   * replica responds is still checked for each one. Default: each address is probed.
+   */
+  readonly machineOf?: (replica: ProbeTarget) => string | undefined
 }
 
 /** Moves each group's leader to the best place, and explains its decisions. */
@@ -107,12 +112,19 @@ export class LeaderLocality extends Context.Service<
   /** Runs the reconciler until its scope closes. An invalid option is a defect (`OptionInvalid`). */
   static readonly layer = (
     options: LocalityOptionsInput = {},
-    { checkTransfer = () => Effect.void, draining = Effect.succeed(new Set()) }: LocalityInputs = {}
+    {
+      checkTransfer = () => Effect.void,
+      draining = Effect.succeed(new Set()),
+      machineOf = () => undefined
+    }: LocalityInputs = {}
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
       Effect.flatMap(checkLayerOptions("LeaderLocality", LocalityOptions, options), (checked) =>
-        Effect.andThen(warnOfIneffective(checked), makeReconciler(checked, { checkTransfer, draining }))
+        Effect.andThen(
+          warnOfIneffective(checked),
+          makeReconciler(checked, { checkTransfer, draining, machineOf })
+        )
       )
     )
 }

@@ -65,6 +65,38 @@ describe("LeaderLocality: how often it probes", () => {
     }).pipe(Effect.provide(layer))
   })
 
+  it.effect("each machine once in a pass, and a silent replica does not speak for its neighbours", () => {
+    const probed: Array<string> = []
+    const groups = Array.from({ length: 20 }, (_, n) => [
+      `g${n}`,
+      { leader: "n1", voters: ["n1", `a${n}`, `b${n}`] }
+    ])
+    const measure = ({ address, id }) =>
+      Effect.suspend(() => {
+        probed.push(id)
+        return id === "a0"
+          ? Effect.fail(new ProbeFailed({ address, id, kind: "refused", detail: "it is down" }))
+          : Effect.succeed(Duration.millis(id[0] === "a" ? 5 : 50))
+      })
+    const layer = agent({
+      node: "n1",
+      world: { groups: Object.fromEntries(groups) },
+      options: { mode: "advise", probeConcurrency: 1 },
+      inputs: { machineOf: ({ id }) => id[0] },
+      probe: { measure }
+    })
+    return Effect.gen(function* () {
+      const locality = yield* LeaderLocality
+      yield* locality.evaluateNow
+      assert.lengthOf(probed.splice(0), 3)
+      const rows = yield* locality.rows
+      assert.deepStrictEqual(Object.fromEntries(rows.get("g0")), { b0: 50 })
+      assert.deepStrictEqual(Object.fromEntries(rows.get("g19")), { a19: 5, b19: 50 })
+      yield* locality.evaluateNow
+      assert.include(probed, "b0")
+    }).pipe(Effect.provide(layer))
+  })
+
   it.effect("a link that was steady for an hour every second pass, and its row still says what it is", () => {
     const { atSeconds, layer } = watched()
     return Effect.gen(function* () {

@@ -18,7 +18,8 @@ import { Duration, Effect, Semaphore } from "effect"
 
 import { RowExchange } from "../latency/exchange/RowExchange.ts"
 import { measureRound } from "../latency/probes/measureRound.ts"
-import { RttProbe } from "../latency/probes/RttProbe.ts"
+import { type ProbeTarget, RttProbe } from "../latency/probes/RttProbe.ts"
+import { shareRounds } from "../latency/probes/shareRounds.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
 import { callEngine } from "./callEngine.ts"
 import type { PlacementEvent, PlacementQuestion } from "./core/placementState.ts"
@@ -32,12 +33,13 @@ export type UndatedEvent = Undated<PlacementEvent>
 export interface Inputs {
   readonly draining: Effect.Effect<ReadonlySet<string>>
   readonly checkTransfer: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
+  readonly machineOf: (replica: ProbeTarget) => string | undefined
 }
 
 /** What answers come from. */
 interface Sources extends Inputs {
   readonly groups: ConsensusGroups["Service"]
-  readonly probe: RttProbe["Service"]
+  readonly roundTo: ReturnType<typeof shareRounds>
   readonly exchange: RowExchange
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
@@ -48,10 +50,11 @@ interface Sources extends Inputs {
 
 /** Answers questions with the engine and the probe of the context; an answer never fails. */
 export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions, inputs: Inputs) {
+  const probe = yield* RttProbe
   const sources: Sources = {
     ...inputs,
     groups: yield* ConsensusGroups,
-    probe: yield* RttProbe,
+    roundTo: shareRounds((target) => measureRound(probe, target, options), inputs.machineOf),
     exchange: yield* RowExchange,
     probing: yield* Semaphore.make(options.probeConcurrency),
     listed: new Map(),
@@ -168,11 +171,11 @@ const readRtts = ({ groups, options }: Sources, group: string): Effect.Effect<Un
 const rttRowsShare = 1 / 3
 
 const measure = (
-  { options, probe, probing }: Sources,
+  { options, probing, roundTo }: Sources,
   { link, target }: Question<"Probe">
 ): Effect.Effect<UndatedEvent> =>
   // A probe may break like an engine's driver.
-  callEngine("probe", options.evaluationTimeout, () => measureRound(probe, target, options)).pipe(
+  callEngine("probe", options.evaluationTimeout, () => roundTo(target)).pipe(
     probing.withPermits(1),
     Effect.catch(({ detail, kind }) =>
       Effect.as(loop.failed(kind), { bestMillis: undefined, sent: 1, lost: 1, detail })

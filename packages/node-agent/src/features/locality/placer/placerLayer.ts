@@ -1,8 +1,10 @@
 /** Runs `LeaderLocality` over the groups that this agent decides about. */
 import { ConsensusGroups } from "@coterie/election"
+import { nodeOfReplica } from "@coterie/election/rules"
 import { EngineProbe, HeartbeatRowExchange, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
 import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
 
+import { hostOf } from "../../../core/hostOf.ts"
 import { Health } from "../../../Health.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
@@ -97,7 +99,9 @@ const buildLocality = Effect.fnUntraced(function* (
   })
   const layer = LeaderLocality.layer(optionsOf(config, parts), {
     ...(yield* drainedPlaces(checked.passedOver)),
-    checkTransfer: (group, to) => cause({ group, to })
+    checkTransfer: (group, to) => cause({ group, to }),
+    // The host alone would not do: behind a proxy, all replicas have the same one.
+    machineOf: ({ address, id }) => `${nodeOfReplica(id, new Set()) ?? id} ${hostOf(address)}`
   }).pipe(
     Layer.provide([parts.rttProbe ?? probes[config.locality.probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
