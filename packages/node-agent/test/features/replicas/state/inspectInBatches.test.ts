@@ -6,36 +6,53 @@ import { inspectInBatches } from "../../../../src/features/replicas/state/inspec
 
 const names = Array.from({ length: 20 }, (_, index) => `t${10 + index}`)
 
-/** Inspects twice at the same time. Each call of the driver takes 2 s, and one that selects `gone` fails. */
-const inspectTwice = Effect.fnUntraced(function* (gone?: string) {
-  let [running, most] = [0, 0]
+/** Inspects twice at the same time. Each call of the driver takes 2 s, and fails if it selects `gone` or only groups that are `down`. */
+const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone } = {}) {
+  let [running, most, listed] = [0, 0, names]
   const inspect = Effect.fnUntraced(function* ({ groups }: { groups?: Array<string> }) {
-    if (groups?.includes(gone) === true) return yield* Effect.fail({ kind: "UnknownGroup", detail: gone })
-    const chosen = groups ?? names.filter((name) => name !== gone)
+    if (groups?.includes(gone) === true) {
+      listed = names.filter((name) => name !== gone)
+      return yield* Effect.fail({ kind: "UnknownGroup", detail: gone })
+    }
+    const chosen = groups ?? listed
+    const up = chosen.filter((name) => down.indexOf(name) < 0)
+    if (up.length === 0) return yield* Effect.fail({ kind: "TimedOut", detail: "no response" })
     running += chosen.length
     most = Math.max(most, running)
     yield* Effect.sleep("2 seconds")
     running -= chosen.length
     return {
       members: [],
-      findings: [],
+      findings: chosen.map((name) => ({ subject: `group ${name}` })),
       unchecked: [],
-      groups: chosen.map((name) => ({ name, kind: "group", copies: [] }))
+      groups: up.map((name) => ({ name, kind: "group", copies: [] }))
     }
   })
-  const read = inspectInBatches(() => ({ inspect, groups: { list: Effect.succeed(names) } }))(
+  const read = inspectInBatches(() => ({ inspect, groups: { list: Effect.sync(() => listed) } }))(
     () => Duration.zero
   )
   const both = yield* Effect.forkChild(Effect.all([read, read], { concurrency: 2 }))
   yield* TestClock.adjust("1 minute")
-  const [{ groups }] = yield* Fiber.join(both)
-  return { most, read: groups.map(({ name }) => name) }
+  const [{ findings, groups }] = yield* Fiber.join(both)
+  return { most, findings: findings.length, read: groups.map(({ name }) => name) }
 })
 
 it.effect("inspects at most eight groups at a time, although all together outlast one timeout", () =>
-  Effect.map(inspectTwice(), (found) => assert.deepStrictEqual(found, { most: 8, read: names }))
+  Effect.map(inspectTwice(), (found) => assert.deepStrictEqual(found, { most: 8, findings: 20, read: names }))
 )
 
 it.effect("reads the other groups when one leaves the node meanwhile", () =>
-  Effect.map(inspectTwice("t29"), ({ read }) => assert.deepStrictEqual(read, names.slice(0, -1)))
+  Effect.map(inspectTwice({ gone: "t29" }), (found) =>
+    assert.deepStrictEqual(found, { most: 8, findings: 19, read: names.slice(0, -1) })
+  )
+)
+
+it.effect("keeps to batches, and reports on each group once, when a whole batch does not respond", () =>
+  Effect.map(inspectTwice({ down: names.slice(0, 8) }), (found) =>
+    assert.deepStrictEqual(found, { most: 9, findings: 20, read: names.slice(8) })
+  )
+)
+
+it.effect("fails when no group responds", () =>
+  Effect.map(Effect.flip(inspectTwice({ down: names })), ({ kind }) => assert.strictEqual(kind, "TimedOut"))
 )
