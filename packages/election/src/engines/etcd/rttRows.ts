@@ -23,7 +23,7 @@ export const makeRttRows = (
   driver: Driver,
   http: EngineHttp
 ): ((group: string) => Effect.Effect<RttRows, Reason>) => {
-  const groups = new Map<string, ReadonlyMap<string, Row>>()
+  const lastRows = new WeakMap<Cluster, ReadonlyMap<string, Row>>()
 
   const readRow = Effect.fnUntraced(function* (cluster: Cluster, origin: string, known: Row | undefined) {
     const { body, status } = yield* http.ask(
@@ -42,7 +42,7 @@ export const makeRttRows = (
   return Effect.fnUntraced(function* (group: string) {
     const cluster = yield* find(driver.clusters, group)
     const reading = yield* readCluster(cluster)
-    const before = groups.get(group)
+    const before = lastRows.get(cluster)
     const rows = yield* Effect.forEach(
       reading.members,
       ([id, { id: memberId }]) =>
@@ -59,7 +59,7 @@ export const makeRttRows = (
     )
     const failure = rows.map(([, row]) => row).find(Result.isFailure)
     if (known.size === 0 && failure !== undefined) return yield* failure.failure
-    groups.set(group, known)
+    lastRows.set(cluster, known)
     return new Map([...known].map(([memberId, row]) => [reading.replicaOf(memberId), measured(row, reading)]))
   })
 }

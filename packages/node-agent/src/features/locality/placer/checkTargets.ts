@@ -80,8 +80,9 @@ export const checkTargets = Effect.fnUntraced(function* (
       statuses: engine.statuses,
       transferLeadership
     }),
-    passedOver: Effect.map(monotonicMillis, (now): ReadonlyArray<string> =>
-      [...refusedAt].flatMap(([target, at]) => (now - at < passOverMillis ? [target] : []))
-    )
+    passedOver: Effect.map(monotonicMillis, (now): ReadonlyArray<string> => {
+      for (const [target, at] of refusedAt) if (now - at >= passOverMillis) refusedAt.delete(target)
+      return [...refusedAt.keys()]
+    })
   }
 })

@@ -9,6 +9,7 @@ import { union } from "../model/core/groupIds.ts"
 import { isSame, without } from "../model/core/membershipRecord.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
+import { forgetOldest } from "./core/forgetOldest.ts"
 import { removeReplica } from "./deletions.ts"
 import { holdReplica, releaseReplicas, resumeReplica } from "./heldReplicas.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
@@ -49,7 +50,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
           ? createFirst(command, backup, node, local)
           : recover(command, backup)
       const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
-      commands.set(name, { group, fiber })
+      forgetOldest(commands.set(name, { group, fiber }))
       return yield* Fiber.join(fiber)
     }),
     hold: (request: HoldRequest) =>

@@ -105,6 +105,8 @@ const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalRe
   for (;;) {
     const isNews = Option.isSome(yield* Effect.timeoutOption(ended.nextChange, settings().interval))
     if (isNews) yield* Effect.ignore(local.list)
+    const listed = new Set(local.last().map(keyOf))
+    for (const key of stopped) if (!listed.has(key)) stopped.delete(key)
     const failures = yield* Effect.forEach(local.last().filter(isDue), failureOfStop, {
       concurrency: "unbounded"
     })

@@ -9,6 +9,7 @@ import { formatDuration } from "../../../config/configValues.ts"
 import { isSame, type Named, without } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
+import { forgetOldest } from "./core/forgetOldest.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 /** Returns the handler of `hostCall`. It runs one request for each group at a time, and goes on when its caller gives up. */
@@ -66,7 +67,7 @@ const obey = Effect.fnUntraced(function* (
   const job: Job = { ...request, own, host, local, record: (change) => store.admit(token, change) }
   yield* job.record()
   const [key, stage] = [`${group} ${order.name}`, localStageOf(own, store.records())]
-  if (moving.includes(stage)) hadMove.add(key)
+  if (moving.includes(stage)) forgetOldest(hadMove.add(key))
   else if (order._tag === "Prepare" && hadMove.has(key)) return
   // The next report tells the coordinator what holds.
   if (!stagesFor(order).includes(stage)) return
