@@ -19,7 +19,7 @@ import {
   reportedGroups,
   withGroupNamed
 } from "./core/platformReading.ts"
-import { inspectInBatches } from "./inspectInBatches.ts"
+import { inspectInTurn } from "./inspectInTurn.ts"
 import type { LastReports } from "./lastReports.ts"
 
 const inspectCall = PeerCall.make({
@@ -86,7 +86,7 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { r
   yield* (yield* EngineHealth).setReader(engine.name, {
     ...readerOf(engine.session),
     readAll,
-    readRecent: inspectInBatches(engine.session)
+    readRecent: inspectInTurn(engine.session)
   })
 })
 

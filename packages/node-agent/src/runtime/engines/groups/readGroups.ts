@@ -1,9 +1,10 @@
 /** Reads the groups of the engine from the node beside this agent. */
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
-import { Duration, Effect, Result } from "effect"
+import { Duration, Effect, identity, Result } from "effect"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineProblem } from "../EngineSession.ts"
+import { onRunningTime } from "../runningTime.ts"
 
 /** How long the local engine node may take to report one group. */
 export const engineTimeout = Duration.seconds(2)
@@ -32,14 +33,16 @@ export const readGroups = (
           detail: `the engine did not list its groups within ${Duration.format(listTimeout)}`
         })
     }),
-    Effect.flatMap(
+    // Many groups can stall the agent. If that made them time out, it would inspect them, and so stall again.
+    Effect.flatMap((statuses) =>
       Effect.forEach(
+        statuses,
         ([group, status]): Effect.Effect<GroupReading> =>
           status === undefined
             ? Effect.map(readGroup(groups, group), (read) => ({ group, status: read }))
             : Effect.succeed({ group, status: Result.succeed(status) }),
         { concurrency: engineConcurrency }
-      )
+      ).pipe(statuses.size > engineConcurrency ? onRunningTime : identity)
     )
   )
 

@@ -2,12 +2,12 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
-import { inspectInBatches } from "../../../../src/features/replicas/state/inspectInBatches.ts"
+import { inspectInTurn } from "../../../../src/features/replicas/state/inspectInTurn.ts"
 
 const names = Array.from({ length: 20 }, (_, index) => `t${10 + index}`)
 
-/** Inspects twice at the same time. Each call of the driver takes 2 s, and fails if it selects `gone` or only groups that are `down`. */
-const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone } = {}) {
+/** Inspects twice at the same time. Each call of the driver takes `millis`, and fails if it selects `gone` or only groups that are `down`. */
+const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone, millis = 100 } = {}) {
   let [running, most, listed] = [0, 0, names]
   const inspect = Effect.fnUntraced(function* ({ groups }: { groups?: Array<string> }) {
     if (groups?.includes(gone) === true) {
@@ -19,7 +19,7 @@ const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone } = {}) {
     if (up.length === 0) return yield* Effect.fail({ kind: "TimedOut", detail: "no response" })
     running += chosen.length
     most = Math.max(most, running)
-    yield* Effect.sleep("2 seconds")
+    yield* Effect.sleep(millis)
     running -= chosen.length
     return {
       members: [],
@@ -28,7 +28,7 @@ const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone } = {}) {
       groups: up.map((name) => ({ name, kind: "group", copies: [] }))
     }
   })
-  const read = inspectInBatches(() => ({ inspect, groups: { list: Effect.sync(() => listed) } }))(
+  const read = inspectInTurn(() => ({ inspect, groups: { list: Effect.sync(() => listed) } }))(
     () => Duration.zero
   )
   const both = yield* Effect.forkChild(Effect.all([read, read], { concurrency: 2 }))
@@ -37,19 +37,25 @@ const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone } = {}) {
   return { most, findings: findings.length, read: groups.map(({ name }) => name) }
 })
 
-it.effect("inspects at most eight groups at a time, although all together outlast one timeout", () =>
-  Effect.map(inspectTwice(), (found) => assert.deepStrictEqual(found, { most: 8, findings: 20, read: names }))
+it.effect("inspects one group at a time", () =>
+  Effect.map(inspectTwice(), (found) => assert.deepStrictEqual(found, { most: 1, findings: 20, read: names }))
 )
 
 it.effect("reads the other groups when one leaves the node meanwhile", () =>
   Effect.map(inspectTwice({ gone: "t29" }), (found) =>
-    assert.deepStrictEqual(found, { most: 8, findings: 19, read: names.slice(0, -1) })
+    assert.deepStrictEqual(found, { most: 1, findings: 19, read: names.slice(0, -1) })
   )
 )
 
-it.effect("keeps to batches, and reports on each group once, when a whole batch does not respond", () =>
+it.effect("reports on each group once when some do not respond", () =>
   Effect.map(inspectTwice({ down: names.slice(0, 8) }), (found) =>
-    assert.deepStrictEqual(found, { most: 9, findings: 20, read: names.slice(8) })
+    assert.deepStrictEqual(found, { most: 2, findings: 20, read: names.slice(8) })
+  )
+)
+
+it.effect("goes on while groups wait for a member, although all together outlast one timeout", () =>
+  Effect.map(inspectTwice({ millis: 1900 }), (found) =>
+    assert.deepStrictEqual(found, { most: 5, findings: 20, read: names })
   )
 )
 
