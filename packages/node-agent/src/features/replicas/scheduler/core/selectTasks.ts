@@ -26,14 +26,14 @@ export const selectTasks = (
   const isBalancingHeld = balancingHolds(cluster, policy).length > 0
   const slots = makeSlots(cluster, policy.movesPerNode)
   const urgency = (group: GroupStatus) =>
-    workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group)) ? 0.5 : 0)
+    workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group), plan) ? 0.5 : 0)
   const candidates = [...cluster.groups.values()]
     .filter(({ group }) => !busy.has(group))
     .filter(({ replicas, progress }) => replicas.length > 0 || progress !== undefined)
     .filter(({ group, isSettled, progress }) => !isSettled || progress !== undefined || plan.moves.has(group))
     .toSorted((one, other) => urgency(one) - urgency(other))
   const admit = (move: PlannedMove | undefined) =>
-    move !== undefined && !(isOptional(move) && isBalancingHeld) && slots.take(move) ? move : undefined
+    move !== undefined && !(isOptional(move, plan) && isBalancingHeld) && slots.take(move) ? move : undefined
   const taskFor = (candidate: GroupStatus): Task | undefined => {
     const { group, isSettled, progress, wanted } = candidate
     if (wanted === undefined) return undefined
@@ -52,7 +52,9 @@ export const selectTasks = (
   return tasks
 }
 
-const isOptional = (move: PlannedMove | undefined) => move?.cause === "balance" || move?.cause === "zone"
+/** A move off a nearly full disk has the cause `balance` too, but cannot wait. */
+const isOptional = (move: PlannedMove | undefined, { shed }: ReplicaPlan) =>
+  (move?.cause === "balance" || move?.cause === "zone") && shed?.has(move.group) !== true
 
 const isRestarting = ({ voters }: GroupStatus, { nodes }: ClusterStatus) =>
   voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)

@@ -5,7 +5,7 @@ import { selectTasks } from "../../../../../src/features/replicas/scheduler/core
 const policy = { mode: "act", isPaused: false, movesPerNode: 2, backpressureCpu: 0.8 }
 
 /** Each group has five voters, of which `working` respond, and a planned move to n9. Returns the groups whose move begins. */
-const begins = (groups: Record<string, { working: number; cause: string }>, cpu = 0) => {
+const begins = (groups: Record<string, { working: number; cause: string }>, cpu = 0, shed = new Map()) => {
   const entries = Object.entries(groups)
   const pictures = entries.map(([group, { working }]) => {
     const voters = [0, 1, 2, 3, 4].map((index) => ({ isUp: index < working }))
@@ -17,7 +17,7 @@ const begins = (groups: Record<string, { working: number; cause: string }>, cpu 
     beginning: new Map()
   }
   const moves = new Map(entries.map(([group, { cause }]) => [group, { group, to: "n9", cause }]))
-  return selectTasks(cluster, { moves, drops: new Map() }, policy, { busy: new Set(), now: 0 })
+  return selectTasks(cluster, { moves, drops: new Map(), shed }, policy, { busy: new Set(), now: 0 })
     .filter(({ planned }) => planned !== undefined)
     .map(({ group }) => group)
 }
@@ -33,3 +33,6 @@ it("gives a node's few slots to the weakest groups first, and to balancing last"
 
 it("holds only balancing back while a host is busy", () =>
   assert.deepStrictEqual(begins({ balance, draining }, 0.9), ["draining"]))
+
+it("moves a replica off a nearly full disk while a host is busy", () =>
+  assert.deepStrictEqual(begins({ balance, full: balance }, 0.9, new Map([["full", "n1"]])), ["full"]))
