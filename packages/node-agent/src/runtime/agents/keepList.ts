@@ -140,13 +140,11 @@ export const awaitsChange = (agents: KeptAgents): boolean =>
     isSpare: agents.isSpare()
   })
 
-/** Whether the stored list lacks this agent: it was replaced, or has yet to be added. With SWIM, the list need not name every agent. */
-export const isUnlisted = (agents: KeptAgents): boolean => {
+/** Whether the stored list lacks the agent: it was replaced, or has yet to be added. With SWIM, the list need not name every agent. */
+export const isUnlisted = (agents: KeptAgents, agent: string = agents.part.self): boolean => {
   const { peers, version } = agents.current().list
   return (
-    version > 0 &&
-    agents.config().membership.mode === "heartbeat" &&
-    !peers.some(({ id }) => id === agents.part.self)
+    version > 0 && agents.config().membership.mode === "heartbeat" && !peers.some(({ id }) => id === agent)
   )
 }
 

@@ -24,7 +24,7 @@ const lingerMillis = 10_000
 const distrustMillis = 3_600_000
 
 export const nodeStatuses = (known: Known): ReadonlyMap<string, NodeStatus> => {
-  const { drained, inTurn, writtenOff } = known.decisions
+  const { drained, inTurn, isTakenOut, writtenOff } = known.decisions
   const members = new Map(known.members.map((member) => [member.id, member]))
   const ids = [...new Set([...members.keys(), ...known.earlier, ...drained])].toSorted()
   const statusOf = (id: string): NodeStatus => {
@@ -34,6 +34,7 @@ export const nodeStatuses = (known: Known): ReadonlyMap<string, NodeStatus> => {
       isDrained: drained.has(id),
       hasTurn: inTurn.has(id),
       isWrittenOff: writtenOff.has(id),
+      isTakenOut: isTakenOut(id),
       zone: member?.metadata["zone"],
       ...(member === undefined || isGone(member)
         ? { state: "dead", isListed: member !== undefined, isStopping: false, groupReports: nothing }

@@ -2,6 +2,8 @@
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, Result } from "effect"
 
+import { isUnlisted } from "../../../runtime/agents/keepList.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { openIntents } from "../../drain/intents/Intents.ts"
 import { ownDrains } from "../../drain/intents/Turn.ts"
 import { Overrides } from "../../drain/Overrides.ts"
@@ -13,6 +15,8 @@ export interface Decisions {
   readonly inTurn: ReadonlySet<string>
   /** The nodes of a `decommission --dead`. */
   readonly writtenOff: ReadonlySet<string>
+  /** Whether the node was taken out of the list of agents. That outlasts the record of its decommission. */
+  readonly isTakenOut: (node: string) => boolean
   readonly isPaused: boolean
   /** Why an intent cannot be decoded. A node may then be in its turn or written off without our knowledge, so nothing moves. */
   readonly unreadable: string | undefined
@@ -20,7 +24,7 @@ export interface Decisions {
 
 /** Fails until the leader has read them. A local copy will not do: after a restart it is empty. */
 export const readDecisions = Effect.gen(function* () {
-  const { current, decisions } = yield* Overrides
+  const [{ current, decisions }, { agents }] = [yield* Overrides, yield* PeerNetwork]
   const { drained, paused } = yield* decisions?.read ?? current
   const { operations, restart, unreadable } = yield* readIntents
   // A restart's drains may begin before `Turns` shows the turn.
@@ -33,6 +37,7 @@ export const readDecisions = Effect.gen(function* () {
     drained: new Set([...drained.filter((node) => !inTurn.has(node)), ...writtenOff]),
     inTurn,
     writtenOff: new Set(writtenOff),
+    isTakenOut: (node) => isUnlisted(agents, node),
     isPaused: paused !== null,
     unreadable
   } satisfies Decisions

@@ -37,6 +37,8 @@ export interface NodeStatus extends HostState, NodeFacts {
   readonly isStopping: boolean
   /** An operator has said that it is gone for good. */
   readonly isWrittenOff: boolean
+  /** The list of agents no longer has it. Always false with SWIM. */
+  readonly isTakenOut?: boolean | undefined
   /** Its agent stores identities and looks for damage. Those of earlier releases do neither. */
   readonly keepsRecords?: boolean | undefined
   /** The names under which it still has a replica of a deleted group. `groupReports` leaves those replicas out. */

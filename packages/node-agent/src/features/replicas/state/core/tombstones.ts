@@ -48,7 +48,9 @@ export const holdersOf = ({ latestIdentity, replicas }: GroupStatus, { nodes }: 
 /** The nodes that have neither obeyed the deletion nor left for good. */
 export const awaitedBy = (tombstone: Tombstone, group: string, cluster: ClusterState) => {
   const { nodes } = cluster
-  const mayHold = (id: string) => nodes.get(id)?.state !== "up" && !isGivenUp(id, cluster)
+  // A group remembers its former nodes for longer than the agents remember their decommissions.
+  const hasLeft = (id: string) => isGivenUp(id, cluster) || nodes.get(id)?.isTakenOut === true
+  const mayHold = (id: string) => nodes.get(id)?.state !== "up" && !hasLeft(id)
   const holders = [...nodes.values()].filter(({ deleting }) => deleting?.has(group) === true)
   return union(
     tombstone.nodes.filter(mayHold),

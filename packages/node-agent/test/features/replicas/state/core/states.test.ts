@@ -6,6 +6,7 @@ import { mayDelete } from "../../../../../src/features/replicas/state/core/class
 import { groupPhase } from "../../../../../src/features/replicas/state/core/groupPhase.ts"
 import { groupStatusOf } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
 import { knowledgeOf, mayServe } from "../../../../../src/features/replicas/state/core/mayServe.ts"
+import { nodeStatuses } from "../../../../../src/features/replicas/state/nodeStatuses.ts"
 
 const voters = ["n1", "n2", "n3"]
 const identity = {
@@ -133,4 +134,14 @@ it.each([
 ])("if %s, the registry has the id %s", (_, expected, replicas, options) => {
   const snapshot = snapshotOf(replicas, options)
   assert.strictEqual(followEntry({ group: snapshot.status.registered }, snapshot).group?.id, expected)
+})
+
+it("a deletion waits for a dead node, but not for one whose decommission is forgotten", () => {
+  const none = new Set()
+  const decisions = { drained: none, inTurn: none, writtenOff: none, isTakenOut: (id) => id === "n4" }
+  const nodes = nodeStatuses({ members: [], earlier: new Set(["n3", "n4"]), decisions })
+  const { cluster, status } = snapshotOf([], { entry: {} })
+  const entry = { deletions: [{ ids: ["A"], nodes: ["n3", "n4"], voters }] }
+  const { deletions } = followEntry(entry, { cluster: { ...cluster, nodes }, status })
+  assert.deepStrictEqual(deletions[0].nodes, ["n3"])
 })
