@@ -29,3 +29,7 @@ it.for([594_938_444, 594_938_453, 1028])("keeps its promises with the seed %i of
 it("keeps five voters when a vote moves while another voter is being added again", async () => {
   assert.deepStrictEqual((await runSystem({ workload: "votes", seed: 149_004_851 })).violations, [])
 })
+
+it("keeps its promises when a move of tenants is cancelled just after the promotion", async () => {
+  assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 3_783_923 })).violations, [])
+})

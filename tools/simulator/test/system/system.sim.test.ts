@@ -51,16 +51,10 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  it.for([
-    { workload: "tenants", seed: 3_783_923 },
-    { workload: "replicas", seed: 120_195_626 }
-  ] as const)(
-    "keeps its promises when a move of $workload is cancelled just after the promotion",
-    async (run, { skip }) => {
-      skip(!isLong, "it runs only with COTERIE_LONG=1")
-      assert.deepStrictEqual((await runSystem(run)).violations, [])
-    }
-  )
+  it("keeps its promises when a move of replicas is cancelled just after the promotion", async ({ skip }) => {
+    skip(!isLong, "it runs only with COTERIE_LONG=1")
+    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed: 120_195_626 })).violations, [])
+  })
 
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3
