@@ -108,7 +108,7 @@ describe("agents on heartbeats with keys", () => {
   it.effect.each([
     {
       listsItself: (peer: object) => ({ ...peer, id: "N2" }),
-      says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1); correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent"
+      says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1); correct node.id or cluster here, or membership.peers there; if this node is joining, wait; if it was replaced or decommissioned, stop its agent"
     },
     {
       listsItself: ({ address }: { readonly address: string }) => ({

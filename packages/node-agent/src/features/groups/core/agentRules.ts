@@ -56,7 +56,7 @@ const rejectsUs = rule({
   remedy: ({ refusal }) =>
     refusal === undefined
       ? "give both agents a common key (membership.keys_file)"
-      : "correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent",
+      : "correct node.id or cluster here, or membership.peers there; if this node is joining, wait; if it was replaced or decommissioned, stop its agent",
   page: {
     meaning: "Another agent is running, but does not accept this one.",
     seen: "It rejects our requests, because of our key, our id or our `cluster`.",

@@ -27,13 +27,13 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
     return group.registered?.founding === undefined
       ? (explainRefusal(group, round) ?? explainOutage(group, round))
       : [`${name} is being created`, foundingProblem(group, round) ?? "its first replica is starting"]
-  const alone = keptReplicas(group)
+  const [alone, working] = [keptReplicas(group), workingVoters(group)]
   const where = listed(voters.map(({ name, node }) => node ?? name))
   return [
     voters.length === 0 ? `the members of ${name} are not known` : `${name} has its voters on ${where}`,
     wanted === undefined
       ? "the host's wanted() does not name it, so it is left alone"
-      : `it should have ${plural(wanted, "voter")}, and ${workingVoters(group)} respond`,
+      : `it should have ${plural(wanted, "voter")}, and ${working} ${working === 1 ? "responds" : "respond"}`,
     ...(outage === undefined ? [] : [outage]),
     ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
     ...group.replicas.flatMap((one) =>
