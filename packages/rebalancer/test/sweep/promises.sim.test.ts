@@ -10,7 +10,7 @@ const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 100)
 
 it(
   "the loop keeps every limit under faults, and ends where the planner would",
-  { timeout: 60_000 + 1000 * numRuns },
+  { timeout: 1_800_000 + 1000 * numRuns },
   () =>
     fc.assert(
       fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>

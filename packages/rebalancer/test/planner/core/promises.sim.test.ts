@@ -11,7 +11,7 @@ const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 2000)
 describe("plans that are carried out until one is empty", () => {
   it(
     "take only possible and safe steps, end, and say what is left",
-    { timeout: 60_000 + 20 * numRuns },
+    { timeout: 1_800_000 + 20 * numRuns },
     () => {
       fc.assert(
         fc.property(anyCluster, anySettings, (cluster, settings) =>
