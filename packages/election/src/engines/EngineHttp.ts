@@ -125,11 +125,15 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       return { ...answer, body: hidePasswords(answer.body, [...passwordsIn(headers), ...passwords]) }
     })
 
+    const nextTurn = Semaphore.makeUnsafe(1).withPermit(Effect.yieldNow)
+    const isPaced = () => (options.localGroups?.().length ?? 0) > unpacedGroupsMax
+
     return {
       ask: (node, question) =>
-        IsUrgent.use((isUrgent) =>
-          withLine(node, isUrgent ? "urgent" : "ask", (line) => send(line, node, question))
-        ).pipe(within(question.timeout)),
+        IsUrgent.use((isUrgent) => {
+          const asked = withLine(node, isUrgent ? "urgent" : "ask", (line) => send(line, node, question))
+          return !isUrgent && isPaced() ? Effect.andThen(nextTurn, asked) : asked
+        }).pipe(within(question.timeout)),
       time: (node, question) =>
         withLine(node, "time", (line) => line.turn.withPermits(1)(timeOne(send(line, node, question)))).pipe(
           within(question.timeout)
@@ -160,6 +164,12 @@ export const within =
 
 /** Nodes with open connections at a time; idle ones leave after minutes, so only a flood of addresses reaches it. */
 const linesMax = 4096
+
+/**
+ * Beside more local groups, each request begins in its own turn of the event loop. On a busy machine, a turn that sends dozens takes seconds,
+ * and a lease expires while its heartbeats wait.
+ */
+const unpacedGroupsMax = 8
 
 interface LineKey {
   readonly origin: string

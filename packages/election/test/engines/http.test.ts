@@ -354,6 +354,23 @@ describe("a proxy in the environment", () => {
   )
 })
 
+it.live("requests to many local groups let the event loop turn between them", () =>
+  Effect.gen(function* () {
+    const { origin } = yield* listen(createServer(hello))
+    const groups = Array.from({ length: 45 }, (_, index) => ({ name: `t${index}`, url: origin }))
+    let [inThisTurn, most] = [0, 0]
+    const onRequest = () => {
+      most = Math.max(most, ++inThisTurn)
+      void setImmediate().then(() => inThisTurn--)
+    }
+    const hooks = { localGroups: () => groups, onRequest }
+    const http = yield* makeEngineHttp({ ...hooks, engine: "test", responseBytesMax: 100 })
+    yield* Effect.forEach(groups, () => http.ask({ origin }, get), { concurrency: "unbounded" })
+    // The count falls in the next turn, which may already have sent its request.
+    assert.oneOf(most, [1, 2])
+  })
+)
+
 it("undici is loaded only when a client is made, and leaves the dispatcher of the program's fetch alone", () => {
   const program = `
     import { createRequire } from "node:module"
