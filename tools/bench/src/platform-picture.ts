@@ -34,10 +34,11 @@ const takePicture = Effect.gen(function* () {
     page.setDefaultTimeout(120_000)
     await page.goto(await pageUrlIn(stdout))
     stdout.resume()
-    await page.getByText("6 groups on 4 nodes").waitFor()
+    // While the groups still grow, this line also counts their moves.
+    await page.getByText("6 groups on 4 nodes", { exact: true }).waitFor()
     await page.getByRole("heading", { name: /healthy/i }).waitFor()
     stdin.write("add\n")
-    await page.locator("main", { hasText: /is moving.*learner/ }).waitFor()
+    await page.locator("main", { hasText: /is moving.*on 5 nodes.*learner/ }).waitFor()
     await page.screenshot({ path })
   })
   console.log(path)
