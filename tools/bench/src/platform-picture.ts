@@ -27,7 +27,7 @@ const takePicture = Effect.gen(function* () {
   )
   yield* Effect.promise(async () => {
     const page = await browser.newPage({
-      viewport: { width: 1200, height: 544 },
+      viewport: { width: 1200, height: 520 },
       deviceScaleFactor: 1.5,
       colorScheme: "dark"
     })
