@@ -15,7 +15,8 @@ it.live.skipIf(!requireEngine("etcd", "a full quota").available)(
       for (const line of ["user add root:secret", "auth enable"]) etcdctl(`${at} ${line}`)
       const tenant = async (line: string, input = "") =>
         String(etcdctl(`${at} --dial-timeout 20s --command-timeout 20s --user root:secret ${line}`, input))
-      const put = (key: string) => tenant(`put ${key}`, "x".repeat(500_000)).catch(String)
+      // Larger values can leave so many free pages that a defragmentation alone makes room.
+      const put = (key: string) => tenant(`put ${key}`, "x".repeat(100_000)).catch(String)
       await coterie("group delete acme --yes")
       assert.match(await put("kept"), /^OK/)
       for (let serial = 0; !/space exceeded/.test(await put(`bulk/${serial}`)); serial++)
