@@ -25,6 +25,7 @@ const nightly = ["**/*.nightly.*"]
 
 /** The name of CI's run, if this is one. */
 const report = process.env["COTERIE_REPORT"]
+const isNightly = report?.startsWith("nightly") === true
 
 /** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
 const isLong = process.env["COTERIE_LONG"] === "1"
@@ -43,7 +44,7 @@ const isQuick = process.env["COTERIE_QUICK"] === "1" && !isLong
 const leftOut = [
   ...(isLong ? [] : [files(".long*")]),
   ...(isQuick ? [simulations] : []),
-  ...(report === undefined || report.startsWith("nightly") || report === secondRun ? [] : nightly)
+  ...(report === undefined || isNightly || report === secondRun ? [] : nightly)
 ]
 
 /** In CI, `packages:try` runs the same programs as this file. */
@@ -150,7 +151,8 @@ export default defineConfig({
           include: busy,
           exclude: [...leftOut, ...doubles],
           globalSetup,
-          maxWorkers: cores,
+          // A trial of the platform needs two cores.
+          maxWorkers: isNightly ? Math.ceil(cores / 2) : cores,
           sequence: { groupOrder: 1 }
         }
       }
