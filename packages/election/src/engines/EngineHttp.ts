@@ -166,8 +166,8 @@ export const within =
 const linesMax = 4096
 
 /**
- * Beside more local groups, each request begins in its own turn of the event loop. On a busy machine, a turn that sends dozens takes seconds,
- * and a lease expires while its heartbeats wait.
+ * With more local groups than this, a client starts one request in each turn of the event loop; urgent and timed requests don't wait. On a
+ * busy machine, a turn that sends dozens takes seconds, and a lease expires while its heartbeats wait.
  */
 const unpacedGroupsMax = 8
 
