@@ -102,8 +102,11 @@ const forward = (opsUrl: string, asked: IncomingMessage, response: ServerRespons
   const onward = request(
     opsUrl,
     { path: asked.url, method: asked.method, headers: asked.headers },
-    (answered) =>
+    (answered) => {
+      // `close` comes some time after `destroy`, and until then `pipeline` would throw.
+      if (response.destroyed) return
       pipeline(answered, response.writeHead(answered.statusCode ?? 502, answered.headers), () => undefined)
+    }
   )
   onward.on("error", () => response.destroy())
   response.on("close", () => onward.destroy())
