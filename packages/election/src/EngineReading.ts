@@ -103,6 +103,8 @@ export const ReplicaCopy = Schema.Struct({
       isTemporary: Schema.optional(Schema.Boolean)
     })
   ),
+  /** Why it should get a handover only if no other replica can. It continues a sentence that begins with its member's name. */
+  lastResort: Schema.optional(Schema.String),
   /** For a learner: the names of the settings that matter, in which it differs from every voter. Absent if the reader found none. */
   differsIn: Schema.optional(Schema.Array(Schema.String)),
   /** It lives only in memory, so its member comes back without it. */
@@ -199,6 +201,13 @@ export const Finding = Schema.Struct({
    * - `view`: the reading shows only part of the cluster. Unreachable `members` may well be running, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),
+  /** For a fault in the data of `members`: how it shows, and the members that were compared and don't share it. */
+  evidence: Schema.optional(
+    Schema.Struct({
+      kind: Schema.Literals(["corrupt", "failedWrites", "differs"]),
+      witnesses: Schema.Array(Schema.String)
+    })
+  ),
   /** Its `members` work now, but would not follow a leader after a restart or a failover. */
   blocksRejoin: Schema.optional(Schema.Boolean),
   /**

@@ -19,7 +19,9 @@ const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
 
 /** Each directory of the feature `replicas` imports only from those before it. */
 const replicasLayers =
-  "model registry node state backups scheduler reconciler operations findings coordinator api cli".split(" ")
+  "model registry node state health backups scheduler reconciler operations findings coordinator api cli".split(
+    " "
+  )
 
 const layerOf = (path: string): number =>
   replicasLayers.findIndex((name) => path.startsWith(`features/replicas/${name}/`))

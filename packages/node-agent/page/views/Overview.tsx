@@ -199,12 +199,13 @@ const alarmOf = (
 ): Headline | undefined => {
   if (status === "failed") return ["bad", `The agent on ${node} has failed`]
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
-  if (problems === 0) return undefined
   const stopped = groups.filter(({ alive, needed }) => alive < needed)
-  if (stopped.length > 0) return ["bad", `${subjectOf(stopped, "has", "have")} no quorum, so writes fail`]
+  if (problems > 0 && stopped.length > 0)
+    return ["bad", `${subjectOf(stopped, "has", "have")} no quorum, so writes fail`]
   const tenants = platform?.groups ?? []
   const unavailable = tenants.filter(({ state }) => state === "unavailable")
   if (unavailable.length > 0) return ["bad", `${subjectOf(unavailable, "is", "are")} unavailable`]
+  if (problems === 0) return undefined
   if (listWith(findings, "level").some(({ level }) => level === "outage"))
     return ["bad", "The engine has an outage, so requests fail"]
   const down = listWith(findings, "code").flatMap(({ code, subject = "" }) =>

@@ -1,6 +1,7 @@
 /** Which node holds which group's replicas, and the moves between them. */
 import { useState } from "preact/hooks"
 
+import { describeHealth, isNotable } from "../../src/features/replicas/model/core/replicaHealth.ts"
 import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
 import { useReplicas } from "../cluster/readings.ts"
 import {
@@ -178,9 +179,10 @@ const Cell = ({ node, row }: { readonly row: Row; readonly node: string }) => {
 }
 
 /** A replica's word, and the classes that draw it. */
-const lookOf = ({ isUp, node, role }: Replica, { move }: Row): readonly [string, string] => {
+const lookOf = ({ health, isUp, node, role }: Replica, { move }: Row): readonly [string, string] => {
   if (role === "stray") return ["stray", "idle is-tentative"]
   if (role === "new" || role === "learner") return [role, "good is-tentative"]
+  if (health && isNotable(health)) return [health.state, health.state === "unstable" ? "warn" : "bad"]
   if (!isUp) return ["down", "bad"]
   if (role === "leader") return [role, "info is-leading"]
   return node !== undefined && move?.from === node ? ["leaving", "warn"] : [role, "info"]
@@ -220,6 +222,7 @@ const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boo
   const details = [
     problem,
     ...row.replicas.map(({ kept }) => kept),
+    ...row.replicas.map(({ health, name }) => health && isNotable(health) && describeHealth(name, health)),
     move && `${move.step} · ${duration(move.ageMs)}`,
     planned && `${isAdvice ? "advised" : "next"}: ${routeOf(planned)}`
   ]

@@ -50,7 +50,7 @@ const scheduled = { x: { group: "g", everyMs: 1000, since: 0, problem: "no room"
 const withoutBackups = round(
   { registered: { id: "x" } },
   {},
-  { clock: 60_000, backups: { latest: {}, scheduled, copyProblem: "it timed out" } }
+  { clock: 60_000, backups: { latest: {}, scheduled, copyProblem: "it timed out", unchecked: "g: no time" } }
 )
 const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
 const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
@@ -199,6 +199,14 @@ export const agentCases = [
     [{ subject: "b", members: [], affected: "group g", remedy: "start b" }],
     "machine b is down"
   ],
+  ["replicas.damaged", [{ group: "g", name: "a-1", health: { state: "damaged" } }], "a-1 is damaged"],
+  ["replicas.notRebuilt", round({ voters: [{ ...voter, health: { state: "damaged" } }] }), "too few voters"],
+  [
+    "replicas.unstable",
+    round({ voters: [{ ...voter, health: { state: "unstable", reason: "SIGKILL" } }] }),
+    "a-1: SIGKILL"
+  ],
+  ["replicas.backupUnchecked", withoutBackups, "on a is unchecked (g: no time)"],
   ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
   ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
   ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],

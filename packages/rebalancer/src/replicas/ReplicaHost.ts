@@ -83,8 +83,16 @@ export interface PortForwarder {
   freed(): Promise<ReadonlyArray<number>>
 }
 
+/** What the checks of a backup have shown. */
+interface BackupVerdict {
+  /** All of them ran, and found nothing. */
+  readonly isVerified?: boolean | undefined
+  /** Why one of them could not run. */
+  readonly unchecked?: string | undefined
+}
+
 /** Describes a backup on this node. Times are in ms since the epoch, by this node's clock. */
-interface StoredBackup {
+interface StoredBackup extends BackupVerdict {
   readonly name: string
   readonly group: string
   readonly id: string
@@ -96,6 +104,10 @@ interface StoredBackup {
   readonly isOwn: boolean
   /** Undefined if nothing copies it off the machine. */
   readonly isCopied?: boolean | undefined
+  /** The name of the replica that it was taken from. */
+  readonly replica?: string | undefined
+  /** It was once dated in the future, so its age is unknown. */
+  readonly isMisdated?: boolean | undefined
 }
 
 /** Keeps backups of this node's replicas. */
@@ -107,14 +119,19 @@ export interface BackupStore {
   }>
   /** The complete backups of all groups. */
   list(): Promise<ReadonlyArray<StoredBackup>>
-  /** Backs up a voter that has caught up. It has no timeout. */
-  take(replica: Replica): Promise<StoredBackup>
+  /** Backs up a voter that has caught up. It has no timeout. Before the file appears, pass the result of your own check to `approve`, which rejects a bad one. */
+  take(
+    replica: Replica,
+    approve?: (file: { readonly damage?: string; readonly unchecked?: string }) => Promise<BackupVerdict>
+  ): Promise<StoredBackup>
   /** The stream fails if `list` has no such name. */
   read(name: string): AsyncIterable<Uint8Array>
   /** Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a backup on another node. */
   prune(known: {
     readonly endedIds: ReadonlyArray<string>
     readonly superseded: ReadonlyArray<string>
+    /** These may be damaged, so they let no earlier backup expire. */
+    readonly suspect?: ReadonlyArray<string> | undefined
   }): Promise<void>
 }
 
@@ -151,6 +168,11 @@ export class ReplicaHost extends Context.Service<
             | undefined
           /** With a `founder`, Coterie defragments its database when that is worth it, if the engine needs that. */
           readonly defragment?: boolean | undefined
+          /** How often it has exited by itself within the last hour, and how it last ended, such as "SIGKILL". */
+          readonly exits?: { readonly count: number; readonly last?: string | undefined } | undefined
+          /** Its group's port closes once it has had no leader for 10 s and three election timeouts. */
+          readonly requireLeader?: boolean | undefined
+          readonly electionTimeoutMillis?: number | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */
@@ -186,5 +208,7 @@ export class ReplicaHost extends Context.Service<
     cpu?(): Promise<number>
     /** Measures the disk that holds the replicas. Without it, Coterie does not check this node's free space. */
     disk?(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
+    /** Whether that disk hangs, and a count that rises while it is full. It is called each second, and must not wait for the disk. */
+    diskFaults?(): Promise<{ readonly isHung: boolean; readonly timesFull: number }>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

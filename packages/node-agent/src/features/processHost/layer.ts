@@ -22,14 +22,14 @@ import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
-import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
+import { groupPorts, type GroupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { isSuspended } from "./processes.ts"
-import { makeProfiles } from "./profiles.ts"
+import { makeProfiles, type Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate } from "./startGate.ts"
@@ -113,12 +113,9 @@ const replicaHost = (
   const { engine, keys, profiles } = parts
   const cpu = makeCpuMeter()
   const known = (replica: Replica) =>
-    Effect.suspend(() => {
-      const one = replicas.find(replica)
-      return one
-        ? Effect.succeed(one)
-        : Effect.fail(`this node has no replica ${replica.name} of ${replica.group}`)
-    })
+    Effect.suspend(() => Effect.fromNullishOr(replicas.find(replica))).pipe(
+      Effect.mapError(() => `this node has no replica ${replica.name} of ${replica.group}`)
+    )
   return {
     suppliesSettings: true,
     wanted: async () => [],
@@ -132,6 +129,7 @@ const replicaHost = (
     destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
+    diskFaults: async () => ({ isHung: parts.disk.hangs(), timesFull: parts.disk.timesFull() }),
     forwarder: {
       forward: (wanted) => run(ports.forward(wanted)),
       status: () => run(ports.status),
@@ -167,7 +165,7 @@ const replicaHost = (
 
 const listed = Effect.fnUntraced(function* (
   parts: HostParts,
-  { home, lastFailure, sizeBytes, state }: Hosted
+  { exits, home, lastFailure, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
@@ -181,7 +179,8 @@ const listed = Effect.fnUntraced(function* (
     isBroken: whyBroken !== undefined,
     problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
     isOutdated,
-    defragment: profile?.defragment,
+    ...(profile && settingsOf(parts, profile)),
+    exits: yield* exits,
     version: record.engineVersion,
     versionProblem: isOutdated
       ? yield* Effect.match(checkVersion(parts, home, profile), {
@@ -192,6 +191,12 @@ const listed = Effect.fnUntraced(function* (
     process: isRunning ? yield* processOf(parts, home) : undefined,
     sizeBytes: yield* Effect.orElseSucceed(sizeBytes, () => undefined)
   }
+})
+
+const settingsOf = ({ engine }: HostParts, { defragment, flags, requireLeader }: Runnable) => ({
+  defragment,
+  requireLeader,
+  electionTimeoutMillis: engine.electionTimeoutMillis?.(flags)
 })
 
 const processOf = Effect.fnUntraced(function* ({ engine }: HostParts, home: ReplicaHome) {

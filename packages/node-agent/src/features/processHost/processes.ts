@@ -1,6 +1,7 @@
 /** Processes that outlive the agent, and that a later agent can tell from others with the same PID. */
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
+import { readFileSync } from "node:fs"
 import { open, readFile, readlink, stat } from "node:fs/promises"
 import { basename } from "node:path"
 import { promisify } from "node:util"
@@ -61,7 +62,7 @@ export const spawnRecorded = Effect.fnUntraced(function* (
     ),
     Effect.onExit(({ _tag }) => Effect.sync(() => stdin?.end(_tag === "Success" ? "\n" : "")))
   )
-  return { exit: Effect.promise(() => exit) }
+  return { exit: Effect.promise(() => exit), outcome: () => child.signalCode ?? child.exitCode }
 }, Effect.uninterruptible)
 
 export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, string> =>
@@ -137,13 +138,20 @@ const birthOf = (pid: number): Effect.Effect<string | undefined, string> =>
 
 let bootId: string | undefined
 
-const birthInProc = async (pid: number): Promise<string | undefined> => {
-  bootId ??= (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim()
-  const line = await readFile(`/proc/${pid}/stat`, "utf8").catch((cause: unknown) => {
+/** It reads without Node's threads for files, all of which a hung disk may be holding. */
+const readProc = (path: string): string => {
+  try {
+    return readFileSync(`/proc/${path}`, "utf8")
+  } catch (cause) {
     // With `hidepid`, the process of another user cannot be read.
     if (["EACCES", "ENOENT", "EPERM", "ESRCH"].includes(codeOf(cause))) return ""
     throw cause
-  })
+  }
+}
+
+const birthInProc = async (pid: number): Promise<string | undefined> => {
+  bootId ??= readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim()
+  const line = readProc(`${pid}/stat`)
   const fields = line.slice(line.lastIndexOf(")") + 2).split(" ")
   const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
   // A zombie holds its files and ports until its last thread has ended.

@@ -34,6 +34,7 @@ export type ReplicaHome = ReturnType<typeof replicaHome>
 export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
   const { disk, engine, keys } = parts
   let record = stored
+  let child: Effect.Success<ReturnType<typeof spawnRecorded>> | undefined
   const directory = join(keys.directory, keyOf(record))
   const pathOf = (file: keyof typeof replicaFiles) => join(directory, replicaFiles[file])
   const save = (change: Partial<ReplicaRecord>) =>
@@ -55,9 +56,10 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     yield* write(() => mkdir(temporary, { recursive: true, mode: 0o700 }))
     const command = { program, args, directory, log: pathOf("log") }
     const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
-    return yield* spawnRecorded({ ...command, environment }, (process) =>
+    child = yield* spawnRecorded({ ...command, environment }, (process) =>
       save({ ...change, process, starts: (record.starts ?? 0) + 1 })
     )
+    return child
   })
   return {
     directory,
@@ -69,6 +71,8 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     hasData,
     placed,
     spawn,
+    /** The signal or exit code of its last process. Only the agent that has started it knows that. */
+    outcome: () => child?.outcome() ?? undefined,
     create: Effect.andThen(
       write(() => mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncFolder(keys.directory))),
       save({})

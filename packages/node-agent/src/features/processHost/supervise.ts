@@ -12,6 +12,7 @@ import {
   probationMillis,
   type Restarts
 } from "./core/restarts.ts"
+import { countExits } from "./countExits.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
 import { endProcess, isAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
@@ -24,7 +25,8 @@ export type Supervised = Effect.Success<ReturnType<typeof supervise>>
 
 export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome) {
   const turn = yield* Semaphore.make(1)
-  const runner = makeRunner(parts, home, yield* followVersions(parts, home))
+  const exits = countExits(home)
+  const runner = makeRunner(parts, home, exits.note, yield* followVersions(parts, home))
   let founding: Fiber.Fiber<unknown, string> | undefined
   const poll = Effect.all([boundLog(home.pathOf("log")), runner.poll], { mode: "result" })
   return {
@@ -32,6 +34,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     /** Runs until it is interrupted. A poll that fails is repeated; `list` fails for the same causes. */
     watch: Effect.forever(Effect.andThen(turn.withPermit(poll), Effect.sleep(pollInterval))),
     state: runner.state,
+    exits: exits.recent,
     lastFailure: runner.lastFailure,
     start: (role: "learner" | "voter", command: ReadonlyArray<string>) =>
       turn.withPermit(runner.start(role, command)),
@@ -40,7 +43,12 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     stop: Effect.suspend(() =>
       Effect.andThen(
         founding === undefined ? Effect.void : Fiber.interrupt(founding),
-        turn.withPermit(disableAndEnd(home))
+        turn.withPermit(
+          Effect.andThen(
+            Effect.sync(() => exits.note("stopped")),
+            disableAndEnd(home)
+          )
+        )
       )
     ),
     /** Runs a founding, with the replica to itself. */
@@ -120,7 +128,12 @@ const endProbation = Effect.fnUntraced(function* (home: ReplicaHome) {
     yield* home.save({ spec: { ...spec, isRebuilt: undefined }, servingSince: undefined })
 })
 
-const makeRunner = (parts: HostParts, home: ReplicaHome, noteVersions: Effect.Effect<void, string>) => {
+const makeRunner = (
+  parts: HostParts,
+  home: ReplicaHome,
+  noteState: ReturnType<typeof countExits>["note"],
+  noteVersions: Effect.Effect<void, string>
+) => {
   let restarts = noFailures
   const { group, name } = home.record()
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home)
@@ -141,6 +154,7 @@ const makeRunner = (parts: HostParts, home: ReplicaHome, noteVersions: Effect.Ef
         return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
       const [runs, now] = [yield* isRunning, yield* monotonicMillis]
       restarts = afterPoll(restarts, runs, now)
+      noteState(runs ? "running" : "exited", now)
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
       if (runs && restarts === noFailures) yield* endProbation(home)
       if (runs) return yield* noteVersions

@@ -27,21 +27,25 @@ import { createRequest, serveGroupList, serveRoutes } from "./api/handlers.ts"
 import { makeLocateLeaders } from "./api/locateLeaders.ts"
 import { serveRestarts } from "./api/serveRestarts.ts"
 import { serveBackups } from "./backups/serveBackups.ts"
-import type { ReplicasConfig } from "./config.ts"
+import type { ReplicasConfig, Settings } from "./config.ts"
 import { askCoordinator, type Coordinator } from "./coordinator/askCoordinator.ts"
 import { coordinate } from "./coordinator/coordinate.ts"
 import { deadMachinesIn } from "./findings/core/machineDown.ts"
 import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
 import { replicasStatus } from "./findings/status.ts"
+import { makeInspector } from "./health/Inspector.ts"
+import { watchDamage } from "./health/watchDamage.ts"
 import type { ReplicaRequest } from "./model/coordinatorCalls.ts"
 import { movingReplica } from "./model/core/describeMove.ts"
 import type { GroupChange } from "./model/responses.ts"
 import { checkedHost } from "./node/checkedHost.ts"
 import { openEndedGroups } from "./node/EndedGroups.ts"
+import { openMarkStore } from "./node/MarkStore.ts"
 import { serveRoundTrips } from "./node/measureRoundTrips.ts"
 import { openReplicaStore } from "./node/ReplicaStore.ts"
 import { serveNode } from "./node/serveNode.ts"
 import type { ActiveRound } from "./reconciler/GroupTools.ts"
+import { deposeDamaged } from "./reconciler/handOver.ts"
 import { loopMetrics } from "./reconciler/recordStep.ts"
 import { servePorts } from "./reconciler/servePorts.ts"
 import { serveReclaims } from "./reconciler/serveReclaims.ts"
@@ -61,22 +65,8 @@ export const replicasLayer = (config: ReplicasConfig) =>
     Replicas,
     Effect.gen(function* () {
       const settings = yield* followSettings(config)
-      const engine = yield* hostedEngine
-      const host = checkedHost(yield* ReplicaHost, settings)
-      const { agents } = yield* PeerNetwork
-      const directory = yield* openStateFolder(config)
-      const ended = yield* openEndedGroups(join(directory, "ended-groups.json"))
-      const store = yield* openReplicaStore(join(directory, "replicas.json"), () =>
-        termFloor(agents.current())
-      )
-      const { locateLeaders, observer } = yield* Groups
-      const measureAt = yield* serveRoundTrips
-      const node = { host, store, ended, engine, observer, settings }
-      const calls = yield* serveNode(node)
-      const reports = makeLastReports(calls)
-      const { closePort, withPortClosed } = (yield* servePorts(node, reports, yield* makeIsReplaced)) ?? {}
-      const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
-      yield* readPlatform(engine, reports)
+      const { calls, measureAt, node, nodes, reports, withPortClosed } = yield* startNode(config, settings)
+      const [{ host }, { locateLeaders }] = [node, yield* Groups]
       if (locateLeaders !== undefined)
         yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
 
@@ -114,6 +104,27 @@ export const replicasLayer = (config: ReplicasConfig) =>
       return serviceOf(coordinator, endpoints)
     })
   )
+
+/** Starts what every agent does for its own replicas, with or without a coordinator. */
+const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings: Settings) {
+  const engine = yield* hostedEngine
+  const host = checkedHost(yield* ReplicaHost, settings)
+  const { agents } = yield* PeerNetwork
+  const directory = yield* openStateFolder(config)
+  const ended = yield* openEndedGroups(join(directory, "ended-groups.json"))
+  const store = yield* openReplicaStore(join(directory, "replicas.json"), () => termFloor(agents.current()))
+  const marks = yield* openMarkStore(join(directory, "marks.json"))
+  const measureAt = yield* serveRoundTrips
+  const local = { host, store, ended, marks, engine, observer: (yield* Groups).observer, settings }
+  const calls = yield* serveNode(local)
+  const reports = makeLastReports(calls)
+  const node = { ...local, inspector: yield* makeInspector(local, calls, reports) }
+  const { closePort, withPortClosed } = (yield* servePorts(node, calls, reports, yield* makeIsReplaced)) ?? {}
+  const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
+  yield* readPlatform(engine, reports, { ...node.inspector, notice: yield* watchDamage(node, calls) })
+  yield* deposeDamaged(node, calls)
+  return { calls, measureAt, node, nodes, reports, withPortClosed }
+})
 
 /** A feature has no operator to ask, so it takes the id from a dry run. */
 const decide = <E>(

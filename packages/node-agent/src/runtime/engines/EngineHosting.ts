@@ -76,12 +76,19 @@ export interface EngineProcesses {
     /** Paths below the data directory, which together are about as large as a backup. */
     readonly files: ReadonlyArray<string>
     /** The replica's own data, in the engine's format. The stream fails unless it is whole. */
-    stream(replica: Replica): Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>
+    stream(
+      replica: Replica,
+      disk?: { readonly hasRoomForCopy: boolean }
+    ): Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>
+    /** Says how a backup's file is damaged, if it is. Fails if it cannot tell. */
+    findDamage?(file: string): Effect.Effect<string | undefined, string>
   }
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */
   readonly restoreSpace: number
+  /** How long a replica with these flags waits for a leader before it begins an election. */
+  electionTimeoutMillis?(flags: ReadonlyArray<string>): number
   /** Whether clients need TLS with these flags. */
   isSecure(flags: ReadonlyArray<string>): boolean
   /** The peers that the coordinator's command names. */

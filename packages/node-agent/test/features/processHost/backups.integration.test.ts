@@ -113,3 +113,24 @@ it.skipIf(!rqlite.available)(
     await take()
   }
 )
+
+it.skipIf(!rqlite.available)(
+  "a backup beside a long query needs no checkpoint, and has the latest write",
+  async () => {
+    const { node, replica, take } = await withBackups(rqlite)
+    const query =
+      "WITH RECURSIVE c(i) AS (SELECT count(*) FROM sqlite_schema UNION ALL SELECT i FROM c) SELECT count(*) FROM c"
+    void fetch(`${replica.url}/db/query?db_timeout=60s&q=${encodeURIComponent(query)}`).catch(() => {})
+    const store = async () => (await (await fetch(`${replica.url}/status`)).json()).store
+    await until("the query", async () => (await store()).sqlite3.conn_pool_stats.ro.in_use > 0)
+    await rqlite.write(replica, "b")
+    const { name } = await take()
+    assert.strictEqual(Number((await store()).raft.last_snapshot_index), 0)
+    process.kill(node.pidOf(replica), "SIGKILL")
+    const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
+    assert.deepStrictEqual(await rqlite.keys(restored), ["a", "b"])
+    const exits = async () => (await node.host.list()).find((one) => one.name === replica.name).exits
+    await until("its exit", async () => (await exits()).count === 1)
+    assert.strictEqual((await exits()).last, "SIGKILL")
+  }
+)

@@ -18,6 +18,9 @@ it.each([
     [],
     ["at 2"]
   ],
+  ["a suspect file replaces none", [file(1), file(95, { isSuspect: true })], [], []],
+  ["a file that was once in the future replaces none", [file(1), file(95, { isMisdated: true })], [], []],
+  ["an id's only file stays, even if it is suspect", [file(1, { isSuspect: true })], [], []],
   ["a file from the future replaces none", [file(1), file(200)], [], []]
 ])("%s", (_, files, superseded, expected) =>
   assert.deepStrictEqual(

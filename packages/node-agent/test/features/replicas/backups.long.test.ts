@@ -3,40 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 
 import { makeFleet, quickly, three, until } from "./fleet.ts"
-
-const storeOf = (node, { replicas }, clock) => {
-  const own = {
-    files: [],
-    pruned: { endedIds: [], superseded: [] },
-    problem: "",
-    copyProblem: undefined
-  }
-  return Object.assign(own, {
-    status: async () => ({
-      schedules: [{ profile: "default", everyMs: 10_000 }],
-      copyProblem: own.copyProblem
-    }),
-    list: async () => own.files,
-    prune: async (known) => void (own.pruned = known),
-    take: async ({ group, name }) => {
-      if (own.problem !== "") throw new Error(own.problem)
-      const [{ id }, takenAt] = [
-        replicas.find((one) => one.name === name).spec,
-        clock.currentTimeMillisUnsafe()
-      ]
-      own.files.push({
-        name: `${node}-${takenAt}`,
-        group,
-        id,
-        takenAt,
-        expiresAt: takenAt + 5000,
-        sizeBytes: 1,
-        isOwn: true
-      })
-      return own.files.at(-1)
-    }
-  })
-}
+import { storeOf } from "./memoryServices.ts"
 
 const soon = (holds) => until(Effect.sync(holds), Boolean)
 

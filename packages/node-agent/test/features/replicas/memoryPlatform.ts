@@ -204,6 +204,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       list: async () =>
         replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
       disk: async () => undefined,
+      diskFaults: async () => ({ isHung: false, timesFull: 0 }),
       cpu: async () => state.cpu,
       found,
       prepare: async (group, name, spec) => {

@@ -5,28 +5,9 @@ import { Effect } from "effect"
 
 import { makeFleet, quickly, three, until } from "./fleet.ts"
 import { imageOf } from "./listedFleet.ts"
+import { forwarderOf } from "./memoryServices.ts"
 
 const four = [...three, "n4"]
-
-const forwarderOf = (node, { replicas, state }) => {
-  const own = { ports: [], reserved: [], past: [], inUse: [], range: { first: 30_000, last: 30_003 } }
-  const stateOf = ({ action, group, name, port }) => {
-    const wasOpen = own.ports.some((one) => one.name === name && one.port === port && one.isOpen)
-    if (own.inUse.includes(port)) return { group, port, isOpen: false, problem: "the port is in use" }
-    if (wasOpen && action === "drain") state.log.push(`close ${name}`)
-    return { group, name, port, isOpen: action === "keep" ? wasOpen : action === "open" }
-  }
-  const runs = ({ name }) => replicas.some((one) => one.name === name && one.isRunning)
-  return Object.assign(own, {
-    forward: async (wanted) => void (own.ports = wanted.filter(runs).map(stateOf)),
-    status: async () => ({ address: node, range: own.range, ports: own.ports }),
-    reserve: async (ports) => {
-      own.past = [...own.past, ...own.reserved].filter((port) => !ports.includes(port))
-      own.reserved = ports
-    },
-    freed: async () => own.past
-  })
-}
 
 const platform = Effect.fnUntraced(function* (nodes: string[], upgraded = nodes) {
   const fleet = yield* makeFleet("learner", {}, true)

@@ -10,6 +10,7 @@ export interface Detection extends Partial<
     | "blocksRejoin"
     | "cause"
     | "command"
+    | "evidence"
     | "explains"
     | "explainsAll"
     | "impairs"
@@ -97,6 +98,7 @@ export const rule = <Facts, Case extends Detection>({
         remedy: typeof remedy === "function" ? remedy(found, facts) : remedy,
         command: found.command ?? command?.(found, facts),
         cause: found.cause,
+        evidence: found.evidence,
         impairs: "impairs" in found ? found.impairs : info.impairs,
         ...effectsOnStop(found, info),
         explainsAll: found.explainsAll ?? info.explainsAll,

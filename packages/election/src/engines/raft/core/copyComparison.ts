@@ -19,3 +19,9 @@ export const differingCopies = ({ leader }: ClusterView<NodeState>, digests: Rea
     .toSorted((a, b) => weight(b) - weight(a))
   return odd.length === 0 ? [] : [{ members: odd.flat(), others }]
 }
+
+/** Adds the evidence to a case of differing data. */
+export const withWitnesses = <Case extends { readonly others: ReadonlyArray<string> }>(found: Case) => ({
+  ...found,
+  evidence: { kind: "differs" as const, witnesses: found.others }
+})

@@ -13,7 +13,7 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, valueOf } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
@@ -35,6 +35,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
   restoreSpace: 2,
   dataMarker: walPath,
+  electionTimeoutMillis: (flags) => Number(valueOf(flags, "election-timeout") ?? 1000),
   isSecure: (flags) => isSet(flags, "cert-file") || isSet(flags, "auto-tls"),
   peersIn: (command) => entriesOf(command, "initial-cluster"),
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],

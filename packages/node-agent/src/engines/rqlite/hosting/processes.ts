@@ -4,6 +4,7 @@ import { readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
+import { goDurationMillis } from "@coterie/election/goDuration"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Schema } from "effect"
 
@@ -18,6 +19,7 @@ import type {
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
+import { checkPages } from "./checkPages.ts"
 import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { usersProblem } from "./usersProblem.ts"
@@ -28,11 +30,14 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   versions: rqliteVersions,
   backup: {
     files: ["db.sqlite", "db.sqlite-wal"],
-    stream: ({ url }) => streamBackup({ engine: login(), key }, url)
+    stream: ({ url }, disk) => streamBackup({ engine: login(), key }, url, disk?.hasRoomForCopy === true),
+    findDamage: checkPages
   },
   // The file, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",
+  electionTimeoutMillis: (flags) =>
+    Math.max(...electionFlags.map((name) => goDurationMillis(valueOf(flags, name) ?? "") ?? 1000)),
   isSecure: (flags) => isSet(flags, "http-cert"),
   peersIn: (command) => entriesOf(command, "join"),
   foundingPeers: () => [],
@@ -40,6 +45,8 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   found: (founding, data) => found(founding, data, { engine: login(), key }),
   lastEntry: ({ url }) => lastEntry(url, { engine: login(), key })
 })
+
+const electionFlags = ["raft-election-timeout", "raft-heartbeat-timeout", "raft-timeout"]
 
 const argumentsOf = (
   replica: PlacedReplica,

@@ -12,6 +12,11 @@ const Entry = Schema.Struct({
   profile: Schema.String,
   sizeBytes: Schema.Finite,
   isCopied: Schema.optional(Schema.Boolean),
+  replica: Schema.optional(Schema.String),
+  isVerified: Schema.optional(Schema.Boolean),
+  unchecked: Schema.optional(Schema.String),
+  /** The clock has been behind its date. */
+  isMisdated: Schema.optional(Schema.Boolean),
   /** When this node learned that the id was deleted or voided, in ms since the epoch. */
   endedAt: Schema.optional(Schema.Finite)
 })
@@ -49,7 +54,9 @@ export const openBackupIndex = Effect.fnUntraced(function* (
       if (entry !== undefined) entries.set(path, { ...entry, ...change })
     },
     save: lock.withPermit(
-      Effect.suspend(() => writeJson(file, { schema: "backup-index/v1", files: Object.fromEntries(entries) }))
+      Effect.suspend(() =>
+        writeJson(file, { ...stored, schema: "backup-index/v1", files: Object.fromEntries(entries) })
+      )
     ),
     /** The backups that can be read now. Those without a `profile` were written by others. */
     files: oneAtATime(async () => {

@@ -5,7 +5,7 @@ import { basename, join, resolve } from "node:path"
 
 import { syncFolder } from "@coterie/membership/replaceFile"
 import type { BackupStore, Replica } from "@coterie/rebalancer"
-import { Clock, Duration, Effect, Semaphore } from "effect"
+import { Clock, Duration, Effect, Semaphore, Struct } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type { BackupKeys } from "../config.ts"
@@ -16,7 +16,7 @@ import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "
 import { formatName, parseName } from "./backupName.ts"
 import { copyBackups } from "./copyBackups.ts"
 import { expiredAmong } from "./core/retention.ts"
-import { removeDraft, writeDraft } from "./writeDraft.ts"
+import { removeDraft, requireRoom, writeDraft } from "./writeDraft.ts"
 
 interface BackupParts extends HostParts {
   readonly owner: Owner
@@ -49,17 +49,14 @@ export const localBackups = Effect.fnUntraced(function* (
   yield* Effect.forEach(index.directories(), (directory) =>
     removeDraft(draftIn(directory, parts.owner))
   ).pipe(turn.withPermits(1), Effect.forkScoped)
-  const listed = ({ group, id, isCopied, name, profile, sizeBytes, takenAt }: BackupFile) => ({
-    name,
-    group,
-    id,
+  const listed = ({ isCopied, profile, takenAt, ...file }: BackupFile) => ({
+    ...Struct.omit(file, ["endedAt", "path"]),
     takenAt,
-    sizeBytes,
     isOwn: profile !== undefined,
     expiresAt: takenAt + keepMillisOf(parts, profile),
     isCopied: keysOf(parts, profile)?.command === undefined ? isCopied : isCopied === true
   })
-  return {
+  const store: BackupStore = {
     status: async () => ({
       schedules: configured().map(({ backup, profile }) => ({
         profile,
@@ -68,8 +65,8 @@ export const localBackups = Effect.fnUntraced(function* (
       copyProblem: copier.problem()
     }),
     list: async () => (await run(index.files)).map(listed),
-    take: async (replica) =>
-      listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica)), copier.wake))),
+    take: async (replica, approve) =>
+      listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica, approve)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
     prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
     async *read(name) {
@@ -77,10 +74,30 @@ export const localBackups = Effect.fnUntraced(function* (
       if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)
       yield* createReadStream(file.path)
     }
-  } satisfies BackupStore
+  }
+  return store
 })
 
-const take = Effect.fnUntraced(function* (parts: BackupParts, index: BackupIndex, replica: Replica) {
+type Approve = Parameters<BackupStore["take"]>[1]
+
+/** Fails if the draft must not become a backup. */
+const verify = Effect.fnUntraced(function* ({ engine }: HostParts, draft: string, approve: Approve) {
+  const file = yield* Effect.match(engine.backup?.findDamage?.(draft) ?? Effect.undefined, {
+    onSuccess: (damage) => (damage === undefined ? {} : { damage }),
+    onFailure: (unchecked) => ({ unchecked })
+  })
+  return yield* Effect.tryPromise({
+    try: async () => approve?.(file),
+    catch: (cause) => (cause instanceof Error ? cause.message : String(cause))
+  })
+})
+
+const take = Effect.fnUntraced(function* (
+  parts: BackupParts,
+  index: BackupIndex,
+  replica: Replica,
+  approve: Approve
+) {
   const { engine, owner, replicas } = parts
   const home = replicas.find(replica)?.home
   const spec = home?.record().spec
@@ -97,9 +114,17 @@ const take = Effect.fnUntraced(function* (parts: BackupParts, index: BackupIndex
   const about = { group: replica.group, id: spec.id, takenAt: yield* Clock.currentTimeMillis }
   const name = formatName(about, owner.node)
   const [draft, path] = [draftIn(keys.directory, owner), resolve(keys.directory, name)]
-  const sizeBytes = yield* writeDraft(draft, expectedBytes, engine.backup.stream(home.record()))
+  const hasRoomForCopy = yield* Effect.isSuccess(
+    Effect.tryPromise(() => requireRoom(home.directory, 2 * expectedBytes))
+  )
+  const sizeBytes = yield* writeDraft(
+    draft,
+    expectedBytes,
+    engine.backup.stream(home.record(), { hasRoomForCopy })
+  )
+  const verdict = yield* verify(parts, draft, approve)
   // The entry comes first, because a file without one would never be copied or deleted.
-  const entry = { profile: spec.profile, sizeBytes }
+  const entry = { profile: spec.profile, sizeBytes, replica: replica.name, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
   yield* attempt(`write a backup to ${keys.directory}`, () =>
@@ -114,14 +139,21 @@ const missingMillisMax = Duration.toMillis("7 days")
 const prune = Effect.fnUntraced(function* (
   parts: HostParts,
   index: BackupIndex,
-  { endedIds, superseded }: Parameters<BackupStore["prune"]>[0]
+  { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
 ) {
   const own = (yield* index.files)
     .filter(({ profile }) => profile !== undefined)
-    .map((file) => Object.assign(file, { keepMillis: keepMillisOf(parts, file.profile) }))
+    .map((file) =>
+      Object.assign(file, {
+        keepMillis: keepMillisOf(parts, file.profile),
+        isSuspect: suspect.includes(file.name)
+      })
+    )
   const [now, ended] = [yield* Clock.currentTimeMillis, new Set(endedIds)]
   const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
   for (const { path } of justEnded) index.update(path, { endedAt: now })
+  const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)
+  for (const { path } of misdated) index.update(path, { isMisdated: true })
   const present = new Set(own.map(({ path }) => path))
   const gone = [...index.entries].flatMap(([path, { profile }]) => {
     const age = now - (parseName(basename(path))?.takenAt ?? 0)
@@ -133,5 +165,5 @@ const prune = Effect.fnUntraced(function* (
       Effect.catch((detail) => Effect.logWarning("an expired backup is still there", { detail }))
     )
   for (const path of gone) index.entries.delete(path)
-  if (justEnded.length + gone.length > 0) yield* index.save
+  if (justEnded.length + misdated.length + gone.length > 0) yield* index.save
 })

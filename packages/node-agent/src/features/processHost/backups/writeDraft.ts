@@ -56,7 +56,7 @@ export const writeDraft = Effect.fnUntraced(function* (
   return output.bytesWritten
 })
 
-const requireRoom = async (directory: string, bytes: number): Promise<void> => {
+export const requireRoom = async (directory: string, bytes: number): Promise<void> => {
   const { freeBytes, totalBytes } = await readDisk(directory)
   // Some network file systems report no size.
   if (totalBytes > 0 && totalBytes - freeBytes + bytes > (totalBytes * percentMax) / 100)

@@ -5,6 +5,7 @@ import { join } from "node:path"
 import { Effect } from "effect"
 
 import { attempt, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { diskOf } from "../measure.ts"
 import { writeProbe } from "./writeProbe.ts"
 
 /** It holds a random id, which a copy keeps. Earlier releases would drop a new field of `host.json`. */
@@ -19,7 +20,7 @@ interface Found {
 export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
-  const { hangs, probe, requireResponsive } = yield* writeProbe(directory)
+  const { hangs, probeAfter, requireResponsive } = yield* writeProbe(directory)
   let opened: Found | string = `${directory} has not been opened yet`
   const read = Effect.andThen(
     requireResponsive,
@@ -38,11 +39,28 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   return {
     read,
     hangs,
+    timesFull: yield* countFull(directory),
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,
     /** A full disk passes, because the host must still be asked to delete replicas there. */
-    requireWritable: Effect.andThen(requireOpen, probe),
+    requireWritable: probeAfter(requireOpen),
     setOpen: (found: Found): void => void (opened = found),
     setClosed: (why: string): void => void (opened = why)
   }
+})
+
+/** File systems refuse writes a little before their last block is used. */
+const freeBytesMin = 2 ** 20
+
+/** rqlite skips a write that its disk refuses, often without a trace. So even a moment without space matters. */
+const countFull = Effect.fnUntraced(function* (directory: string) {
+  let times = 0
+  yield* diskOf(directory).pipe(
+    Effect.map(({ freeBytes, totalBytes }) => (times += Number(totalBytes > 0 && freeBytes < freeBytesMin))),
+    Effect.ignore,
+    Effect.delay("500 millis"),
+    Effect.forever,
+    Effect.forkScoped
+  )
+  return () => times
 })

@@ -27,8 +27,9 @@ export const openLastDirectory = Effect.fnUntraced(function* (stateFolder: strin
     /** Writes only a change. */
     store: Effect.fnUntraced(function* (next: LastDirectory) {
       if (stored !== undefined && isSame(stored, next)) return
-      yield* writeJson(file, { schema: "data-directory/v1", ...next })
-      stored = next
+      const content = { ...stored, schema: "data-directory/v1", ...next }
+      yield* writeJson(file, content)
+      stored = content
     })
   }
 })

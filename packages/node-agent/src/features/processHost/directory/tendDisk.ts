@@ -1,7 +1,7 @@
 /** Ends the replicas that can store nothing, and deletes expired data. */
 import { join } from "node:path"
 
-import { Effect, Schedule } from "effect"
+import { Effect, Option, Schedule } from "effect"
 
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
@@ -29,7 +29,10 @@ const endFailed = Effect.fnUntraced(function* (parts: HostParts, replicas: Hoste
   const isWritable = yield* Effect.isSuccess(parts.disk.requireWritable)
   for (const { home } of replicas.all()) {
     const { group, name, process } = home.record()
-    if (!(yield* cannotStore(parts, home, isWritable))) continue
+    const verdict = yield* Effect.timeoutOption(cannotStore(parts, home, isWritable), "5 seconds")
+    // The disk may have begun to hang, which the next probe shows.
+    if (Option.isNone(verdict)) return
+    if (!verdict.value) continue
     yield* Effect.logWarning("ending a replica that can no longer store its data", { group, replica: name })
     yield* Effect.ignore(Effect.timeout(killProcess(process), "1 second"))
   }

@@ -9,7 +9,7 @@ import { endOf } from "../model/core/groupIds.ts"
 import { noSuchGroup } from "../model/errors.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { isGone } from "../state/collectReports.ts"
-import { isBeingCreated, knowledgeOf, mayServe } from "../state/core/mayServe.ts"
+import { isAdvertised, isBeingCreated, knowledgeOf } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
 
 /** However many clients ask, a node is asked at most this often. */
@@ -24,7 +24,7 @@ export const makeIsReplaced = Effect.map(
 )
 
 export const makeEndpoints = Effect.fnUntraced(function* (
-  { ends }: NodeCalls,
+  { ends, marks }: NodeCalls,
   { replicasOf, reportOf }: LastReports
 ) {
   const [{ members, self }, isReplaced] = [yield* Membership, yield* makeIsReplaced]
@@ -41,7 +41,7 @@ export const makeEndpoints = Effect.fnUntraced(function* (
     const known = knowledgeOf(all, ends)
     const endpoints = current
       .flatMap(({ groupReports }) => groupReports.get(group)?.replicas ?? [])
-      .filter((replica) => mayServe(replica, known))
+      .filter((replica) => isAdvertised(replica, known, marks.current()))
       .map(({ follows, name, node, url }) => ({ node, name, url, isLeader: follows === name }))
       .toSorted((one, other) => +other.isLeader - +one.isLeader || (one.name < other.name ? -1 : 1))
     if (endpoints.length > 0) return { group, id: known.identity?.id, endpoints }

@@ -60,6 +60,10 @@ export const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator
       changing(request, strictly("node", "replica"), (by) =>
         coordinator.settle({ action: "discard", ...params, ...payload, by })
       ),
+    clearMark: ({ params, payload, request }) =>
+      changing(request, { body: ["node", "dryRun"] }, (by) =>
+        coordinator.clearMark({ ...params, ...payload, by })
+      ),
     replicas: () =>
       Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
         schema: "replicas/v1" as const,

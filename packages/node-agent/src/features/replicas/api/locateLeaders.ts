@@ -7,7 +7,7 @@ import type { LocateLeaders } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { type ReportedReplica, votersKnownTo } from "../state/core/ClusterState.ts"
-import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
+import { isAdvertised, knowledgeOf } from "../state/core/mayServe.ts"
 import type { LastReport, LastReports } from "../state/lastReports.ts"
 import { makeIsReplaced } from "./endpoints.ts"
 
@@ -22,7 +22,8 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
   const { members, self } = yield* Membership
   const [replicaAt, isReplaced] = [makeReplicaFinder(reports, settings), yield* makeIsReplaced]
   const serves = (replica: ReportedReplica) =>
-    !isReplaced() && mayServe(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends))
+    !isReplaced() &&
+    isAdvertised(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends), nodes.marks.current())
   /** For a leader that no report shows, a local voter that may serve must list it. A group outside the platform has no such voter. */
   const isVouchedFor = Effect.fnUntraced(function* (group: string, leader: string, node: string) {
     const { groupReports } = yield* reports.reportOf(self, () => ({ maxAgeMillis: missMillis }))

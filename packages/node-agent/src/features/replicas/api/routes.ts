@@ -88,7 +88,11 @@ export const ReplicasApi = HttpApiGroup.make("replicas")
     HttpApiEndpoint.post("discard", "/v1/groups/:group/discard", {
       ...change,
       payload: Schema.Struct({ node, replica, ...changeFields })
-    }).annotateMerge(describe("Give one node's replica up. A voter is rebuilt before its data is deleted."))
+    }).annotateMerge(describe("Give one node's replica up. A voter is rebuilt before its data is deleted.")),
+    HttpApiEndpoint.post("clearMark", "/v1/groups/:group/clear-mark", {
+      ...change,
+      payload: Schema.Struct({ node, dryRun: changeFields.dryRun })
+    }).annotateMerge(describe("Declare that a replica that is marked as damaged has the right data."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Which node holds which replicas." }))
 

@@ -1,8 +1,9 @@
 /** Tells the host what it must know before it deletes its last backup of an id. */
 import { Clock, Effect } from "effect"
 
+import { union } from "../model/core/groupIds.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
-import { latestById } from "../node/listBackups.ts"
+import { latestById, localBackupsOf } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 
@@ -14,12 +15,12 @@ const marginMillis = 1000
 
 /** Runs until the scope closes. */
 export const pruneBackups = Effect.fnUntraced(function* (
-  { settings }: LocalNode,
+  node: LocalNode,
   backups: NonNullable<CheckedHost["backups"]>,
   { askForEnds, backupsOf, ends }: NodeCalls
 ) {
   const prune = Effect.fnUntraced(function* (mayAsk: boolean) {
-    const files = yield* backups.list
+    const files = yield* localBackupsOf(node)
     // The others measure their ages later, so no two nodes can each take the other's file for the newer one.
     const now = yield* Clock.currentTimeMillis
     const latest = [...latestById(files, now).values()]
@@ -27,7 +28,10 @@ export const pruneBackups = Effect.fnUntraced(function* (
     const all = expired.length === 0 ? [] : (yield* Effect.andThen(askForEnds, backupsOf(undefined))).backups
     const byId = Map.groupBy(all, ({ id }) => id)
     yield* backups.prune({
-      endedIds: latest.map(({ id }) => id).filter((id) => (ends.get(id) ?? "abandoned") !== "abandoned"),
+      suspect: files.flatMap(({ isSuspect, name }) => (isSuspect === true ? name : [])),
+      endedIds: union(files.map(({ id }) => id)).filter(
+        (id) => (ends.get(id) ?? "abandoned") !== "abandoned"
+      ),
       superseded: expired.flatMap(({ id, name, takenAt }) =>
         byId.get(id)?.some((other) => other.name !== name && other.ageMs < now - takenAt - marginMillis) ===
         true
@@ -39,7 +43,7 @@ export const pruneBackups = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(
     Effect.gen(function* () {
       for (let polls = 0; ; polls += 1) {
-        yield* Effect.sleep(settings().interval)
+        yield* Effect.sleep(node.settings().interval)
         yield* prune(polls % pollsPerRequest === 0).pipe(
           Effect.catch((detail) => Effect.logWarning("cannot delete expired backups", { detail }))
         )

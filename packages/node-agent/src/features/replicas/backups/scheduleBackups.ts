@@ -3,14 +3,17 @@ import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"
 
 import type { BackupSummary } from "../model/backupCalls.ts"
+import { healthOf, isUsable } from "../model/core/replicaHealth.ts"
+import type { ReplicaHealth } from "../model/responses.ts"
 import type { CheckedHost, HostedBackup } from "../node/checkedHost.ts"
-import { latestById } from "../node/listBackups.ts"
+import { latestById, localBackupsOf } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import type { BackupTaker } from "./takeBackup.ts"
 
 interface Scheduled {
   readonly replica: ReportedReplica
+  readonly health: ReplicaHealth
   readonly everyMs: number
   readonly since: number
   readonly takenAt: number | undefined
@@ -28,7 +31,7 @@ const failuresReported = 3
 
 /** Runs until the scope closes. It keeps reporting while a backup takes long. */
 export const scheduleBackups = Effect.fnUntraced(function* (
-  { settings }: LocalNode,
+  node: LocalNode,
   backups: NonNullable<CheckedHost["backups"]>,
   { takeHere, voters }: BackupTaker,
   publish: (summary: BackupSummary | undefined) => void
@@ -37,7 +40,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   let files: ReadonlyArray<HostedBackup> = []
   const poll = Effect.gen(function* () {
     const { copyProblem, schedules } = yield* backups.status
-    const listing = yield* Effect.result(backups.list)
+    const listing = yield* Effect.result(localBackupsOf(node))
     if (Result.isSuccess(listing)) files = listing.success
     const problem = Result.isFailure(listing) ? listing.failure : undefined
     const replicas = schedules.length === 0 ? [] : yield* voters
@@ -48,14 +51,12 @@ export const scheduleBackups = Effect.fnUntraced(function* (
       const { id = "", profile } = replica.spec ?? {}
       const everyMs = schedules.find((one) => one.profile === profile)?.everyMs
       const [since, takenAt] = [before.get(id)?.since ?? now, latest.get(id)?.takenAt]
-      if (everyMs !== undefined) scheduled.set(id, { replica, everyMs, since, takenAt })
+      const health = healthOf(replica, node.marks.current())
+      if (everyMs !== undefined) scheduled.set(id, { replica, health, everyMs, since, takenAt })
     }
     for (const id of failures.keys()) if (!isDue(scheduled.get(id), now)) failures.delete(id)
     const summary = {
-      latest: Object.fromEntries([...latest.values()].map(({ id, takenAt }) => [id, takenAt])),
-      scheduled: Object.fromEntries(
-        [...scheduled].map(([id, one]) => [id, reported(one, problem ?? lastingProblem(failures.get(id)))])
-      ),
+      ...summaryOf(latest, scheduled, (id) => problem ?? lastingProblem(failures.get(id))),
       copyProblem
     }
     publish(latest.size + scheduled.size === 0 ? undefined : summary)
@@ -74,7 +75,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     }
     return true
   })
-  const pause = Effect.suspend(() => Effect.sleep(settings().interval))
+  const pause = Effect.suspend(() => Effect.sleep(node.settings().interval))
   const takeDue = Effect.suspend(() => Effect.forEach([...scheduled], takeIfDue))
   const keepPolling = Effect.forever(Effect.andThen(pause, Effect.ignore(poll)))
   yield* poll.pipe(
@@ -86,16 +87,29 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   )
 })
 
-/** A replica that is down or has no leader has a finding already. */
+/** A replica that is unwell or has no leader has a finding already. */
 const isDue = (one: Scheduled | undefined, now: number): boolean =>
-  one?.replica.follows !== undefined && now - (one.takenAt ?? -Infinity) >= one.everyMs
+  one?.replica.follows !== undefined &&
+  isUsable(one.health) &&
+  now - (one.takenAt ?? -Infinity) >= one.everyMs
 
 const lastingProblem = (failures: Failures | undefined) =>
   (failures?.count ?? 0) < failuresReported ? undefined : failures?.problem
 
-const reported = ({ everyMs, replica: { group }, since }: Scheduled, problem: string | undefined) => ({
-  group,
-  everyMs,
-  since,
-  problem
-})
+const summaryOf = (
+  latest: ReadonlyMap<string, HostedBackup>,
+  scheduled: ReadonlyMap<string, Scheduled>,
+  problemOf: (id: string) => string | undefined
+): BackupSummary => {
+  const file = [...latest.values()].find(({ id, unchecked }) => unchecked !== undefined && scheduled.has(id))
+  return {
+    latest: Object.fromEntries([...latest.values()].map(({ id, takenAt }) => [id, takenAt])),
+    scheduled: Object.fromEntries(
+      [...scheduled].map(([id, { everyMs, replica, since }]) => [
+        id,
+        { group: replica.group, everyMs, since, problem: problemOf(id) }
+      ])
+    ),
+    unchecked: file && `${file.group}: ${file.unchecked}`
+  }
+}

@@ -1,7 +1,7 @@
 /** Starts a node's part in backups. */
 import { Effect } from "effect"
 
-import type { LocalNode } from "../node/localReplicas.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { pruneBackups } from "./pruneBackups.ts"
@@ -10,7 +10,7 @@ import { serveBackupTaker } from "./takeBackup.ts"
 
 /** Runs until the scope closes. An agent whose host takes no backups still passes requests on. */
 export const serveBackups = Effect.fnUntraced(function* (
-  node: LocalNode,
+  node: InspectingNode,
   calls: NodeCalls,
   reports: LastReports
 ) {

@@ -1,22 +1,29 @@
 /** Backs up a voter that may serve, once it has caught up. */
 import { Membership } from "@coterie/membership"
-import { Clock, Effect, Schedule, Semaphore } from "effect"
+import { Clock, Effect, FiberSet, Schedule, Semaphore } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
 import { takeBackupCall } from "../model/backupCalls.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
+import { describeHealth, healthOf, isUsable } from "../model/core/replicaHealth.ts"
 import { messageOf } from "../model/errors.ts"
 import { asListed } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
+import { approveBackup } from "./approveBackup.ts"
 
 export type BackupTaker = Effect.Success<ReturnType<typeof serveBackupTaker>>
 
 /** Serves until the scope closes. */
-export const serveBackupTaker = Effect.fnUntraced(function* (node: LocalNode, { reportOf }: LastReports) {
+export const serveBackupTaker = Effect.fnUntraced(function* (
+  node: InspectingNode,
+  { reportOf }: LastReports
+) {
   const [{ self }, { required }] = [yield* Membership, yield* Overrides]
+  const run = yield* FiberSet.makeRuntimePromise()
   const turn = yield* Semaphore.make(1)
   const voters = Effect.map(
     reportOf(self, () => ({ maxAgeMillis: 500 })),
@@ -34,8 +41,10 @@ export const serveBackupTaker = Effect.fnUntraced(function* (node: LocalNode, { 
     const replica = (yield* voters).find(isSame(named))
     if (replica?.view === undefined)
       return yield* Effect.fail("the replica does not respond, or may not serve")
+    const health = healthOf(replica, node.marks.current())
+    if (!isUsable(health)) return yield* Effect.fail(describeHealth("the replica", health))
     yield* catchUp(node, replica.group)
-    const file = yield* backups.take(replica)
+    const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft)))
     yield* Effect.logInfo("took a backup", { event: "replicas.backup", group: file.group, backup: file.name })
     return asListed(file, self, yield* Clock.currentTimeMillis)
   }, turn.withPermits(1))

@@ -9,6 +9,7 @@ import { shortBytes } from "../../../core/shortBytes.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { GroupListApi } from "../api/routes.ts"
 import { BackupListReport, BackupReport } from "../model/responses.ts"
+import type { ListedBackup } from "../model/responses.ts"
 
 export const backUp = Effect.fnUntraced(function* (group: string) {
   const report = yield* ask(
@@ -19,6 +20,7 @@ export const backUp = Effect.fnUntraced(function* (group: string) {
   const { isCopied, name, node, sizeBytes } = report
   yield* printReport(BackupReport, report, () => [
     `${node} wrote ${name} (${formatBytes(sizeBytes)})`,
+    ...remarksOn(report),
     ...(isCopied === false ? [`coterie group backups ${group} shows when it has been copied`] : [])
   ])
 })
@@ -29,14 +31,22 @@ export const listBackups = Effect.fnUntraced(function* (group: string) {
   if (backups.length === 0) yield* note(`found no backup of group ${group}`)
   if (unreachable.length > 0)
     yield* note(`${listed(unreachable)} did not respond, and may have other backups`)
-  const rows = backups.map(({ ageMs, isCopied, name, node, sizeBytes }) => [
+  const rows = backups.map(({ ageMs, isCopied, name, node, sizeBytes, ...rest }) => [
     name,
     node,
-    shortDuration(ageMs),
+    rest.isMisdated === true ? "unknown" : shortDuration(ageMs),
     shortBytes(sizeBytes),
-    isCopied === undefined ? "-" : isCopied ? "yes" : "not yet"
+    isCopied === undefined ? "-" : isCopied ? "yes" : "not yet",
+    remarksOn(rest).join("; ")
   ])
   yield* printReport(BackupListReport, report, (paint) =>
-    rows.length === 0 ? [] : tableLines(["NAME", "NODE", "AGE", "SIZE", "COPIED"].map(paint.strong), rows)
+    rows.length === 0 ? [] : tableLines(["NAME", "NODE", "AGE", "SIZE", "COPIED", ""].map(paint.strong), rows)
   )
 })
+
+const remarksOn = ({ isMisdated, isSuspect, unchecked }: Partial<ListedBackup>): ReadonlyArray<string> =>
+  [
+    isSuspect === true && "suspect: its replica was found damaged",
+    isMisdated === true && "it was dated in the future",
+    unchecked !== undefined && `unchecked: ${unchecked}`
+  ].filter((remark) => remark !== false)

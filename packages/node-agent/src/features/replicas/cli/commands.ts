@@ -88,13 +88,25 @@ const recoverCommand = Command.make(
   })
 )
 
+const node = Argument.String("node").pipe(
+  Argument.withDescription("The id of a node, or the name of a replica")
+)
+
+const clearMarkCommand = Command.make("clear-mark", { group, node }, (wanted) =>
+  asking(managing, ({ clearMark }) => clearMark(wanted))
+).pipe(
+  withHelp({
+    description: "Declare that a replica that is marked as damaged has the right data",
+    uses: changeFlags,
+    examples: { "coterie group clear-mark acme n3": "Let the replica of acme on n3 serve again" }
+  })
+)
+
 const discardCommand = Command.make(
   "discard",
   {
     group,
-    node: Argument.String("node").pipe(
-      Argument.withDescription("The id of a node, or the name of a replica")
-    ),
+    node,
     ...consent
   },
   (wanted) => asking(givingUp, ({ discard }) => discard(wanted))
@@ -217,7 +229,7 @@ const showCommand = Command.make("show", { group }, ({ group }) =>
   asking(managing, ({ show }) => show(group))
 ).pipe(
   withHelp({
-    description: "Show a group's id and profile, and whether it has all of its voters",
+    description: "Show a group's id and profile, and the health of each voter",
     uses: readFlags,
     examples: { "coterie group show acme": "Show acme" }
   })
@@ -300,6 +312,7 @@ export const groupCommand = Command.make("group").pipe(
     deleteCommand,
     recoverCommand,
     restoreCommand,
-    discardCommand
+    discardCommand,
+    clearMarkCommand
   ])
 )

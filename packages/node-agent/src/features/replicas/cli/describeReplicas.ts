@@ -4,6 +4,7 @@ import { plural } from "@coterie/election/rules"
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
+import { isNotable } from "../model/core/replicaHealth.ts"
 import type { Overview } from "../model/responses.ts"
 
 const none = "-"
@@ -48,6 +49,7 @@ const percent = (share: number | undefined): string =>
   share === undefined ? none : `${Math.round(share * 100)}%`
 
 const describeReplica = ({
+  health,
   isUp,
   kept,
   name,
@@ -57,7 +59,7 @@ const describeReplica = ({
   const isDown = !isUp && role !== "new" && kept === undefined
   const marks = [
     ...(role === "voter" ? [] : [role]),
-    ...(isDown ? ["down"] : []),
+    ...(health && isNotable(health) ? [health.state] : isDown ? ["down"] : []),
     ...(kept === undefined ? [] : ["kept"])
   ]
   return marks.length === 0 ? node : `${node} (${marks.join(", ")})`

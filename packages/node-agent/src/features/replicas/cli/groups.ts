@@ -1,4 +1,4 @@
-/** Runs `coterie group create`, `set`, `list`, `show`, `address` and `endpoints`. */
+/** Runs `coterie group create`, `set`, `list`, `show`, `clear-mark`, `address` and `endpoints`. */
 import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -6,7 +6,8 @@ import { exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
-import { GroupBackupApi, GroupListApi } from "../api/routes.ts"
+import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
+import { describeHealth } from "../model/core/replicaHealth.ts"
 import {
   AddressReport,
   EndpointsReport,
@@ -150,13 +151,27 @@ export const set = Effect.fnUntraced(function* ({
   yield* detach ? printChange(report, report.sentences) : untilWhole(group, report.id)
 })
 
+/** The record's `ready` says only that the creation has ended. A coordinator of an earlier release omits `hasQuorum`. */
+const describeState = ({ state, voters, replicas, hasQuorum = 2 * voters > replicas }: GroupRecord): string =>
+  state === "ready" && !hasQuorum ? "unavailable" : state
+
+export const clearMark = Effect.fnUntraced(function* ({ group, node }: Record<"group" | "node", string>) {
+  const report = yield* ask(
+    ReplicasApi,
+    ({ replicas }) => replicas.clearMark({ params: { group }, payload: { node } }),
+    changePatience
+  )
+  yield* printChange(report, report.sentences)
+})
+
 export const show = (group: string) =>
   Effect.flatMap(recordOf(group), (record) =>
     printReport(GroupRecordReport, record, () => [
-      `${group} is ${record.state}, with ${describeProgress(record)}`,
+      `${group} is ${describeState(record)}, with ${describeProgress(record)}`,
       ...(record.id === undefined ? [] : [`id: ${record.id}`]),
       ...(record.profile === undefined ? [] : [`profile: ${record.profile}`]),
-      ...(record.port === undefined ? [] : [`port: ${record.port}`])
+      ...(record.port === undefined ? [] : [`port: ${record.port}`]),
+      ...(record.health ?? []).map((one) => describeHealth(one.name, one))
     ])
   )
 

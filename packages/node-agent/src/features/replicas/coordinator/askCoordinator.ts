@@ -14,6 +14,7 @@ import { replicasOn } from "../findings/core/replicasOn.ts"
 import { replicasRules } from "../findings/core/rules.ts"
 import { showGroup } from "../findings/showGroup.ts"
 import {
+  clearMarkCall,
   createCall,
   deleteCall,
   drainCall,
@@ -29,6 +30,7 @@ import {
 } from "../model/coordinatorCalls.ts"
 import { noSuchGroup } from "../model/errors.ts"
 import type { ReplicasSummary } from "../model/responses.ts"
+import { clearMark } from "../operations/clearMark.ts"
 import { createGroup, endRestore } from "../operations/create.ts"
 import { deleteGroup } from "../operations/delete.ts"
 import { discardReplica } from "../operations/discard.ts"
@@ -90,6 +92,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
     settle: yield* serve(settleCall, (last, request) =>
       Effect.andThen(maySettle, changing(operations[request.action](request, last)))
     ),
+    clearMark: yield* serve(clearMarkCall, (last, request) => changing(clearMark(request, last))),
     create: yield* serve(createCall, (last, request) => changing(createGroup(request, last))),
     restored: yield* serve(restoredCall, (last, request) => changing(endRestore(request, last))),
     restore: yield* serve(restoreCall, (last, request) =>
@@ -108,7 +111,7 @@ const operations: Record<"discard" | "recover", typeof recoverGroup> = {
   recover: recoverGroup
 }
 
-const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall, restoreCall])
+const changes = new Set<object>([settleCall, clearMarkCall, createCall, resizeCall, deleteCall, restoreCall])
 
 /** A disaster that takes a group's quorum often takes that of the agents too, and the agents must recover first. */
 const advice = "coterie status says what to start, or whether to run coterie recover-quorum first"

@@ -9,7 +9,7 @@ import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
-import { deletedIdsOf, type Ends } from "../model/core/groupIds.ts"
+import { deletedIdsOf } from "../model/core/groupIds.ts"
 import type { GroupIdentity } from "../model/records.ts"
 import type { EndedIds, RegistryEntry } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
@@ -34,8 +34,8 @@ import { collectReports, isGone, type Reports } from "../state/collectReports.ts
 import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"
 import {
   afterStep,
-  backOff,
   type Backoff,
+  backOff,
   blamedReplicas,
   type GroupProgress,
   type ProgressLimits,
@@ -46,6 +46,7 @@ import { withoutDeleted } from "../state/core/tombstones.ts"
 import { nodeStatuses } from "../state/nodeStatuses.ts"
 import { type Decisions, readDecisions } from "../state/readDecisions.ts"
 import { followWanted } from "./followWanted.ts"
+import { makeRebuilder } from "./startRebuilds.ts"
 import { makeReclaimer } from "./startReclaims.ts"
 
 export interface CoordinatorOptions {
@@ -73,6 +74,7 @@ interface Memory {
   /** The groups whose step is running, and the moves that those steps begin. */
   readonly busy: Set<string>
   readonly beginning: Map<string, PlannedMove>
+  readonly refusedRebuilds: Map<string, string>
 }
 
 /** Changes that arrive within this time share a round. */
@@ -102,10 +104,10 @@ export const coordinate = Effect.fnUntraced(
   loopMetrics.whileRunning
 )
 
-/** A round returns the ms until the next step is due, or fails with what the coordinator must learn before it may act. */
-const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
-  const { host, nodes, publish, settings } = options
-  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
+/** Starts what runs for the whole of a coordinator's term. */
+const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
+  const { host, nodes, settings } = options
+  const { self } = yield* Membership
   const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
   const token = lease?.token
   const stored = lease && (yield* Effect.provideService(registryOnceOpen(options, self), LeaderLease, lease))
@@ -115,12 +117,24 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const roundTrips = yield* followRoundTrips(options, reports, wake)
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
-  const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(nodes.marks.nextChange, wake)))
+  const memory = noMemory()
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
   const forget = (group: string) =>
     Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
     stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
+  return { memory, records, registry, reports, roundTrips, stored, token, wanted }
+})
+
+/** A round returns the ms until the next step is due, or fails with what the coordinator must learn before it may act. */
+const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
+  const { nodes, publish, settings } = options
+  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
+  const parts = yield* beginTerm(options, wake)
+  const { memory, records, registry, reports, roundTrips, stored, token, wanted } = parts
+  const [plan, setGauges] = [makePlanner(), yield* makeGauges]
+  const rebuild = yield* makeRebuilder(memory.refusedRebuilds)
   const [placer, reclaim] = [makePlacer(), makeReclaimer(options.reclaimAt, memory.busy, wake)]
   let hasHeardAll = false
   return Effect.gen(function* () {
@@ -134,7 +148,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     )
     const retired = yield* (yield* Status).retiredMembers
     const latest = clusterStateOf(
-      { memory, reports, decisions, settings, retired, all: stored?.entries, ends: nodes.ends },
+      { memory, reports, decisions, settings, retired, all: stored?.entries, calls: nodes },
       known.groups
     )
     const [now, from] = [yield* monotonicMillis, yield* latest]
@@ -148,6 +162,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       plan: plan(cluster),
       policy: { ...settings(), isPaused: decisions.isPaused, unreadable: decisions.unreadable },
       wantedProblem: known.problem,
+      refusedRebuilds: memory.refusedRebuilds,
       now
     }
     const forgotten = forgetSettled(round, memory)
@@ -160,7 +175,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     if (registry !== undefined) yield* registry.afterRound(term, memory.busy)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, options), wake))
-    yield* Effect.andThen(reclaim(term), setGauges(round))
+    yield* Effect.all([rebuild(term), reclaim(term), setGauges(round)])
     return forgotten.size > 0 ? 0 : untilDue(memory, now)
   })
 })
@@ -193,7 +208,8 @@ const noMemory = (): Memory => ({
   bootstraps: new Map(),
   earlier: new Set(),
   busy: new Set(),
-  beginning: new Map()
+  beginning: new Map(),
+  refusedRebuilds: new Map()
 })
 
 interface Inputs {
@@ -202,13 +218,13 @@ interface Inputs {
   readonly decisions: Decisions
   readonly settings: Settings
   readonly retired: ReadonlyArray<string>
-  readonly ends: Ends
+  readonly calls: NodeCalls
   /** The registry. */
   readonly all: ReadonlyMap<string, RegistryEntry> | undefined
 }
 
 const clusterStateOf = Effect.fnUntraced(function* (
-  { all, ends, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
+  { all, calls: { ends, marks }, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
   byHost: ClusterState["wanted"]
 ) {
   const { backoffs, earlier, bootstraps, identities, progressByGroup } = memory
@@ -226,6 +242,7 @@ const clusterStateOf = Effect.fnUntraced(function* (
     bootstraps,
     retired,
     ends,
+    marks: marks.current(),
     progressByGroup,
     identities,
     replaceMillis: Duration.toMillis(settings().replaceAfter)

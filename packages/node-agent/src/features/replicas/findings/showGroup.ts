@@ -6,7 +6,15 @@ import type { GroupRecord } from "../model/responses.ts"
 import { idOf } from "../operations/preconditions.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
-import { type GroupSnapshot, groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
+import {
+  damagedVoters,
+  type GroupSnapshot,
+  groupState,
+  type GroupStatus,
+  healthOfVoters,
+  workingVoters
+} from "../state/core/groupStatus.ts"
+import { whyNotRebuilt } from "./core/healthRules.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
 import { portProblem } from "./core/portRules.ts"
 import { foundingProblem } from "./core/registryRules.ts"
@@ -30,16 +38,20 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     port: registered?.port,
     voters: workingVoters(status),
     isWhole,
+    hasQuorum: groupState(status) !== "unavailable",
+    health: healthOfVoters({ cluster, status }),
     isRecovering: phase === "Recovering" ? true : undefined,
     recoveryFailure: recoveryFailureOf({ cluster, status }),
     step: isWhole ? undefined : step,
-    problem:
-      stalled ??
-      (round.plan.stranded.has(group) ? whyStranded(round) : obstacle) ??
-      portProblem(status, round),
+    problem: stalled ?? problemOf(status, obstacle, round),
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })
+
+const problemOf = (status: GroupStatus, obstacle: string | undefined, round: ActiveRound) =>
+  whyNotRebuilt(status, round) ??
+  (round.plan.stranded.has(status.group) ? whyStranded(round) : obstacle) ??
+  portProblem(status, round)
 
 /** An attempt whose id the registry has was a creation, or has taken effect after all. */
 const recoveryFailureOf = ({ cluster, status }: GroupSnapshot): string | undefined => {
@@ -68,6 +80,7 @@ const hasAllVoters = (status: GroupStatus): boolean =>
   groupState(status) !== "unavailable" &&
   workingVoters(status) === status.wanted &&
   status.voters.length === status.wanted &&
+  damagedVoters(status).length === 0 &&
   status.voters.every(({ name }) => isServed(name, status))
 
 /** Clients get an address only once its node has the record. */

@@ -14,7 +14,9 @@ export const BackupSummary = Schema.Struct({
     Schema.String,
     Schema.Struct({ group: Schema.String, everyMs: Schema.Finite, since: Schema.Finite, problem: Text })
   ),
-  copyProblem: Text
+  copyProblem: Text,
+  /** Why a check of one of its latest backups could not run. */
+  unchecked: Text
 })
 export type BackupSummary = typeof BackupSummary.Type
 

@@ -161,3 +161,13 @@ export const settleCall = PeerCall.make({
   reply: GroupChange,
   ...limits
 })
+
+const ClearRequest = Schema.Struct({ group, node: Schema.String, dryRun: Flag, by: Schema.String })
+export type ClearRequest = typeof ClearRequest.Type
+
+export const clearMarkCall = PeerCall.make({
+  name: "replicas.clear-mark",
+  request: ClearRequest,
+  reply: GroupChange,
+  ...limits
+})

@@ -48,6 +48,8 @@ export const Programs = Schema.Array(
   })
 )
 
+export const Exits = Schema.Struct({ count: Schema.Natural, last: Text })
+
 const NodeReport = Schema.Struct({
   ...Records.fields,
   replicas: Schema.Array(
@@ -61,6 +63,10 @@ const NodeReport = Schema.Struct({
       isOutdated: Flag,
       /** Absent if its node does not look for hangs. */
       isHung: Flag,
+      /** These three are for `replicaHealth`. */
+      hang: Schema.optional(Schema.Literals(["disk", "process"])),
+      isIsolated: Flag,
+      exits: Schema.optional(Exits),
       version: Schema.optional(Schema.String),
       versionProblem: Schema.optional(Schema.String),
       spec: Schema.optional(ReplicaSpec),

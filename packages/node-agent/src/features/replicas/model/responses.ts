@@ -13,6 +13,13 @@ const backup = Schema.optional(
   Schema.Struct({ ageMs: Schema.optional(Schema.Finite), isOverdue: Schema.Boolean })
 )
 
+/** Only replicas of the registry's groups have one. */
+export const ReplicaHealth = Schema.Struct({
+  state: Schema.Literals(["damaged", "down", "hung", "isolated", "unknown", "unstable", "healthy"]),
+  reason: Text
+})
+export type ReplicaHealth = typeof ReplicaHealth.Type
+
 export const MoveCause = Schema.Literals(["dead", "missing", "draining", "zone", "balance"])
 
 /** Between nodes. A move without `from` only adds a replica. */
@@ -67,6 +74,7 @@ export const Overview = Schema.Struct({
           /** `new`: its move has begun, and it is no member yet. `stray`: it is no member, and has no move. */
           role: Schema.Literals(["leader", "voter", "learner", "new", "stray"]),
           isUp: Schema.Boolean,
+          health: Schema.optional(ReplicaHealth),
           url: Text,
           /** Why Coterie neither trusts nor deletes it. */
           kept: Text
@@ -143,6 +151,12 @@ export const GroupRecord = Schema.Struct({
   /** How many respond. */
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
+  /** False while no majority of its voters follows a leader. */
+  hasQuorum: Schema.optional(Schema.Boolean),
+  /** One for each voter. */
+  health: Schema.optional(
+    Schema.Array(Schema.Struct({ name: Schema.String, node: Text, ...ReplicaHealth.fields }))
+  ),
   isRecovering: Schema.optional(Schema.Boolean),
   /** Why the latest recovery or restore has failed, if this coordinator ran it. */
   recoveryFailure: Text,
@@ -207,7 +221,13 @@ export const ListedBackup = Schema.Struct({
   ageMs: Schema.Finite,
   sizeBytes: Schema.Finite,
   /** Whether `backup.command` has succeeded. Absent without a command. */
-  isCopied: Schema.optional(Schema.Boolean)
+  isCopied: Schema.optional(Schema.Boolean),
+  /** Its replica was found damaged later, and nothing shows that it was sound at the time. */
+  isSuspect: Schema.optional(Schema.Boolean),
+  /** Its node's clock was ahead, so it may be much older than `ageMs`. */
+  isMisdated: Schema.optional(Schema.Boolean),
+  /** Why one of its checks could not run. */
+  unchecked: Text
 })
 export type ListedBackup = typeof ListedBackup.Type
 

@@ -1,8 +1,8 @@
 /** Each node remembers the ids of deleted and recovered groups outside the registry, so that no old disk or old registry brings one back. */
-import { Effect, Queue, Schema, Semaphore } from "effect"
+import { Effect, Queue, Schema, Semaphore, Struct } from "effect"
 
 import { EndedIds } from "../model/RegistryEntry.ts"
-import { readState, writeState } from "./stateFile.ts"
+import { readState, stateWriter } from "./stateFile.ts"
 
 /** A later version may only add fields, and they must be optional. */
 const Content = Schema.Struct({ schema: Schema.Literal("ended-groups/v1"), ...EndedIds.fields })
@@ -19,7 +19,8 @@ export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
   const empty: typeof Content.Type = { schema: "ended-groups/v1", deleted: [], abandoned: [] }
   const ends = new Map<string, keyof EndedIds>()
   const [lock, news] = [yield* Semaphore.make(1), yield* Queue.sliding<void>(1)]
-  let latest = empty
+  const stored = yield* readState(path, Content, empty, "to rely on the other agents' copies")
+  let latest: typeof Content.Type = { ...Struct.omit(stored, ["voided"]), ...empty }
   const add = (ids: EndedIds, age: "recent" | "unknown") => {
     kinds.forEach((kind, rank) => {
       const added = (ids[kind] ?? []).filter((id) => kinds.findIndex((one) => one === ends.get(id)) < rank)
@@ -30,11 +31,12 @@ export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
       Queue.offerUnsafe(news, undefined)
     })
   }
-  add(yield* readState(path, Content, empty, "to rely on the other agents' copies"), "recent")
+  add(stored, "recent")
   let saved = latest
+  const write = stateWriter(path)
   const save = Effect.gen(function* () {
     const next = latest
-    if (next !== saved) yield* writeState(path, next)
+    if (next !== saved) yield* write(next)
     saved = next
   }).pipe(Effect.uninterruptible, lock.withPermits(1), Effect.ignore)
   return {

@@ -2,7 +2,7 @@
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
 import { Records, StartRecord } from "../model/records.ts"
-import { readState, writeState } from "./stateFile.ts"
+import { readState, stateWriter } from "./stateFile.ts"
 
 /** A later version may only add fields, and they must be optional. */
 const Content = Schema.Struct({
@@ -41,18 +41,18 @@ export interface ReplicaStore {
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
 export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
   let content = yield* readState(path, Content, empty, "to cancel the moves to this node")
-  const lock = yield* Semaphore.make(1)
+  const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]
   const admit = Effect.fnUntraced(function* (token: number, change?: StoreChange) {
     if (token < content.token)
       return yield* Effect.fail(
         `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
       )
     const next = { ...content, ...change?.(content), token }
-    if (JSON.stringify(next) !== JSON.stringify(content)) yield* writeState(path, next)
+    if (JSON.stringify(next) !== JSON.stringify(content)) yield* write(next)
     content = next
   })
-  const withLock = <E>(write: () => Effect.Effect<void, E>) =>
-    lock.withPermit(Effect.uninterruptible(Effect.suspend(write)))
+  const withLock = <E>(change: () => Effect.Effect<void, E>) =>
+    lock.withPermit(Effect.uninterruptible(Effect.suspend(change)))
   return {
     records: () => Struct.omit(content, ["schema", "starts", "token"]),
     starts: () => content.starts ?? [],

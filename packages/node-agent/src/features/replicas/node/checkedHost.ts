@@ -4,7 +4,7 @@ import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
-import { PortRange, Programs } from "../model/nodeCalls.ts"
+import { Exits, PortRange, Programs } from "../model/nodeCalls.ts"
 import { Names, ReplicaSpec } from "../model/records.ts"
 
 const replicaFields = {
@@ -40,6 +40,9 @@ const Listed = Schema.Array(
       Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
     ),
     defragment: lenient(Schema.Boolean),
+    exits: lenient(Exits),
+    requireLeader: lenient(Schema.Boolean),
+    electionTimeoutMillis: lenient(Schema.Finite),
     isOutdated: Schema.optional(Schema.Boolean),
     spec: Schema.optional(ReplicaSpec),
     load: Schema.optional(Load),
@@ -62,6 +65,8 @@ const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.N
 )
 
 const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
+
+const DiskFaults = Schema.Struct({ isHung: Schema.Boolean, timesFull: Schema.Finite })
 
 const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
 
@@ -86,6 +91,10 @@ const HostedBackup = Schema.Struct({
   expiresAt: Schema.Number,
   sizeBytes: Bytes,
   isOwn: Schema.Boolean,
+  replica: lenient(Schema.String),
+  isVerified: lenient(Schema.Boolean),
+  isMisdated: lenient(Schema.Boolean),
+  unchecked: lenient(Schema.String),
   isCopied: Schema.optional(Schema.Boolean)
 })
 export type HostedBackup = typeof HostedBackup.Type
@@ -157,9 +166,9 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
   return {
     status: ask("backups.status", BackupStatus, () => backups.status()),
     list: ask("backups.list", Schema.Array(HostedBackup), () => backups.list()),
-    take: (replica: Replica) =>
+    take: (replica: Replica, approve: Parameters<BackupStore["take"]>[1]) =>
       Effect.tryPromise({
-        try: () => backups.take(only(replica)).then(Schema.decodeUnknownSync(HostedBackup)),
+        try: () => backups.take(only(replica), approve).then(Schema.decodeUnknownSync(HostedBackup)),
         catch: (cause) => shortened(cause instanceof Error ? cause.message : cause)
       }),
     read: (file: string) => backups.read(file),
@@ -177,6 +186,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     list: ask("list", Listed, () => host.list()),
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
     disk: attempt("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
+    diskFaults: host.diskFaults && ask("diskFaults", DiskFaults, async () => host.diskFaults?.()),
     prepare: (group: string, replica: string, spec?: typeof ReplicaSpec.Type) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
       return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), {

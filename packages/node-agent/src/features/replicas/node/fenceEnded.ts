@@ -30,11 +30,14 @@ const isRetryDue = (rounds: number): boolean => rounds <= 2 || rounds === 4 || r
 
 /** Runs until the scope closes. Returns an effect that asks all living agents again. */
 export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
-  const { ended, host, store } = node
+  const { ended, host, marks, store } = node
   const [{ members, self }, calls, { agents }] = [yield* Membership, yield* PeerCalls, yield* PeerNetwork]
   yield* endedCall.serve(calls, () => Effect.sync(ended.latest))
+  // The marks come along, so that a damaged replica gets no clients after a boot either.
   const ask = (peer: string) =>
-    Effect.flatMap(endedCall.call(calls, peer), (ids) => ended.learn(ids, "unknown"))
+    Effect.flatMap(endedCall.call(calls, peer), (ids) =>
+      Effect.andThen(ended.learn(ids, "unknown"), marks.learnFrom(peer))
+    )
   /** For each agent that has responded, whether it has been in contact ever since. */
   const heard = new Map<string, boolean>()
   const roundsDead = new Map<string, number>()

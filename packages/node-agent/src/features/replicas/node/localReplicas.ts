@@ -9,19 +9,22 @@ import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membersh
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import type { CheckedHost, HostFailure, Listed } from "./checkedHost.ts"
-import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
+import { roundedDisk, roundedSize, type SteadyLoad, steadyLoad } from "./core/steadyReadings.ts"
 import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
+import type { MarkStore } from "./MarkStore.ts"
 import { makeOwnRecords } from "./ownRecords.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
 import { watchHangs } from "./watchHangs.ts"
+import { type Symptoms, watchSymptoms } from "./watchSymptoms.ts"
 
 /** What the parts of a node share. */
 export interface LocalNode {
   readonly host: CheckedHost
   readonly store: ReplicaStore
   readonly ended: EndedGroups
+  readonly marks: MarkStore
   readonly engine: OpenEngine
   readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
   readonly settings: Settings
@@ -32,6 +35,9 @@ export interface LocalReplicas {
   readonly list: Effect.Effect<Listed, string>
   /** Its latest list, without the copies that wait for a commit. */
   readonly last: () => Listed
+  readonly symptoms: Symptoms
+  /** All that the node knows of its replicas now. It asks nobody. */
+  readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
   readonly planStart: KeptSettings["planStart"]
   restartHung(replica: Named): Effect.Effect<void, string>
   noteStart(replica: Named): Effect.Effect<void>
@@ -54,17 +60,16 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const { host, store, settings } = node
   const [listing, views] = [makeListing(node), makeViews(node)]
   const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
-  const kept = keepSettings(node)
-  const hangs = watchHangs(node, listing.last, (replica) => views.of(replica) !== undefined)
-  const startedAt = new Map<string, number>()
-  let loads = new Map<string, SteadyLoad>()
+  const { follow, hangs, kept, observed, startedAt, symptoms } = yield* makeObservations(
+    node,
+    listing.last,
+    views
+  )
   let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
   const polled = yield* Deferred.make<void>()
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
-    loads = loadsAfter(loads, listing.last())
-    yield* views.follow(listing.last())
-    yield* Effect.andThen(hangs.poll, records.followViews)
+    yield* Effect.andThen(follow, records.followViews)
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
     if (listing.problem() === undefined) yield* kept.follow(listing.last())
@@ -72,20 +77,12 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   })
   yield* Effect.forkScoped(Effect.forever(poll))
 
-  const reported = (replica: Listed[number]) => ({
-    ...replica,
-    ...hangs.reported(replica),
-    isStarting: startedAt.has(keyOf(replica)),
-    settings: kept.reported(replica),
-    load: loads.get(keyOf(replica))?.reported,
-    sizeBytes: roundedSize(replica.sizeBytes),
-    view: replica.isRunning ? views.of(replica) : undefined
-  })
   const readAgain = (group: string) => Effect.all([listing.list, views.read(group), records.followViews])
   const versionOf = yield* makeVersions
   const report = Effect.fnUntraced(function* ({ assign = [], known, refresh, token }: ReportRequest) {
     const fenced = yield* Effect.result(records.assign(assign, token))
-    const again = refresh === undefined ? Effect.void : readAgain(refresh)
+    const hang = symptoms.disk().isHung ? "its disk has not completed a write for 30 s" : undefined
+    const again = refresh === undefined || hang !== undefined ? Effect.void : readAgain(refresh)
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
     expireStarts(startedAt, openingVoters(store.records(), views), yield* monotonicMillis)
     const current: NodeReport = {
@@ -93,10 +90,10 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       ...(host.canResume && { held: [] }),
       ...store.records(),
       records: records.reported(),
-      replicas: listing.last().map(reported),
+      replicas: observed(),
       ...listing.aboutHost(),
-      problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu),
-      diskFailure: Result.isSuccess(fenced) ? listing.diskFailure() : undefined
+      problem: failureOf(fenced) ?? listing.problem() ?? hang ?? failureOf(cpu),
+      diskFailure: (Result.isSuccess(fenced) ? listing.diskFailure() : undefined) ?? hang
     }
     const version = versionOf(current)
     const isKnown = known?.run === version.run && known.sequence === version.sequence
@@ -104,12 +101,44 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   })
   return {
     ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
+    observed,
+    symptoms,
     restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isQuarantinedNow: records.isQuarantinedNow,
     report
   } satisfies LocalReplicas
+})
+
+/** Joins what the host, the engine and the watches say about each replica. */
+const makeObservations = Effect.fnUntraced(function* (
+  node: LocalNode,
+  listed: () => Listed,
+  views: ReturnType<typeof makeViews>
+) {
+  const [kept, symptoms] = [keepSettings(node), yield* watchSymptoms(node, listed)]
+  const hangs = watchHangs(node, listed, (replica) => views.of(replica) !== undefined)
+  const startedAt = new Map<string, number>()
+  let loads = new Map<string, SteadyLoad>()
+  const observe = (replica: Listed[number]) => ({
+    ...replica,
+    ...hangs.reported(replica),
+    ...(replica.spec && symptoms.of(replica)),
+    isStarting: startedAt.has(keyOf(replica)),
+    settings: kept.reported(replica),
+    load: loads.get(keyOf(replica))?.reported,
+    sizeBytes: roundedSize(replica.sizeBytes),
+    view: replica.isRunning ? views.of(replica) : undefined
+  })
+  const observed = () => listed().map(observe)
+  const follow = Effect.gen(function* () {
+    loads = loadsAfter(loads, listed())
+    yield* Effect.andThen(views.follow(listed()), hangs.poll)
+    for (const one of observed())
+      if (one.spec && one.view && one.view.leader === undefined) yield* symptoms.watch(one)
+  })
+  return { follow, hangs, kept, observed, startedAt, symptoms }
 })
 
 /** Returns a function that counts the changes of the report. */

@@ -1,5 +1,5 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
-import { Clock, Duration, Effect } from "effect"
+import { Clock, Duration, Effect, Struct } from "effect"
 
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
@@ -65,15 +65,15 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       outages: outages()
     }
     if (!node.host.canFound) return own
-    const profiles = yield* profilesOf(node)
+    const profiles = local.symptoms.disk().isHung ? undefined : yield* profilesOf(node)
     return { ...own, founding: founding(), ...(profiles && { profiles }) }
   })
   return {
-    isQuarantinedNow: local.isQuarantinedNow,
+    ...Struct.pick(local, ["isQuarantinedNow", "observed", "reportBackups", "symptoms"]),
+    marks: node.marks,
     storage,
     ends: node.ended.ends,
-    reportBackups: local.reportBackups,
-    backupsOf: yield* serveBackupList(node.host),
+    backupsOf: yield* serveBackupList(node),
     askForEnds: Effect.asVoid(askForEnds),
     ...(yield* serveBootstraps(node, bootstrapper, mayAct)),
     report: yield* delegate(reportCall, report),

@@ -2,18 +2,20 @@
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
-import { Effect, Schema } from "effect"
+import { Effect } from "effect"
+import type { Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
+import { decodeStored } from "../../../runtime/storedJson.ts"
 
 /** `loss` says what deleting the file does. */
-export const readState = <A>(path: string, schema: Schema.Codec<A, unknown>, empty: A, loss: string) => {
+export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, loss: string) => {
   const emptyIfMissing = (cause: unknown): string => {
     if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(empty)
     throw cause
   }
   return Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
-    Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(schema))),
+    Effect.flatMap((text) => decodeStored(schema, text)),
     Effect.mapError(({ cause, message }) => {
       const detail = `cannot read ${path}: ${cause instanceof Error ? cause.message : message}; restore it, or delete it ${loss}`
       return new AgentFailed({ key: "node.stateFolder", detail })
@@ -21,8 +23,23 @@ export const readState = <A>(path: string, schema: Schema.Codec<A, unknown>, emp
   )
 }
 
-export const writeState = (path: string, content: object) =>
-  Effect.tryPromise({
-    try: () => replaceFile(path, `${JSON.stringify(content)}\n`),
-    catch: (cause) => `cannot write ${path}: ${String(cause)}`
-  })
+/** In steps, so that a stall of the agent itself does not count. */
+const patience = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
+
+/** Returns the function that replaces the file. Calls must not overlap. On a hung disk they fail, so that the node keeps reporting. */
+export const stateWriter = (path: string) => {
+  const hung = Effect.fail(`cannot write ${path}: its disk has not responded for 30 s`)
+  let isWriting = false
+  const write = (content: object) =>
+    Effect.tryPromise({
+      try: () => {
+        isWriting = true
+        return replaceFile(path, `${JSON.stringify(content)}\n`).finally(() => (isWriting = false))
+      },
+      catch: (cause) => `cannot write ${path}: ${String(cause)}`
+    })
+  return (content: object) =>
+    Effect.suspend(() =>
+      isWriting ? hung : Effect.raceFirst(write(content), Effect.andThen(patience, hung))
+    )
+}

@@ -4,10 +4,11 @@ import { Effect } from "effect"
 
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { isOutsider, union } from "../model/core/groupIds.ts"
+import { describeHealth } from "../model/core/replicaHealth.ts"
 import { refuse } from "../model/errors.ts"
 import type { GroupChange } from "../model/responses.ts"
 import type { GroupTools } from "../reconciler/GroupTools.ts"
-import { type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
+import { healthIn, type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { recoverFrom } from "./core/commandLines.ts"
 import { idOf, isMeant } from "./preconditions.ts"
@@ -51,6 +52,11 @@ const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes 
   return logs.flat().toSorted((one, other) => other.term - one.term || other.index - one.index)
 })
 
+const damageOf = (name: string, { cluster, status: { group } }: GroupSnapshot): ReadonlyArray<string> => {
+  const health = healthIn(cluster, { group, name })
+  return health.state === "damaged" ? [describeHealth(name, health)] : []
+}
+
 export const whatIsGivenUp = Effect.fnUntraced(function* (
   survivor: string,
   snapshot: GroupSnapshot,
@@ -63,6 +69,7 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
   return [
     `group ${group} continues from a copy of ${survivor}, under a new id`,
     ...writesGivenUp([survivor], snapshot.status),
+    ...damageOf(survivor, snapshot),
     ...(isBehind === true ? [`${best.name} on ${best.node} has a more recent log than ${survivor}`] : []),
     "Coterie stops the old replicas, and keeps their data until you discard them",
     "old voters that cannot reach a surviving agent may still serve: switch them off, or take them out of your clients' lists"
@@ -72,7 +79,8 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
 /** What `recover` says without `--from`. It changes nothing. */
 export const nameSurvivor = Effect.fnUntraced(function* (snapshot: GroupSnapshot, tools: GroupTools) {
   const { registered, group, replicas } = snapshot.status
-  const [best, ...others] = yield* byRecency(snapshot, tools)
+  const logs = yield* byRecency(snapshot, tools)
+  const best = logs.find(({ name }) => damageOf(name, snapshot).length === 0) ?? logs[0]
   if (best === undefined) {
     const nodes = union(candidatesIn(snapshot).map(({ node }) => node))
     return yield* refuse(
@@ -84,10 +92,9 @@ export const nameSurvivor = Effect.fnUntraced(function* (snapshot: GroupSnapshot
   const isOld = replicas.some((replica) => replica.name === best.name && isOutsider(replica, registered))
   const sentences = [
     ...(isOld ? ["these replicas are from before the last recovery, and lack all writes since then"] : []),
-    ...[best, ...others].map(
-      ({ index, name, node, term }) => `${name} on ${node}: term ${term}, index ${index}`
-    ),
-    `${best.node} has the most recent log; if the other voters are gone for good, run ${recoverFrom(group, isOld ? best.name : best.node)}`
+    ...logs.map(({ index, name, node, term }) => `${name} on ${node}: term ${term}, index ${index}`),
+    ...logs.flatMap(({ name }) => damageOf(name, snapshot)),
+    `${best.node} has the most recent log${best === logs[0] ? "" : " of the undamaged replicas"}; if the other voters are gone for good, run ${recoverFrom(group, isOld ? best.name : best.node)}`
   ]
   return { group, id: idOf(snapshot.status), isDone: false, sentences } satisfies GroupChange
 })

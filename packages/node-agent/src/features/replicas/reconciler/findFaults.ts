@@ -5,8 +5,7 @@ import { Effect } from "effect"
 
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
-import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
 
 type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
   /** By learner, the settings in which it differs from the voters. */
@@ -15,12 +14,13 @@ type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
 
 /** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a trusted member that responds. */
 export const findFaults = Effect.fnUntraced(
-  function* (engine: OpenEngine, { group, members }: MembersReading, distrusted: ReadonlyArray<string> = []) {
+  function* (
+    { engine, inspector }: InspectingNode,
+    { group, members }: MembersReading,
+    distrusted: ReadonlyArray<string> = []
+  ) {
     if (engine.session().inspect === undefined) return undefined
-    const reading = yield* Effect.mapError(
-      inspectWithin(engine.session, { readsData: true, groups: [group] }),
-      ({ detail }) => detail
-    )
+    const reading = inspector.withHealth(yield* inspector.inspect(group))
     const inspected = (name: string) => reading.members.find((one) => isCalled(one, name))
     const missed = members.find(
       ({ answers, name }) => answers && !distrusted.includes(name) && inspected(name)?.silence !== undefined

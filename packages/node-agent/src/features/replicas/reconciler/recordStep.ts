@@ -9,7 +9,7 @@ import type { StepReply } from "../model/nodeCalls.ts"
 import { type Round, runningMoves } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
-import { groupState, type GroupStatus, sourceOf } from "../state/core/groupStatus.ts"
+import { groupState, type GroupStatus, healthOfVoters, sourceOf } from "../state/core/groupStatus.ts"
 
 export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")
 
@@ -25,6 +25,24 @@ const groups = Metric.gauge("replicas_groups", {
 const unhealthy = Metric.gauge("replicas_unhealthy_group", {
   description: "1 for each group that is degraded or unavailable, by name; reported by the agents' leader"
 })
+
+const voterHealth = Metric.gauge("replicas_unhealthy_voter", {
+  description:
+    "1 for each voter that is not healthy, by group, member and health; reported by the agents' leader"
+})
+
+const healthGauges = ({ cluster }: Round) =>
+  [...cluster.groups.values()].flatMap((status) =>
+    (healthOfVoters({ cluster, status }) ?? [])
+      .filter(({ state }) => state !== "healthy")
+      .map(
+        ({ name, node = name, state }) =>
+          [
+            Metric.withAttributes(voterHealth, { group: status.group, member: node, health: state }),
+            1
+          ] as const
+      )
+  )
 
 const moveAge = Metric.gauge("replicas_move_age_seconds", {
   description: "Age of each running move, by group and stage; reported by the agents' leader"
@@ -75,6 +93,7 @@ export const makeGauges = Effect.gen(function* () {
           ({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const
         )
       ),
+      ...healthGauges(round),
       ...backupGauges(all.values(), round.cluster),
       ...runningMoves(round).map(({ ageMs, group }) => {
         const stage = all.get(group)?.moves[0]?.stage ?? "prepared"

@@ -5,11 +5,15 @@ import { Effect, Schema } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { portAction } from "../health/core/portAction.ts"
 import { type Ends, hasBeenReady } from "../model/core/groupIds.ts"
 import { isOnlyVoter } from "../model/core/identity.ts"
-import { keyOf, type Named } from "../model/core/membershipRecord.ts"
-import { named, type MembershipRecord, type Records } from "../model/records.ts"
+import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { healthOf, isMajorityDamaged } from "../model/core/replicaHealth.ts"
+import { type MembershipRecord, named, type Records } from "../model/records.ts"
+import type { Listed } from "../node/checkedHost.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
 import { isGone } from "../state/collectReports.ts"
 import type { GroupReport } from "../state/core/ClusterState.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
@@ -50,46 +54,34 @@ export type WithPortClosed = <A>(
 /** Runs until the scope closes. Returns undefined if the host has no forwarder. */
 export const servePorts = Effect.fnUntraced(function* (
   node: LocalNode,
+  calls: NodeCalls,
   reports: LastReports,
   isReplaced: () => boolean
 ) {
   const { forwarder } = node.host
   if (forwarder === undefined) return undefined
   const { required } = yield* Overrides
-  const { closed, forward, withPortClosed } = makePorts(
+  const ownServing = makeOwnServing((yield* Membership).self, node, reports)
+  const { forward, leavingUntil, withPortClosed } = makePorts(
     forwarder,
-    makeOwnServing((yield* Membership).self, node, reports),
-    isReplaced
+    calls,
+    Effect.map(ownServing, (own) => (own && isReplaced() ? [] : own))
   )
-  const readyAmong = makeReadiness(node)
-  const releaseRecovered = Effect.suspend(() =>
-    Effect.forEach(
-      [...closed],
-      Effect.fnUntraced(function* ([key, one]) {
-        if (one.isHung === true && (yield* hasLeader(node, one.group)) && closed.get(key) === one)
-          closed.delete(key)
-      }),
-      { concurrency: "unbounded" }
-    )
-  )
+  const readyAmong = makeReadiness(calls)
   yield* Effect.gen(function* () {
-    yield* forward([])
+    const waiting = yield* forward([])
     const { ports } = yield* forwarder.status
-    const ready = yield* readyAmong(ports.filter(({ isOpen }) => !isOpen).map(({ group }) => group))
+    const closed = new Set(ports.filter(({ isOpen }) => !isOpen).map(({ group }) => group))
+    const ready = yield* readyAmong(waiting.filter(({ group }) => closed.has(group)))
     yield* askAboutLoneVoters(node, reports)
     if (ready.length > 0) yield* forward(ready)
-    yield* releaseRecovered
   }).pipe(Effect.ignore, Effect.andThen(Effect.sleep("500 millis")), Effect.forever, Effect.forkScoped)
   const closeHere = Effect.fnUntraced(function* (request: typeof CloseRequest.Type) {
     yield* required
     if (node.store.isDeposed(request.token)) return
-    const [key, isHung] = [keyOf(request), request.isHung === true]
-    // A port that was closed for a planned step stays closed for as long as that step has asked.
-    if (isHung && closed.has(key) && closed.get(key)?.isHung !== true) return
-    closed.set(key, {
-      ...request,
-      untilMillis: (yield* monotonicMillis) + (request.forMillis ?? closedMillis)
-    })
+    const until = (yield* monotonicMillis) + (request.forMillis ?? closedMillis)
+    if (request.isHung === true) yield* calls.symptoms.watch(request, { hungUntil: until })
+    else leavingUntil.set(keyOf(request), until)
     yield* forward([])
   })
   const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
@@ -100,24 +92,33 @@ export const servePorts = Effect.fnUntraced(function* (
 
 const makePorts = (
   forwarder: NonNullable<LocalNode["host"]["forwarder"]>,
-  ownServing: ReturnType<typeof makeOwnServing>,
-  isReplaced: () => boolean
+  { marks, observed }: NodeCalls,
+  ownServing: ReturnType<typeof makeOwnServing>
 ) => {
-  const closed = new Map<string, typeof CloseRequest.Type & { readonly untilMillis: number }>()
-  const busyUntil = new Map<string, number>()
-  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<string>) {
+  const [leavingUntil, busyUntil] = [new Map<string, number>(), new Map<string, number>()]
+  /** Returns the replicas whose ports may be open. */
+  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<Named>) {
     const own = yield* ownServing
     // An agent that has not listed its replicas yet must not close the ports of its predecessor.
-    if (own === undefined) return
-    const now = yield* monotonicMillis
-    for (const [key, { untilMillis }] of closed) if (now >= untilMillis) closed.delete(key)
-    const withAction = (one: Omit<GroupPort, "action">): GroupPort => {
-      if (closed.has(keyOf(one))) return { ...one, action: "drain" }
-      const reopenAfterMillis = (busyUntil.get(keyOf(one)) ?? now) - now
-      if (reopenAfterMillis > 0) return { ...one, action: "drain", reopenAfterMillis }
-      return { ...one, action: ready.includes(one.group) ? "open" : "keep" }
-    }
-    yield* forwarder.forward(isReplaced() ? [] : own.map(withAction))
+    if (own === undefined) return []
+    const [now, latest] = [yield* monotonicMillis, new Map(observed().map((one) => [keyOf(one), one]))]
+    for (const [key, until] of leavingUntil) if (now >= until) leavingUntil.delete(key)
+    const ports = own.map(({ voters, ...port }): GroupPort => {
+      const [key, replica] = [keyOf(port), latest.get(keyOf(port))]
+      return Object.assign(
+        port,
+        portAction({
+          health: healthOf(replica ?? { ...port, isRunning: false }, marks.current()),
+          requireLeader: replica?.requireLeader,
+          isMajorityDamaged: isMajorityDamaged(port.group, voters, marks.current()),
+          isLeaving: leavingUntil.has(key),
+          busyMillis: (busyUntil.get(key) ?? now) - now,
+          isReady: ready.some(isSame(port))
+        })
+      )
+    })
+    yield* forwarder.forward(ports)
+    return ports.flatMap((port) => (port.action === "drain" ? [] : (latest.get(keyOf(port)) ?? [])))
   })
   const withPortClosed: WithPortClosed = (replica, forMillis, work) =>
     Effect.map(monotonicMillis, (now) => busyUntil.set(keyOf(replica), now + forMillis)).pipe(
@@ -125,7 +126,7 @@ const makePorts = (
       Effect.andThen(work),
       Effect.ensuring(Effect.sync(() => busyUntil.delete(keyOf(replica))))
     )
-  return { closed, forward, withPortClosed }
+  return { forward, leavingUntil, withPortClosed }
 }
 
 const servesAlone = (record: MembershipRecord): boolean =>
@@ -172,28 +173,22 @@ const servingIn = ({ replicas }: GroupReport, ends: Ends, replicasOf: LastReport
     .filter((replica) => mayServe({ ...replica, isRunning: true }, known))
     .toSorted((one, other) => Number(other.isRunning) - Number(one.isRunning))
     .flatMap(({ group, name, record }) =>
-      record?.port === undefined ? [] : { group, name, port: record.port }
+      record?.port === undefined ? [] : { group, name, port: record.port, voters: known.identity?.voters }
     )
     .slice(0, 1)
 }
 
-const hasLeader = ({ engine }: LocalNode, group: string) =>
-  (engine.session().groups?.status(group) ?? Effect.undefined).pipe(
-    Effect.timeout("1 second"),
-    Effect.match({ onSuccess: (status) => status?.leader !== undefined, onFailure: () => false })
-  )
-
 /** An engine accepts connections while it is still opening its data, and fails their requests. */
-const makeReadiness = (node: LocalNode) => {
+const makeReadiness = ({ symptoms }: NodeCalls) => {
   let closedSince = new Map<string, number>()
-  return Effect.fnUntraced(function* (closed: ReadonlyArray<string>) {
+  return Effect.fnUntraced(function* (closed: Listed) {
     const now = yield* monotonicMillis
-    closedSince = new Map(closed.map((group) => [group, closedSince.get(group) ?? now]))
-    return yield* Effect.filter(
-      closed,
-      (group) =>
-        now - (closedSince.get(group) ?? now) > startMillis ? Effect.succeed(true) : hasLeader(node, group),
-      { concurrency: "unbounded" }
-    )
+    closedSince = new Map(closed.map(({ group }) => [group, closedSince.get(group) ?? now]))
+    const isReady = Effect.fnUntraced(function* (replica: Listed[number]) {
+      const said = yield* symptoms.askForLeader(replica)
+      const isOverdue = now - (closedSince.get(replica.group) ?? now) > startMillis
+      return said === "leader" || (isOverdue && !(said === "none" && replica.requireLeader === true))
+    })
+    return yield* Effect.filter(closed, isReady, { concurrency: "unbounded" })
   })
 }

@@ -4,18 +4,17 @@ import { Duration, Effect, Fiber } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { sendChange } from "../../groups/sendChange.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
 import { storageCall, type StorageOrder } from "../model/storageCalls.ts"
-import type { LocalNode } from "../node/localReplicas.ts"
 import type { WatchedStorage } from "../node/watchStorage.ts"
-import { findFaults } from "./findFaults.ts"
+import { handOver } from "./handOver.ts"
 import type { WithPortClosed } from "./servePorts.ts"
 
 export type ReclaimAt = Effect.Success<ReturnType<typeof serveReclaims>>
 
 /** Serves until the scope closes. Returns the function that gives an order to any node. */
 export const serveReclaims = Effect.fnUntraced(function* (
-  node: LocalNode,
+  node: InspectingNode,
   watched: WatchedStorage,
   withPortClosed: WithPortClosed | undefined
 ) {
@@ -47,13 +46,13 @@ const accepted = (request: Effect.Effect<ChangeOutcome>) =>
     outcome._tag === "Accepted" ? Effect.succeed(true) : Effect.fail(outcome.detail)
   )
 
-const cause = { kind: "replicas", reason: "the old leader's database is being defragmented" }
+const reason = "the old leader's database is being defragmented"
 
 /** Returns whether the group can now do without the replica: it follows, and all voters have caught up. */
 const stepAside = Effect.fnUntraced(function* (
   order: StorageOrder,
   driver: GroupMembers["Service"],
-  node: LocalNode
+  node: InspectingNode
 ) {
   const read = Effect.match(driver.read(order.group), {
     onSuccess: (view) => (isWhole(view, order) ? view : undefined),
@@ -61,7 +60,8 @@ const stepAside = Effect.fnUntraced(function* (
   })
   const first = yield* read
   if (first === undefined) return false
-  if (first.reading.leader === first.reading.self) yield* handOver(first, order, node)
+  if (first.reading.leader === first.reading.self)
+    yield* handOver(first, { ...order, reason, fence: node.store.admit(order.token) }, node)
   const view = yield* read
   return view !== undefined && view.reading.leader !== view.reading.self && !node.store.isDeposed(order.token)
 })
@@ -69,17 +69,3 @@ const stepAside = Effect.fnUntraced(function* (
 const isWhole = ({ reading: { members, self } }: MembersView, { name }: StorageOrder): boolean =>
   members.some((one) => one.id === self && one.name === name) &&
   members.every(({ answers, isCaughtUp, isVoter }) => !isVoter || (answers && isCaughtUp))
-
-const handOver = Effect.fnUntraced(function* (
-  view: MembersView,
-  { group, successors, token }: StorageOrder,
-  { engine, observer, store }: LocalNode
-) {
-  const faults = yield* findFaults(engine, view.reading)
-  if (typeof faults === "string") return
-  const successor = successors.find((name) => faults?.mayNotLead.some((one) => one.name === name) !== true)
-  const member = view.reading.members.find(({ name }) => name === successor)?.id
-  if (member === undefined) return yield* Effect.fail("it leads, and no other voter is fit to lead")
-  const change = { _tag: "TransferLeadership", member } as const
-  yield* sendChange(view, { group, change, fence: store.admit(token), cause }, observer)
-})

@@ -14,6 +14,8 @@ import { Effect } from "effect"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
+import { markOf } from "../model/core/marks.ts"
 import {
   type HostCommand,
   stepCall,
@@ -22,7 +24,6 @@ import {
   type StepRequest
 } from "../model/nodeCalls.ts"
 import { withFlags } from "../node/core/settings.ts"
-import type { LocalNode } from "../node/localReplicas.ts"
 import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
 import type { ClosePort } from "./servePorts.ts"
@@ -30,7 +31,7 @@ import type { ClosePort } from "./servePorts.ts"
 /** Fails if the group cannot be read, or the coordinator was deposed. */
 const stepInGroup = Effect.fnUntraced(function* (
   request: StepRequest,
-  node: LocalNode,
+  node: InspectingNode,
   closePort: ClosePort | undefined
 ): Effect.fn.Return<StepReply, StepFailure> {
   const { facts, group, token } = request
@@ -71,18 +72,21 @@ const cause = { kind: "replicas", reason: "the old leader's replica is being rem
 /** The diagnosis loads the members, so only a step that trusts their data asks for it. That takes a while, so the group is then read again. */
 const chooseStep = Effect.fnUntraced(function* (
   { acceptsTypedErrors, facts, group, inspects, token }: StepRequest,
-  { engine }: LocalNode
+  node: InspectingNode
 ) {
-  const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
+  const driver = yield* Effect.mapError(node.engine.members, ({ message }) => message)
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
   const read = Effect.mapError(driver.read(group), ({ reason: { _tag, message } }): StepFailure =>
     _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : message
   )
   const first = yield* read
   const proposed = nextReplicaStep(facts, first.reading)
-  const step = guarded(proposed, { isOpening: yield* restartsOpening(proposed, facts, first) })
+  const step = guarded(proposed, {
+    isOpening: yield* restartsOpening(proposed, facts, first),
+    damagedLeader: damagedLeaderOf(first, node)
+  })
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
-  const faults = isNeeded ? yield* findFaults(engine, first.reading, facts.distrusted) : undefined
+  const faults = isNeeded ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
   if (typeof faults === "string" && inspects === true) return yield* Effect.fail(faults)
   if (typeof faults !== "object")
     return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
@@ -90,13 +94,21 @@ const chooseStep = Effect.fnUntraced(function* (
   const next = nextReplicaStep({ ...facts, ...faults }, view.reading)
   const inspection = { ...faults, facts, cause: step, before: first.reading, after: view.reading }
   const isOpening = yield* restartsOpening(next, facts, view)
-  return { view, step: guarded(next, { isOpening, inspection }), damaged: faults.damaged }
+  return {
+    view,
+    step: guarded(next, { isOpening, inspection, damagedLeader: damagedLeaderOf(view, node) }),
+    damaged: faults.damaged
+  }
 })
+
+const damagedLeaderOf = ({ reading: { group, leader, members } }: MembersView, { marks }: InspectingNode) =>
+  members.find(({ id, name }) => id === leader && markOf(marks.current(), { group, name }) !== undefined)
+    ?.name
 
 export type StepAt = Effect.Success<ReturnType<typeof serveSteps>>
 
 /** Serves until the scope closes. Returns the function that has any agent take a step. */
-export const serveSteps = Effect.fnUntraced(function* (node: LocalNode, closePort?: ClosePort) {
+export const serveSteps = Effect.fnUntraced(function* (node: InspectingNode, closePort?: ClosePort) {
   const mayAct = Effect.asVoid((yield* Overrides).required)
   return yield* delegate(stepCall, (request) =>
     Effect.andThen(

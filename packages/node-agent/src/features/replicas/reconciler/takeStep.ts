@@ -9,7 +9,7 @@ import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
 import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
-import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import { damagedVoters, type GroupSnapshot, type GroupStatus } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
 import { describeReason } from "../state/core/Reason.ts"
 import { closeHungPorts } from "./closeHungPorts.ts"
@@ -159,9 +159,11 @@ const carryOut = Effect.fnUntraced(function* (
 const specFor = (order: HostCommand["order"], { status, cluster }: GroupSnapshot): HostCommand["spec"] => {
   const { registered, replicas } = status
   if (order._tag !== "Prepare" || registered === undefined) return undefined
-  const isRebuilt = replicas.some(
-    ({ isBroken, name, node }) =>
-      name === order.replaces && isBroken === true && !hasHostFault(cluster.nodes.get(node))
-  )
+  const isRebuilt =
+    damagedVoters(status).some(({ name }) => name === order.replaces) ||
+    replicas.some(
+      ({ isBroken, name, node }) =>
+        name === order.replaces && isBroken === true && !hasHostFault(cluster.nodes.get(node))
+    )
   return { id: registered.id, profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
 }

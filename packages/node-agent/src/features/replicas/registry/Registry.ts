@@ -1,11 +1,12 @@
 /** Stores the registry of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the registry is split over several notes. */
 import { LeaderNote } from "@coterie/election"
-import { Context, Duration, Effect, Layer, Schema } from "effect"
+import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { makeChangeQueue } from "../../../runtime/election/changeQueue.ts"
+import { decodeStored } from "../../../runtime/storedJson.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
 import { RegistryEntry } from "../model/RegistryEntry.ts"
 
@@ -20,12 +21,12 @@ const pageOf = (name: string): number =>
 const [pageBytesMax, fullBytes] = [32_768, 24_576]
 
 /** A later version may only add fields, and they must be optional. */
-const Page = Schema.fromJsonString(
-  Schema.Struct({
-    schema: Schema.Literal("group-list/v1"),
-    listings: Schema.Array(Schema.Tuple([Schema.String, RegistryEntry]))
-  })
-)
+const Page = Schema.Struct({
+  schema: Schema.Literal("group-list/v1"),
+  listings: Schema.Array(Schema.Tuple([Schema.String, RegistryEntry]))
+})
+
+const emptyPage: typeof Page.Type = { schema: "group-list/v1", listings: [] }
 
 export type RegistryNotes = ReadonlyArray<LeaderNote["Service"]>
 
@@ -62,9 +63,11 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
   const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
     const note = yield* open
     const text = yield* note.change(Effect.succeed)
-    const held = new Map(text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings)
+    const stored = text === "" ? emptyPage : yield* decodeStored(Page, text)
+    const held = new Map(stored.listings)
+    const textOf = (listings: typeof held) => JSON.stringify({ ...stored, listings: [...listings] })
     for (const [name, entry] of held) entries.set(name, entry)
-    return { note, held, enqueue: yield* makeChangeQueue }
+    return { note, held, textOf, enqueue: yield* makeChangeQueue }
   })
   const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" }).pipe(
     Effect.mapError(({ message }) => message)
@@ -81,13 +84,13 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
       const before = page.held.get(name) ?? {}
       const after = yield* next(before)
       if (after === before) return
-      const text = textOf(put(new Map(page.held), name, after))
+      const text = page.textOf(put(new Map(page.held), name, after))
       const isNew = before.group === undefined && after.group?.founding !== undefined
       if (Buffer.byteLength(text) > (isNew ? fullBytes : pageBytesMax))
         return yield* new GroupChangeRefused({ detail: full })
       const [time] = yield* Effect.timed(write(text))
       if (recheck !== undefined && Duration.toSeconds(time) > 1)
-        yield* Effect.tapError(recheck, () => write(textOf(page.held)))
+        yield* Effect.tapError(recheck, () => write(page.textOf(page.held)))
       for (const all of [page.held, entries]) put(all, name, after)
     })
     return page.enqueue(work)
@@ -102,9 +105,6 @@ const uncertain = "the agents changed their leader, so the change may or may not
 
 const put = (all: Map<string, RegistryEntry>, name: string, entry: RegistryEntry) => {
   if (entry.group === undefined && entry.deletions === undefined) all.delete(name)
-  else all.set(name, entry)
+  else all.set(name, { ...Struct.omit(all.get(name) ?? {}, ["deletions", "group"]), ...entry })
   return all
 }
-
-const textOf = (held: ReadonlyMap<string, RegistryEntry>): string =>
-  Schema.encodeSync(Page)({ schema: "group-list/v1", listings: [...held] })

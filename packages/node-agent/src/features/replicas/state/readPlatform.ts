@@ -1,7 +1,7 @@
 /** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
 import { EngineReading } from "@coterie/election"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
-import { Array as Arr, Effect, Schema } from "effect"
+import { Array as Arr, Effect, flow, Schema } from "effect"
 
 import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
 import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
@@ -38,8 +38,18 @@ const groupsPerCall = 400
 /** If a group's first reader fails, the next one is asked. */
 const readersMax = 2
 
+interface ReadingHooks {
+  /** Sees each reading that this agent takes. */
+  readonly notice: (reading: EngineReading) => Effect.Effect<void>
+  readonly withHealth: (reading: EngineReading) => EngineReading
+}
+
 /** Serves the other agents until the scope closes. An engine without `inspect` keeps the reading that is made of the observed groups. */
-export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { reportOf }: LastReports) {
+export const readPlatform = Effect.fnUntraced(function* (
+  engine: OpenEngine,
+  { reportOf }: LastReports,
+  health: ReadingHooks
+) {
   if (engine.session().inspect === undefined) return
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const { retiredMembers } = yield* Status
@@ -48,7 +58,7 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { r
       withGroupNamed(reading, groups)
     )
   const here = ({ groups, readsData }: { groups: ReadonlyArray<string>; readsData: boolean }) =>
-    Effect.mapError(inspect(groups, readsData), ({ detail }) => detail)
+    Effect.mapError(Effect.tap(inspect(groups, readsData), health.notice), ({ detail }) => detail)
   yield* inspectCall.serve(calls, here)
 
   const ask: Ask = (reader, request) =>
@@ -85,8 +95,8 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { r
   })
   yield* (yield* EngineHealth).setReader(engine.name, {
     ...readerOf(engine.session),
-    readAll,
-    readRecent: inspectInTurn(engine.session)
+    readAll: flow(readAll, Effect.map(health.withHealth)),
+    readRecent: flow(inspectInTurn(engine.session), Effect.tap(health.notice), Effect.map(health.withHealth))
   })
 })
 

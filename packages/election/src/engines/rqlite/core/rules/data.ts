@@ -1,11 +1,12 @@
-/** Damaged files, and databases that differ between nodes. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
+import { withWitnesses } from "../../../raft/core/copyComparison.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
 import { computedColumns, differingData, oddSizes, oddSizesUnderWrites } from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
+/** Damaged files, and databases that differ between nodes. */
 
 const reading =
   "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."
@@ -16,7 +17,8 @@ const corrupt = rule({
   impairs: "copy",
   detect: ({ data = [] }: RqliteFacts) => {
     const members = namesOf(data.filter(({ isDamaged }) => isDamaged === true)).toSorted()
-    return members.length === 0 ? [] : [{ members }]
+    const witnesses = namesOf(data.filter(({ isDamaged }) => isDamaged === false))
+    return members.length === 0 ? [] : [{ members, evidence: { kind: "corrupt" as const, witnesses } }]
   },
   summary: ({ members }) => `the SQLite file of ${listed(members)} is corrupt: it fails PRAGMA quick_check`,
   remedy: ({ members }, facts) =>
@@ -42,15 +44,17 @@ const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
   return current
     .filter(({ name }) => odd.length === 0 || odd.includes(name))
     .flatMap(({ first, id, last, name }) => {
-      const isFailingNow =
-        last.looks.withNewErrors >= 2 &&
-        current.some((other) => errorsOf(other.first) === errorsOf(other.last))
-      const hasFailed = current.some(
+      const passingNow = current.filter(
+        (other) => last.looks.withNewErrors >= 2 && errorsOf(other.first) === errorsOf(other.last)
+      )
+      const havePassed = current.filter(
         ({ last: { counters } }) =>
           counters?.ranWholeLog === true && counters.statementErrors < (errorsOf(first) ?? 0)
       )
-      if (!isFailingNow && !hasFailed) return []
-      return { members: [name], level: isFailingNow && id === facts.leader?.id ? "outage" : "problem" }
+      const witnesses = namesOf([...new Set([...passingNow, ...havePassed])])
+      if (witnesses.length === 0) return []
+      const level = passingNow.length > 0 && id === facts.leader?.id ? "outage" : "problem"
+      return { members: [name], level, evidence: { kind: "failedWrites", witnesses } }
     })
 }
 
@@ -131,7 +135,10 @@ const diverged = rule({
   level: "problem",
   impairs: "copy",
   detect: (facts: RqliteFacts) =>
-    [byRows, byValues, bySize, byComputedValues].flatMap((find) => find(facts)).slice(0, 1),
+    [
+      ...[byRows, byValues, bySize].flatMap((find) => find(facts)).map(withWitnesses),
+      ...byComputedValues(facts)
+    ].slice(0, 1),
   summary: ({ members, others, sign }) =>
     `the data of ${listed(members)} differs from that of ${listed(others)}: ${sign}`,
   remedy: ({ hint, members }, facts) => hint + reconciling(facts, members),

@@ -1,5 +1,5 @@
 /** These rules report missing backups. None of them holds up a restart or a repair. */
-import { fewOf, rule, type Rule } from "@coterie/election/rules"
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { backupStateOf, failingBackups } from "../../backups/core/backupState.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
@@ -56,4 +56,25 @@ const backupNotCopied = rule({
   }
 })
 
-export const backupRules: ReadonlyArray<Rule<Round>> = [backupOverdue, backupFailing, backupNotCopied]
+const backupUnchecked = rule({
+  code: "replicas.backupUnchecked",
+  level: "note",
+  detect: ({ cluster }: Round) =>
+    [...cluster.nodes.values()].flatMap(({ backups, id }) =>
+      backups?.unchecked === undefined ? [] : { members: [id], why: backups.unchecked }
+    ),
+  summary: ({ members, why }) => `a backup on ${members[0]} is unchecked (${why})`,
+  page: {
+    meaning: "A node's latest backup of a group is complete, but may hold damaged data.",
+    seen: "The check of its pages, or the inspection of its group, could not run.",
+    remedy:
+      "Test it with `coterie group create --from`. The note ends with that node's next backup that passes the checks."
+  }
+})
+
+export const backupRules: ReadonlyArray<Rule<Round>> = [
+  backupOverdue,
+  backupFailing,
+  backupNotCopied,
+  backupUnchecked
+]

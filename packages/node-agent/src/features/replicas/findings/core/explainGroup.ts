@@ -3,11 +3,13 @@ import { listed, plural, shellLine } from "@coterie/election/rules"
 
 import { shortDuration } from "../../../../core/shortDuration.ts"
 import { describeMove, moveReasons } from "../../model/core/describeMove.ts"
+import { describeHealth, isNotable } from "../../model/core/replicaHealth.ts"
 import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
+import { whyNotRebuilt } from "./healthRules.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { denialOf, foundingProblem } from "./registryRules.ts"
 import {
@@ -35,6 +37,9 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
       ? "the host's wanted() does not name it, so it is left alone"
       : `it should have ${plural(wanted, "voter")}, and ${working} ${working === 1 ? "responds" : "respond"}`,
     ...(outage === undefined ? [] : [outage]),
+    ...voters.flatMap((one) =>
+      one.health && isNotable(one.health) ? describeHealth(one.name, one.health) : []
+    ),
     ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
     ...group.replicas.flatMap((one) =>
       one.isRunning || one.problem === undefined ? [] : `${one.name} is not running: ${one.problem}`
@@ -144,7 +149,7 @@ const explainMoves = (group: GroupStatus, round: Round): ReadonlyArray<string> =
     drop === undefined ? undefined : `it has a voter too many, and the one on ${drop} is to go`,
     plan.stranded.has(group.group) ? noTarget : undefined,
     obstacleOf(group),
-    rebuildAdvice(group),
+    whyNotRebuilt(group, round) ?? rebuildAdvice(group),
     ...(isWaiting && policy.mode === "advise"
       ? ["the agents only advise; replicas.mode: act lets them move it"]
       : []),

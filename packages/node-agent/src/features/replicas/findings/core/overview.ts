@@ -6,6 +6,7 @@ import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { isKept } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { whyNotRebuilt } from "./healthRules.ts"
 import { portProblem } from "./portRules.ts"
 import { keptReplicas } from "./remedies.ts"
 
@@ -75,12 +76,13 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
     backup: backupStateOf(group, cluster),
     problem:
       group.outage ??
+      whyNotRebuilt(group, round) ??
       obstacleOf(group) ??
       (plan.stranded.has(group.group) ? noTarget : portProblem(group, round)),
     replicas: [
-      ...members.map(({ isUp, isVoter, name, node }) => {
+      ...members.map(({ health, isUp, isVoter, name, node }) => {
         const role = name === leader ? "leader" : isVoter ? "voter" : "learner"
-        return { name, node, role, isUp, url: urlOf(name), kept: keptOf(name) } as const
+        return { name, node, role, isUp, health, url: urlOf(name), kept: keptOf(name) } as const
       }),
       ...others.map((replica) => {
         const { isRunning, name, node, url } = replica

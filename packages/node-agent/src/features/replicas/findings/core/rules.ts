@@ -1,5 +1,5 @@
 /** These rules report problems of groups, moves and hosts. */
-import { fewOf, rule, type Rule } from "@coterie/election/rules"
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
 import { endOf } from "../../model/core/groupIds.ts"
@@ -8,6 +8,7 @@ import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { backupRules } from "./backupRules.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
+import { healthRules } from "./healthRules.ts"
 import { obstacleOf } from "./overview.ts"
 import { portRules } from "./portRules.ts"
 import { registryRules } from "./registryRules.ts"
@@ -253,6 +254,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   wantedFailing,
   unavailable,
   ...identityRules,
+  ...healthRules,
   tooFew,
   tooMany,
   stranded,

@@ -37,7 +37,9 @@ export const afterAssignment = (
     ? before
     : withoutSettledJump({
         ...before,
-        identity,
+        // Calls between agents drop the fields of later releases.
+        identity:
+          identity && identity.id === before.identity?.id ? { ...before.identity, ...identity } : identity,
         isDoubtful,
         joined,
         ...(wanted !== undefined && { wanted, revision }),

@@ -10,6 +10,7 @@ import { mayDelete, type ReplicaState } from "../../state/core/classifyReplica.t
 /** Each of the two agents gives what it knows. */
 interface StepEvidence {
   readonly isOpening?: boolean
+  readonly damagedLeader?: string | undefined
   readonly inspectionFailure?: string | undefined
   /** The search for damage, with the step that has caused it and the readings around it. */
   readonly inspection?: {
@@ -29,7 +30,15 @@ type Guard = (step: ReplicaStep, evidence: StepEvidence) => ReplicaStep | undefi
 
 /** The step, or the wait of the first guard that objects. */
 export const guarded = (step: ReplicaStep, evidence: StepEvidence): ReplicaStep =>
-  [stillOpening, inspectionFailed, settingsDiffer, inspectedTooEarly, removalUnproven, damageUnchecked]
+  [
+    stillOpening,
+    copiesDamage,
+    inspectionFailed,
+    settingsDiffer,
+    inspectedTooEarly,
+    removalUnproven,
+    damageUnchecked
+  ]
     .map((guard) => guard(step, evidence))
     .find((held) => held !== undefined) ?? step
 
@@ -40,6 +49,12 @@ const blocked = (summary: string): ReplicaStep => ({ _tag: "Blocked", summary })
 const stillOpening: Guard = (step, { isOpening }) =>
   step._tag === "Host" && isOpening === true
     ? { _tag: "Wait", summary: `waiting for ${step.order.name} to open its data` }
+    : undefined
+
+/** A new replica gets its data from the leader. */
+const copiesDamage: Guard = (step, { damagedLeader }) =>
+  damagedLeader !== undefined && step._tag === "Host" && step.order._tag === "Start"
+    ? blocked(`waiting to ${step.summary}, because the leader ${damagedLeader} is damaged`)
     : undefined
 
 const inspectionFailed: Guard = ({ summary }, { inspectionFailure: why }) =>

@@ -53,6 +53,8 @@ export interface Round {
   readonly policy: Policy
   /** Why the host's `wanted` gave no complete list. */
   readonly wantedProblem: string | undefined
+  /** By group, why its damaged voter could not be discarded. */
+  readonly refusedRebuilds?: ReadonlyMap<string, string>
   /** In ms of the coordinator's monotonic clock. */
   readonly now: number
 }

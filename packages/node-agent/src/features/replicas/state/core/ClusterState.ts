@@ -8,10 +8,13 @@ import {
 } from "@coterie/rebalancer/replicas"
 
 import type { Ends } from "../../model/core/groupIds.ts"
-import { isQuarantined } from "../../model/core/membershipRecord.ts"
+import type { Marks } from "../../model/core/marks.ts"
+import { isQuarantined, isSame, type Named } from "../../model/core/membershipRecord.ts"
+import { healthOf } from "../../model/core/replicaHealth.ts"
 import type { NodeReport, ReportReply } from "../../model/nodeCalls.ts"
 import type { GroupIdentity, MembershipRecord } from "../../model/records.ts"
 import type { RegistryEntry } from "../../model/RegistryEntry.ts"
+import type { ReplicaHealth } from "../../model/responses.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
 
 /** What one node has of one group. */
@@ -69,6 +72,7 @@ export interface ClusterState {
   readonly bootstraps?: ReadonlyMap<string, Bootstrap> | undefined
   /** The ids that this agent knows as ended. */
   readonly ends?: Ends | undefined
+  readonly marks?: Marks | undefined
   /** The nodes that have left for good. */
   readonly retired?: ReadonlyArray<string> | undefined
 }
@@ -107,6 +111,17 @@ export const mayExist = (group: string, name: string, { nodes }: ClusterState): 
   return (
     host?.state !== "up" || host.groupReports.get(group)?.replicas.some((one) => one.name === name) === true
   )
+}
+
+/** The health of any member, also of one whose node does not report. */
+export const healthIn = ({ marks, nodes }: ClusterState, member: Named): ReplicaHealth => {
+  const node = nodes.get(nodeOfMember(member.name, nodes) ?? "")
+  const reported = responds(node)
+    ? node?.groupReports.get(member.group)?.replicas.find(isSame(member))
+    : undefined
+  const isGone = node?.state === "dead" || node?.state === "up"
+  const problem = node?.state === "dead" ? `the agent of ${node.id} is down` : "its host no longer lists it"
+  return healthOf(reported ?? { ...member, isRunning: !isGone, problem }, marks)
 }
 
 /** A replica with all that its node reports about it. */

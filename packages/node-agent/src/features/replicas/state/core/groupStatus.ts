@@ -5,10 +5,12 @@ import { areSame } from "../../model/core/identity.ts"
 import type { LocalView } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { Overview } from "../../model/responses.ts"
+import type { ReplicaHealth } from "../../model/responses.ts"
 import { classifyReplica, isKept, mayDelete, mustStop, type ReplicaState } from "./classifyReplica.ts"
 import {
   type ClusterState,
   type GroupReport,
+  healthIn,
   nodeOfMember,
   type NodeStatus,
   type ReportedReplica,
@@ -26,6 +28,8 @@ export interface MemberStatus {
   readonly isUp: boolean
   /** It may be replaced. */
   readonly isDead: boolean
+  /** Only in a group of the registry. */
+  readonly health?: ReplicaHealth | undefined
 }
 
 export interface GroupStatus extends GroupReport, Identified {
@@ -95,7 +99,8 @@ const combine = (
       isVoter &&
       node !== undefined &&
       (isDiscarded || isReplaceable({ group, name, node }, conflicts.has(name), cluster))
-    return { name, node, isVoter, isUp: answers && !isDiscarded && !conflicts.has(name), isDead }
+    const health = cluster.entries?.has(group) === true ? healthIn(cluster, { group, name }) : undefined
+    return { name, node, isVoter, isUp: answers && !isDiscarded && !conflicts.has(name), isDead, health }
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
@@ -205,6 +210,9 @@ const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
 /** The voters that respond. */
 export const workingVoters = ({ voters }: GroupStatus): number => voters.filter(({ isUp }) => isUp).length
 
+export const damagedVoters = ({ voters }: GroupStatus): ReadonlyArray<MemberStatus> =>
+  voters.filter(({ health }) => health?.state === "damaged")
+
 /** The node that a move empties, if any. */
 export const sourceOf = ({ replaces }: ReplicaIntent, { nodes }: ClusterState): string | undefined =>
   replaces === undefined ? undefined : nodeOfReplica(replaces, nodes)
@@ -213,7 +221,7 @@ export const groupState = (group: GroupStatus): Overview["groups"][number]["stat
   const { conflicts, identity, intents, leader, progress, voters, wanted } = group
   if (wanted === undefined) return "unmanaged"
   if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
-  if (group.outage !== undefined) return "degraded"
+  if (group.outage !== undefined || damagedVoters(group).length > 0) return "degraded"
   if (intents.length > 0) return "moving"
   const isHeldUp = progress?.kind === "Blocked" || (identity === undefined && conflicts.size > 0)
   if (workingVoters(group) !== wanted || voters.length !== wanted || isHeldUp) return "degraded"
@@ -229,3 +237,12 @@ export interface GroupSnapshot {
   readonly status: GroupStatus
   readonly cluster: ClusterState
 }
+
+/** In order of name; undefined outside the registry. While no replica responds, the voters are those that were last confirmed. */
+export const healthOfVoters = ({ cluster, status: { group, identity, registered, voters } }: GroupSnapshot) =>
+  registered &&
+  (voters.length > 0 ? voters.map(({ name }) => name) : (identity?.voters ?? []))
+    .toSorted()
+    .map((name) =>
+      Object.assign({ name, node: nodeOfMember(name, cluster.nodes) }, healthIn(cluster, { group, name }))
+    )

@@ -1,7 +1,9 @@
 /** Decides when a client is sent to a replica. It needs only the nodes' reports, so it works without a coordinator. */
 import { endOf, type Ends, hasBeenReady } from "../../model/core/groupIds.ts"
 import { agree, hasOutgrown, latestOf } from "../../model/core/identity.ts"
+import type { Marks } from "../../model/core/marks.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
+import { healthOf, isMajorityDamaged, takesClients } from "../../model/core/replicaHealth.ts"
 import type { GroupIdentity } from "../../model/records.ts"
 import { type ReportedReplica, votersKnownTo } from "./ClusterState.ts"
 import { hasOtherId } from "./conflicts.ts"
@@ -28,6 +30,13 @@ export const mayServe = (replica: ReportedReplica, known: Knowledge): boolean =>
   !isBeingCreated(replica, known) &&
   !isQuarantined(replica.record) &&
   isCurrentVoter(replica, known.identity)
+
+/** Whether clients get the replica's own address. An isolated one stays listed, because it may be all that is left of its group. */
+export const isAdvertised = (replica: ReportedReplica, known: Knowledge, marks: Marks): boolean =>
+  mayServe(replica, known) &&
+  takesClients(healthOf(replica, marks), {
+    isMajorityDamaged: isMajorityDamaged(replica.group, known.identity?.voters, marks)
+  })
 
 /** Until it is ready, a new group may still be given up. */
 export const isBeingCreated = ({ spec }: ReportedReplica, { readyIds }: Knowledge): boolean =>

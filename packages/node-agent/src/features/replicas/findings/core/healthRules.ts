@@ -1,0 +1,49 @@
+import { type Rule, rule } from "@coterie/election/rules"
+
+import { nextRebuild } from "../../operations/core/nextRebuild.ts"
+import type { Round } from "../../scheduler/core/Round.ts"
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { groupsThat } from "./groupsThat.ts"
+
+/** These rules report replicas whose health needs an operator. */
+
+/** Why the group's damaged voter is still in place. */
+export const whyNotRebuilt = (group: GroupStatus, round: Round): string | undefined => {
+  const next = nextRebuild(group, round)
+  const why = next && (next.hold ?? round.refusedRebuilds?.get(group.group))
+  return why === undefined ? undefined : `${next?.name} is not rebuilt, because ${why}`
+}
+
+const notRebuilt = rule({
+  code: "replicas.notRebuilt",
+  level: "problem",
+  detect: groupsThat((group, round) => whyNotRebuilt(group, round) !== undefined),
+  summary: ({ first, named }, round) =>
+    `a damaged voter stays in ${named} (${first.group}: ${whyNotRebuilt(first, round)})`,
+  page: {
+    meaning:
+      "The agents do not replace a damaged voter, so its group survives fewer failures than it should.",
+    seen: "The other voters are not a sound majority, the replica was rebuilt less than a day ago, or the agents may not act now.",
+    remedy:
+      "Fix the cause that the finding names. `coterie group discard` rebuilds the voter, and `coterie group restore` the whole group."
+  }
+})
+
+const unstableIn = ({ voters }: GroupStatus) => voters.find(({ health }) => health?.state === "unstable")
+
+const unstable = rule({
+  code: "replicas.unstable",
+  level: "note",
+  detect: groupsThat((group) => unstableIn(group) !== undefined),
+  summary: ({ first, named }) =>
+    `a voter of ${named} is unstable (${first.group}, ${unstableIn(first)?.name}: ${unstableIn(first)?.health?.reason})`,
+  remedy: ({ first }) => `read the logs of the replica and of the kernel on ${unstableIn(first)?.node}`,
+  page: {
+    meaning:
+      "A replica keeps exiting, and serves in between. The agents make it the leader only if no other voter fits.",
+    seen: "Its host has seen it exit three times within an hour, without being told to. A restart of the agent resets the count.",
+    remedy: "Read the replica's log. After SIGKILL, look for a lack of memory in the kernel's log."
+  }
+})
+
+export const healthRules: ReadonlyArray<Rule<Round>> = [notRebuilt, unstable]

@@ -1,0 +1,86 @@
+import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"
+
+import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { markKey, type MarkKind, type Marks, mergeMarks } from "../model/core/marks.ts"
+import { Mark } from "../model/Mark.ts"
+import { readState, stateWriter } from "./stateFile.ts"
+/** Stores the marks, and shares them with the other agents. A damaged node may be unable to write, so it learns its own from them after a boot. */
+
+const Content = Schema.Struct({ schema: Schema.Literal("replica-marks/v1"), marks: Schema.Array(Mark) })
+
+const limits = { timeout: "2 seconds", isSlow: true, replyBytesMax: 8_388_608 } as const
+
+const listCall = PeerCall.make({ name: "replicas.marks", reply: Schema.Array(Mark), ...limits })
+
+const storeCall = PeerCall.make({
+  name: "replicas.store-marks",
+  request: Schema.Array(Mark),
+  error: Schema.String,
+  ...limits
+})
+
+/** So many fit in one request. */
+const marksPerCall = 50
+
+export type MarkStore = Effect.Success<ReturnType<typeof openMarkStore>>
+
+/** Serves the other agents until the scope closes. */
+export const openMarkStore = Effect.fnUntraced(function* (path: string) {
+  const [{ members, self }, calls, { required }] = [yield* Membership, yield* PeerCalls, yield* Overrides]
+  const { current, learn, nextChange, save } = yield* openMarkFile(path)
+  yield* listCall.serve(calls, () => Effect.sync(() => [...current().values()]))
+  // Without keys anyone could send marks, so they are refused wherever a drain is.
+  yield* storeCall.serve(calls, (marks) => required.pipe(Effect.andThen(learn(marks)), Effect.andThen(save)))
+  const storedAt = new Map<string, Marks>()
+  const storeAt = Effect.fnUntraced(function* (agent: string) {
+    if (agent === self) return yield* Effect.timeout(save, limits.timeout)
+    const marks = current()
+    if (storedAt.get(agent) === marks) return
+    const news = [...marks].flatMap(([key, mark]) => (storedAt.get(agent)?.get(key) === mark ? [] : mark))
+    for (const chunk of Arr.chunksOf(news, marksPerCall)) yield* storeCall.call(calls, agent, chunk)
+    storedAt.set(agent, marks)
+  })
+  return {
+    current,
+    nextChange,
+    /** It takes effect here at once. */
+    change: (mark: Omit<Mark, "revision"> & { readonly kind: MarkKind }) =>
+      Effect.suspend(() =>
+        learn([{ ...mark, revision: (current().get(markKey(mark, mark.kind))?.revision ?? 0) + 1 }])
+      ),
+    /** Brings the living agents up to date, and returns whether any agent has all marks on disk. */
+    share: Effect.gen(function* () {
+      if (current().size === 0) return true
+      return (yield* gather(livingAgents(yield* members), storeAt)).answers.length > 0
+    }),
+    /** An agent of an earlier release has none. */
+    learnFrom: (agent: string) =>
+      agent === self ? Effect.void : Effect.ignore(Effect.flatMap(listCall.call(calls, agent), learn))
+  }
+})
+
+const openMarkFile = Effect.fnUntraced(function* (path: string) {
+  const empty = { schema: "replica-marks/v1", marks: [] } as const
+  const stored = yield* readState(path, Content, empty, "to rely on the other agents' copies")
+  const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]
+  let marks = mergeMarks(new Map(), stored.marks)
+  let saved = marks
+  const news = yield* Queue.sliding<void>(1)
+  return {
+    current: () => marks,
+    nextChange: Queue.take(news),
+    learn: (heard: ReadonlyArray<Mark>) =>
+      Effect.sync(() => {
+        const before = marks
+        marks = mergeMarks(before, heard)
+        if (marks !== before) Queue.offerUnsafe(news, undefined)
+      }),
+    save: Effect.gen(function* () {
+      const next = marks
+      if (next !== saved) yield* write({ ...stored, marks: [...next.values()] })
+      saved = next
+    }).pipe(lock.withPermits(1))
+  }
+})

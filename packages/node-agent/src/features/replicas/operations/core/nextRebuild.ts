@@ -1,0 +1,28 @@
+import { shellLine } from "@coterie/election/rules"
+
+import type { Round } from "../../scheduler/core/Round.ts"
+import { damagedVoters, type GroupStatus } from "../../state/core/groupStatus.ts"
+
+/** Decides when the agents give a damaged voter up by themselves. */
+
+/** The group's first damaged voter that is not discarded yet, and what keeps it from being rebuilt. */
+export const nextRebuild = (group: GroupStatus, round: Round) => {
+  const waiting = damagedVoters(group).filter(({ name }) => group.identity?.discarded.includes(name) !== true)
+  const all = waiting.map(({ name }) => ({ name, hold: holdOf(name, group, round) }))
+  return all.find(({ hold }) => hold === undefined) ?? all[0]
+}
+
+const holdOf = (name: string, status: GroupStatus, { cluster, policy }: Round): string | undefined => {
+  const { group, replicas, voters } = status
+  const sound = voters.filter(({ health, isUp }) => isUp && health?.state !== "damaged")
+  if (2 * damagedVoters(status).length >= voters.length)
+    return `too few voters are undamaged; run coterie group restore ${group} with a backup that is not suspect`
+  if (2 * sound.length <= voters.length) return "too few sound voters respond; start the others"
+  if (replicas.some((one) => one.name === name && one.spec?.isRebuilt === true))
+    return `it was rebuilt less than a day ago; fix the cause, and run ${shellLine(["coterie", "group", "discard", group, name])}`
+  if (policy.mode !== "act") return "the agents only advise; set replicas.mode: act"
+  if (policy.isPaused) return "the agents are paused; run coterie resume"
+  return voters.some(({ node = "" }) => cluster.nodes.get(node)?.hasTurn === true)
+    ? "one of the group's nodes is being restarted"
+    : policy.unreadable
+}

@@ -1,0 +1,61 @@
+import type { MembersView } from "@coterie/election"
+import { Effect } from "effect"
+
+import { sendChange } from "../../groups/sendChange.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
+import { markOf } from "../model/core/marks.ts"
+import type { Named } from "../model/core/membershipRecord.ts"
+import { healthOf } from "../model/core/replicaHealth.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+import { findFaults } from "./findFaults.ts"
+/** Takes the leadership away from a local replica. */
+
+interface Handover {
+  /** In order of preference. */
+  readonly successors: ReadonlyArray<string>
+  readonly fence: Effect.Effect<void, string>
+  readonly reason: string
+}
+
+/** Does nothing if the group cannot be inspected now. */
+export const handOver = Effect.fnUntraced(function* (
+  view: MembersView,
+  { fence, reason, successors }: Handover,
+  node: InspectingNode
+) {
+  const { group, members } = view.reading
+  const faults = yield* findFaults(node, view.reading)
+  if (typeof faults === "string") return
+  const successor = successors.find((name) => faults?.mayNotLead.some((one) => one.name === name) !== true)
+  const member = members.find(({ name }) => name === successor)?.id
+  if (member === undefined) return yield* Effect.fail("it leads, and no other voter is fit to lead")
+  const change = { _tag: "TransferLeadership", member } as const
+  yield* sendChange(view, { group, change, fence, cause: { kind: "replicas", reason } }, node.observer)
+})
+
+/** A damaged leader serves wrong reads through every other voter, so this waits neither for a coordinator nor for the end of a pause. */
+export const deposeDamaged = Effect.fnUntraced(function* (node: InspectingNode, { observed }: NodeCalls) {
+  const { engine, host, marks, settings } = node
+  const depose = Effect.fnUntraced(
+    function* ({ group, name }: Named) {
+      if ((yield* engine.session().groups?.status(group) ?? Effect.undefined)?.leader !== name) return
+      const view = yield* (yield* engine.members)?.read(group) ?? Effect.undefined
+      const successors =
+        view?.reading.members
+          .filter(
+            (one) => one.isVoter && one.isCaughtUp && !markOf(marks.current(), { group, name: one.name })
+          )
+          .map((one) => one.name) ?? []
+      if (view !== undefined && successors.length > 0)
+        yield* handOver(view, { successors, fence: Effect.void, reason: "the old leader is damaged" }, node)
+    },
+    Effect.timeout("20 seconds"),
+    Effect.catch(() => Effect.sleep(settings().interval))
+  )
+  const poll = Effect.suspend(() => {
+    const own = settings().mode === "act" && marks.current().size > 0 ? observed() : []
+    const damaged = own.filter((one) => one.isRunning && healthOf(one, marks.current()).state === "damaged")
+    return Effect.forEach(damaged, depose, { concurrency: 4 })
+  })
+  if (host.canFound) yield* Effect.forkScoped(Effect.forever(Effect.delay(poll, "1 second")))
+})

@@ -1,0 +1,151 @@
+/** What ports, backups, handovers and repairs do about a replica that is not healthy. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs"
+
+import { assert, it } from "@effect/vitest"
+import { Clock, Effect } from "effect"
+
+import { openRegistry } from "../../../../src/features/replicas/registry/Registry.ts"
+import { AgentElection } from "../../../../src/runtime/election/AgentElection.ts"
+import { makeFleet, quickly, three, until } from "../fleet.ts"
+import { forwarderOf, storeOf } from "../memoryServices.ts"
+
+const soon = (holds) => until(Effect.sync(holds), Boolean)
+
+const platform = Effect.gen(function* () {
+  const [fleet, clock] = [yield* makeFleet("learner"), yield* Clock.Clock]
+  const each = (make) => Object.fromEntries(three.map((node) => [node, make(node, fleet, clock)]))
+  const [backups, forwarders] = [each(storeOf), each(forwarderOf)]
+  Object.assign(fleet.state, { profiles: {}, damaged: [], backups, forwarders })
+  yield* fleet.start(...three)
+  yield* fleet.says("status", /on 3 nodes/)
+  yield* fleet.run("group create acme")
+  const open = () => three.filter((node) => forwarders[node].ports.some(({ isOpen }) => isOpen)).join(" ")
+  const on = (node) => fleet.replicas.find((one) => one.node === node)
+  return { ...fleet, backups, forwarders, on, open }
+})
+
+it.effect("a mark closes the port, outlasts its evidence and its node's copy, and can be cleared", () =>
+  Effect.gen(function* () {
+    const { backups, forwarders, on, open, run, says, start, state, stateFolder, stop } = yield* platform
+    yield* run("pause")
+    yield* soon(() => backups.n3.files.length > 0)
+    backups.n3.draft = { unchecked: "no time" }
+    yield* says("status", /a backup on n3 is unchecked/)
+    const evidence = { kind: "differs", witnesses: [on("n1").name, on("n2").name] }
+    state.findings.acme = {
+      code: "memory.differs",
+      level: "problem",
+      summary: "",
+      members: [on("n3").name],
+      evidence
+    }
+    state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
+    const files = backups.n3.files.map(({ name }) => name)
+    yield* soon(() => open() === "n1 n2")
+
+    Object.assign(state, { findings: {}, faults: {} })
+    yield* stop("n3")
+    rmSync(`${stateFolder}/test/n3/marks.json`)
+    forwarders.n3.ports = []
+    yield* start("n3")
+    yield* Effect.sleep("20 seconds")
+    assert.strictEqual(open(), "n1 n2")
+    assert.lengthOf(backups.n3.files, files.length)
+    assert.deepStrictEqual(backups.n3.pruned.suspect, files.slice(-1))
+    assert.match(yield* run("group backups acme"), /\nn3-.*suspect/)
+    assert.notInclude(yield* run("group endpoints acme"), "n3")
+    assert.match(yield* run("group show acme"), /agents are paused[^]*n3\S+ is damaged: its disk was full/)
+    assert.match(yield* run("group recover acme"), /n3\S+ is damaged/)
+    assert.match(yield* run("status"), /n3\S+ is damaged/)
+
+    assert.include(yield* run("group clear-mark acme n2"), "no member of group acme on n2 is marked")
+    assert.match(yield* run("group clear-mark acme n3"), /^0/)
+    yield* soon(() => open() === "n1 n2 n3" && backups.n3.files.length > files.length)
+  }).pipe(quickly)
+)
+
+it.effect("a damaged leader hands over and is rebuilt on its own machine, but only once", () =>
+  Effect.gen(function* () {
+    const { backups, on, request, says, state, steps } = yield* platform
+    const [{ name, node }] = (yield* request("/v1/groups/acme/endpoints")).endpoints
+    state.log.length = 0
+    backups[node].draft = { damage: "a page is broken" }
+    yield* soon(() => state.log.length > 0)
+    backups[node].draft = {}
+    yield* soon(() => on(node).name !== name)
+    assert.match(steps().join(), /TransferLeadership.*start learner.*destroy/)
+    backups[node].draft = { damage: "a page is broken" }
+    yield* says("status", /it was rebuilt less than a day ago/)
+  }).pipe(quickly)
+)
+
+it.effect(
+  "without a quorum, only a profile with requireLeader closes the port, and the address stays listed",
+  () =>
+    Effect.gen(function* () {
+      const { on, open, run, says } = yield* platform
+      on("n2").isRunning = on("n3").isRunning = false
+      yield* says("group show acme", /acme is unavailable[^]*n1\S+ is isolated/)
+      assert.strictEqual(open(), "n1")
+      on("n1").requireLeader = true
+      yield* soon(() => open() === "")
+      yield* Effect.sleep("20 seconds")
+      assert.strictEqual(open(), "")
+      assert.include(yield* run("group endpoints acme"), "n1")
+      Object.assign(on("n2"), { isRunning: true, exits: { count: 3, last: "SIGKILL" } })
+      yield* soon(() => open() === "n1 n2")
+      yield* says("status", /is unstable.*SIGKILL/)
+    }).pipe(quickly)
+)
+
+it.effect("a backup that is dated in the future is listed last", () =>
+  Effect.gen(function* () {
+    const { backups, request } = yield* platform
+    yield* soon(() => backups.n1.files.length > 0)
+    backups.n1.files.push({ ...backups.n1.files[0], name: "future", takenAt: 9e12 })
+    assert.include((yield* request("/v1/groups/acme/backups")).backups.at(-1), {
+      name: "future",
+      isMisdated: true
+    })
+  }).pipe(quickly)
+)
+
+it.effect("a node keeps the fields of a later release in its records", () =>
+  Effect.gen(function* () {
+    const { says, start, stateFolder, stop } = yield* platform
+    const file = `${stateFolder}/test/n3/replicas.json`
+    const read = () => JSON.parse(readFileSync(file, "utf8"))
+    yield* stop("n3")
+    const before = read()
+    before.later = before.records[0].later = before.records[0].identity.later = 1
+    writeFileSync(file, JSON.stringify(before))
+    yield* start("n3")
+    yield* says("group set acme --port 40000", /^0/)
+    assert.nestedInclude(read(), {
+      later: 1,
+      "records[0].port": 40_000,
+      "records[0].later": 1,
+      "records[0].identity.later": 1
+    })
+  }).pipe(quickly)
+)
+
+const entry = (replicas) => ({ later: 1, group: { id: "x", replicas, profile: "default", later: 2 } })
+
+it.effect("the registry keeps the fields of a later release", () =>
+  Effect.gen(function* () {
+    const page = (replicas) => ({
+      schema: "group-list/v1",
+      later: 3,
+      listings: [
+        ["a", entry(replicas)],
+        ["b", entry(3)]
+      ]
+    })
+    let text = JSON.stringify(page(3))
+    const open = Effect.succeed({ change: (next) => Effect.map(next(text), (after) => (text = after)) })
+    const registry = yield* openRegistry(Array.from({ length: 16 }, () => ({ open })))
+    yield* registry.change("a", ({ group }) => Effect.succeed({ group: { ...group, replicas: 5 } }))
+    assert.deepStrictEqual(JSON.parse(text), page(5))
+  }).pipe(Effect.provideService(AgentElection, {}))
+)
