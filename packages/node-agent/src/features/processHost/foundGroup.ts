@@ -15,7 +15,7 @@ import { errorIn } from "./core/errorIn.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
 import { killProcess } from "./processes.ts"
-import { findProgram, profileNameOf, type Runnable } from "./profiles.ts"
+import { restoreProgramOf, type Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import type { Supervised } from "./supervise.ts"
 
@@ -72,12 +72,7 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Foun
     replica: home.placed(profile.flags),
     scratch,
     program: profile.program,
-    restoreProgram: Effect.fnUntraced(function* (usualName: string) {
-      const { program, restoreProgram = usualName } = profile
-      const found = yield* findProgram(restoreProgram, [dirname(program)])
-      const key = `replicas.profiles.${profileNameOf(home.record())}.restoreProgram`
-      return found?.path ?? (yield* Effect.fail(`cannot find ${restoreProgram}; install it, or set ${key}`))
-    }),
+    restoreProgram: restoreProgramOf(profile, home.record()),
     run: Effect.fnUntraced(function* (program: string, args: ReadonlyArray<string>) {
       const { code, failure, output } = yield* Effect.flatten(begin(program, args))
       return code === 0 ? output : yield* Effect.fail(failure)

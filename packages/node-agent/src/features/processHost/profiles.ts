@@ -1,7 +1,7 @@
 /** Turns a profile into what a replica runs. */
 import { createHash } from "node:crypto"
 import { access, constants, stat } from "node:fs/promises"
-import { delimiter, isAbsolute, resolve } from "node:path"
+import { delimiter, dirname, isAbsolute, resolve } from "node:path"
 
 import { Effect } from "effect"
 
@@ -78,8 +78,17 @@ export const makeProfiles = Effect.fnUntraced(function* (
   }
 })
 
+/** Returns a function that finds the profile's `restoreProgram`, or else the program of the usual name. */
+export const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec">) =>
+  Effect.fnUntraced(function* (usualName: string) {
+    const { program, restoreProgram = usualName } = profile
+    const found = yield* findProgram(restoreProgram, [dirname(program)])
+    const key = `replicas.profiles.${profileNameOf(replica)}.restoreProgram`
+    return found?.path ?? (yield* Effect.fail(`cannot find ${restoreProgram}; install it, or set ${key}`))
+  })
+
 /** Looks in the directories `first`, and then on PATH. */
-export const findProgram = (name: string, first: ReadonlyArray<string> = []) =>
+const findProgram = (name: string, first: ReadonlyArray<string> = []) =>
   Effect.promise(async () => {
     const directories = [...first, ...(environment["PATH"] ?? "").split(delimiter)].filter(isAbsolute)
     for (const path of isAbsolute(name) ? [name] : directories.map((directory) => resolve(directory, name))) {

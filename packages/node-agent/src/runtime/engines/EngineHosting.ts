@@ -39,6 +39,11 @@ export interface Founding {
   launch(until: Effect.Effect<void, string>, args?: ReadonlyArray<string>): Effect.Effect<void, string>
 }
 
+/** What the check of a backup may use. */
+export interface BackupTools extends Pick<Founding, "restoreProgram"> {
+  readonly engineVersion: string | undefined
+}
+
 /** An administrator's account in a backup. */
 export interface BackupLogin {
   readonly username: string
@@ -81,7 +86,7 @@ export interface EngineProcesses {
       disk?: { readonly hasRoomForCopy: boolean }
     ): Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>
     /** Says how a backup's file is damaged, if it is. Fails if it cannot tell. */
-    findDamage?(file: string): Effect.Effect<string | undefined, string>
+    findDamage?(file: string, tools: BackupTools): Effect.Effect<string | undefined, string>
   }
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp

@@ -4,7 +4,10 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
+import { Effect } from "effect"
 
+import { checkPages } from "../../../src/engines/etcd/hosting/checkPages.ts"
+import { restoreProgramOf } from "../../../src/features/processHost/profiles.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { etcd, etcdVersions, failureOf, forTest, machine, rqlite, until } from "./machine.ts"
 
@@ -134,3 +137,16 @@ it.skipIf(!rqlite.available)(
     assert.strictEqual((await exits()).last, "SIGKILL")
   }
 )
+
+for (const engine of etcdVersions)
+  it.skipIf(!engine.available)(`the check of a backup of ${engine.name} finds zeroed pages`, async () => {
+    const { directory, node, replica } = await withBackups(engine)
+    const checks = []
+    const { name } = await node.host.backups.take(replica, async (check) => (checks.push(check), {}))
+    assert.deepStrictEqual(checks, [{}])
+    const file = `${directory}/${name}`
+    writeFileSync(file, readFileSync(file).fill(0, 2 * 4096))
+    const engineVersion = (await node.host.list())[0].version
+    const tools = { engineVersion, restoreProgram: restoreProgramOf(engine, {}) }
+    assert.include(await Effect.runPromise(checkPages(file, tools)), "corrupt page")
+  })

@@ -16,6 +16,7 @@ import { type Access, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, valueOf } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
+import { checkPages } from "./checkPages.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { clearAlarms } from "./clearAlarms.ts"
 import { checkCopiedDatabase, isCopiedDatabase } from "./copiedDatabase.ts"
@@ -31,7 +32,11 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
       const names = await readdir(join(dataDirectory, "member/snap")).catch(() => [])
       return names.some((name) => name.startsWith("db.tmp"))
     }),
-  backup: { files: ["member/snap/db"], stream: ({ url }) => streamSnapshot({ engine: login(), key }, url) },
+  backup: {
+    files: ["member/snap/db"],
+    stream: ({ url }) => streamSnapshot({ engine: login(), key }, url),
+    findDamage: checkPages
+  },
   ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
   restoreSpace: 2,
   dataMarker: walPath,

@@ -11,7 +11,9 @@ import { attempt } from "../../../runtime/engines/attempt.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
+import { restoreProgramOf } from "../profiles.ts"
 import type { HostParts } from "../replicaHome.ts"
+import { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
 import { formatName, parseName } from "./backupName.ts"
 import { copyBackups } from "./copyBackups.ts"
@@ -81,8 +83,17 @@ export const localBackups = Effect.fnUntraced(function* (
 type Approve = Parameters<BackupStore["take"]>[1]
 
 /** Fails if the draft must not become a backup. */
-const verify = Effect.fnUntraced(function* ({ engine }: HostParts, draft: string, approve: Approve) {
-  const file = yield* Effect.match(engine.backup?.findDamage?.(draft) ?? Effect.undefined, {
+const verify = Effect.fnUntraced(function* (
+  { engine, profiles }: HostParts,
+  record: ReplicaRecord,
+  draft: string,
+  approve: Approve
+) {
+  const check = Effect.flatMap(profiles.of(record), (profile) => {
+    const tools = { ...profile, restoreProgram: restoreProgramOf(profile, record) }
+    return engine.backup?.findDamage?.(draft, tools) ?? Effect.undefined
+  })
+  const file = yield* Effect.match(check, {
     onSuccess: (damage) => (damage === undefined ? {} : { damage }),
     onFailure: (unchecked) => ({ unchecked })
   })
@@ -122,7 +133,7 @@ const take = Effect.fnUntraced(function* (
     expectedBytes,
     engine.backup.stream(home.record(), { hasRoomForCopy })
   )
-  const verdict = yield* verify(parts, draft, approve)
+  const verdict = yield* verify(parts, home.record(), draft, approve)
   // The entry comes first, because a file without one would never be copied or deleted.
   const entry = { profile: spec.profile, sizeBytes, replica: replica.name, ...verdict }
   index.entries.set(path, entry)

@@ -1,0 +1,29 @@
+/** Checks the pages of a backup. etcd computes a snapshot's checksum while it sends the file, so that says nothing about damage on its disk. */
+import { execFile } from "node:child_process"
+
+import { Effect } from "effect"
+
+import type { BackupTools } from "../../../runtime/engines/EngineHosting.ts"
+
+/** bbolt panics at some broken pages. Pages that are merely missing from the freelist do no harm. */
+const brokenPages = /^panic: [^]*bbolt|integrity check failed(?![^]*unreachable unfreed)/m
+
+/** Says how the file is damaged, if it is. Fails if the check cannot tell. */
+export const checkPages = Effect.fnUntraced(function* (file: string, tools: BackupTools) {
+  const tool = yield* tools.restoreProgram(
+    tools.engineVersion?.startsWith("3.4.") === true ? "etcdctl" : "etcdutl"
+  )
+  return yield* Effect.callback<string | undefined, string>((resume, signal) => {
+    execFile(
+      tool,
+      ["snapshot", "status", file],
+      { signal, env: {}, timeout: 1_800_000 },
+      (error, _, output) => {
+        if (error === null) resume(Effect.undefined)
+        else if (brokenPages.test(output)) resume(Effect.succeed("its database has a corrupt page"))
+        else
+          resume(Effect.fail(`cannot check its pages: ${tool} has ended with ${error.signal ?? error.code}`))
+      }
+    )
+  })
+})
