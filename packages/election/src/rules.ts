@@ -22,3 +22,4 @@ export {
 export { shellLine, shellWord } from "./engines/diagnosis/core/shellLine.ts"
 export { nodeOfReplica, replicaName } from "./engines/members/core/replicaNames.ts"
 export { nextAdditionStep, nextRemovalStep } from "./engines/members/core/nextRemovalStep.ts"
+export { describeExpiry, expiryLevels, expiryOf } from "./engines/raft/core/expiry.ts"

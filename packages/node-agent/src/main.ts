@@ -8,7 +8,7 @@ const description = "Checks and maintains a cluster, and keeps its leaders, slot
 
 const byTask: CommandsByTask = {
   "Without an agent": ["check", "explain", "ok-to-stop", "restart", "leader", "lead", "jobs", "dev"],
-  "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
+  "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token", "cert"],
   "Inspect the cluster": ["status", "engine", "members", "events", "history", "why", "sql"],
   "Run replicated groups": ["group", "replicas", "accept-disk"],
   "Place leaders": ["groups", "decisions", "rtt", "locality"],

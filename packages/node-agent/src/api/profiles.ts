@@ -18,9 +18,14 @@ export class ReplicaRestartFailed extends HttpApiError.Problem<ReplicaRestartFai
 
 export const NamedReplicas = Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String }))
 
-/** `versionProblem` says why the profile's program must not run the replica. */
+/** `versionProblem` says why the profile's program must not run the replica, and `restartProblem` what else rules its restart out. */
 export const OutdatedReplicas = Schema.Array(
-  Schema.Struct({ group: Schema.String, name: Schema.String, versionProblem: Schema.optional(Schema.String) })
+  Schema.Struct({
+    group: Schema.String,
+    name: Schema.String,
+    versionProblem: Schema.optional(Schema.String),
+    restartProblem: Schema.optional(Schema.String)
+  })
 )
 
 export const ReplicaNames = Schema.Array(Schema.String).check(Schema.isMinLength(1))
@@ -33,7 +38,9 @@ export const ProfilesApi = HttpApiGroup.make("profiles")
         nodes: Schema.Array(Schema.Struct({ node: Schema.String, replicas: OutdatedReplicas })),
         unchecked: Schema.Array(Schema.Struct({ node: Schema.String, reason: Schema.String }))
       })
-    }).annotateMerge(describe("The replicas that run with an earlier version of their profile, by node.")),
+    }).annotateMerge(
+      describe("The replicas that run with an earlier version of their profile or its files, by node.")
+    ),
     HttpApiEndpoint.post("restart", "/v1/members/:id/replicas/restart", {
       params: { id: NodeId },
       payload: Schema.Struct({ replicas: ReplicaNames }),

@@ -1,5 +1,5 @@
 /** The common flags. Every command accepts them, before or after its name, and its help lists those that it uses. */
-import { Config } from "effect"
+import { Config, Effect, Schema } from "effect"
 import { Flag, GlobalFlag } from "effect/cli"
 
 import { AgentUrl, durationBetween } from "../config/configValues.ts"
@@ -9,18 +9,31 @@ const endpointDefault = "127.0.0.1:7480"
 /** Longer than an agent takes whose engine hangs. */
 const timeoutDefault = "10s"
 
-/** Address of an agent's `api.ops`. */
+/** A text without any address is kept, so that the error can quote it. */
+const splitList = (text: string): ReadonlyArray<string> => {
+  const entries = text
+    .split(",")
+    .map((entry) => entry.trim())
+    .filter((entry) => entry !== "")
+  return entries.length === 0 ? [text] : [...new Set(entries)]
+}
+
+/** The addresses of the agents' `api.ops`, in the order in which they are tried. */
 export const Endpoint = GlobalFlag.Setting("endpoint")({
   flag: Flag.String("endpoint").pipe(
     Flag.withMetavar("HOST:PORT"),
     Flag.withDescription(
-      `Address or URL of the agent's API (env COTERIE_ENDPOINT; default ${endpointDefault})`
+      `Address or URL of the agent's API, or several with commas (env COTERIE_ENDPOINT; default ${endpointDefault})`
     ),
     Flag.withFallbackConfig(Config.String("COTERIE_ENDPOINT")),
     Flag.withDefault(`http://${endpointDefault}`),
-    Flag.withSchema(AgentUrl)
+    Flag.map(splitList),
+    Flag.withSchema(Schema.Array(AgentUrl))
   )
 })
+
+/** For a command about the agent that receives it, which must not fail over to another one. */
+export const atFirstEndpoint = Effect.updateService(Endpoint, (endpoints) => endpoints.slice(0, 1))
 
 /** JSON instead of tables. */
 export const Json = GlobalFlag.Setting("json")({

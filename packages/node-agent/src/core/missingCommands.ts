@@ -7,7 +7,7 @@ export const featureOfCommand: ReadonlyMap<string, string> = new Map(
     decommission: ["decommission", "recommission", "recover-quorum", "replace"],
     drain: ["drain", "undrain", "pause", "resume", "pin", "unpin"],
     groups: ["groups", "history", "engine", "store", "pin group", "unpin group"],
-    init: ["init", "join"],
+    init: ["init", "join", "cert"],
     jobs: ["jobs"],
     keyring: ["keyring"],
     lead: ["lead"],

@@ -13,6 +13,10 @@ export const valueOf = (flags: ReadonlyArray<string>, name: string): string | un
 export const isSet = (flags: ReadonlyArray<string>, name: string): boolean =>
   !/^(|0|f|false)$/i.test(valueOf(flags, name) ?? "")
 
+/** The file that a flag names. */
+export const pathIn = (flags: ReadonlyArray<string>, name: string): string | undefined =>
+  isSet(flags, name) ? valueOf(flags, name) : undefined
+
 /** The entries of a flag whose value is a list. */
 export const entriesOf = (flags: ReadonlyArray<string>, name: string): ReadonlyArray<string> =>
   (valueOf(flags, name) ?? "").split(",").filter((entry) => entry !== "")

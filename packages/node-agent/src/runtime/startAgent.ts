@@ -1,4 +1,3 @@
-/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import { Heartbeats } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
@@ -15,6 +14,9 @@ import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
 import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import type { GivenTransports } from "./cluster/startCluster.ts"
+/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
+import { FilesInUse } from "./credentials/FilesInUse.ts"
+import { reportCredentials } from "./credentials/reportCredentials.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"
 import { electionLayer } from "./election/electionLayer.ts"
 import { EngineHealth } from "./engines/EngineHealth.ts"
@@ -48,6 +50,7 @@ export const agentLayer = (
       )
     ),
     Layer.provideMerge(runtimeLayer(features, config, parts)),
+    Layer.provide(Layer.sync(FilesInUse, () => new Map())),
     watchLoops,
     Layer.provideMerge(Health.layer(config.drain.readinessDelay))
   )
@@ -79,6 +82,7 @@ const startFeatures = Effect.fnUntraced(function* (
   parts: object
 ) {
   yield* serveRuntime(features)
+  yield* reportCredentials
   let provided = Context.makeUnsafe<unknown>(new Map())
   for (const feature of features) {
     const layer = yield* Effect.promise(async () => feature.layer?.(config, parts))

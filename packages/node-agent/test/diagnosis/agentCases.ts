@@ -64,6 +64,17 @@ export const agentCases = [
   ["agent.notListed", ["n4"], "n4 is waiting for its place"],
   ["agent.stalled", [{ name: "event-loop", ok: false }], "did not run for 5 s"],
   ["agent.reloadFailed", { agent: "n1", error: "bad key" }, "bad key"],
+  [
+    "agent.certificateExpires",
+    { agent: "n2", expiring: [{ file: "a.pem", level: "problem", isPast: true, date: "Monday" }] },
+    "a.pem of agent n2 expired"
+  ],
+  [
+    "agent.fileUnusable",
+    { agent: "n2", unusable: [{ key: "api.tls", error: "cut off" }] },
+    "api.tls: cut off"
+  ],
+  ["agent.passwordChanged", { agent: "n2", unloaded: ["secret"] }, "secret no longer holds"],
   ["agent.rejected", { ...agents, rejected: [{ id: "n2", detail: "n2 has another key" }] }, "another key"],
   ["agent.cannotRead", { ...agents, unread: [{ agent: "n2", cause: "other", detail: "500" }] }, "(500)"],
   ["agent.otherCluster", { ...agents, atOtherCluster: [{ agent: "n2", replica: "r9" }] }, "n2 watches r9"],

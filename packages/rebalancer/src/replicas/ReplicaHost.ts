@@ -153,7 +153,7 @@ export class ReplicaHost extends Context.Service<
           readonly isBroken?: boolean | undefined
           /** Why it is not running, such as the last error in its log. Every agent's `status` shows it, so it must hold no secret. */
           readonly problem?: string | undefined
-          /** It runs with an earlier version of its profile. */
+          /** It runs with an earlier version of its profile, or of a file that it reads only at its start. */
           readonly isOutdated?: boolean | undefined
           /** The version of the program that last ran it, such as 3.5.21. */
           readonly version?: string | undefined
@@ -194,6 +194,8 @@ export class ReplicaHost extends Context.Service<
      * back. It rejects before it stops anything if the profile cannot be run.
      */
     restart?(replica: Replica): Promise<void>
+    /** Why `coterie restart` must refuse this replica, such as credentials that would lock the agents out. It must hold no secret. */
+    restartProblem?(replica: Replica): Promise<string | undefined>
     /** Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and false after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** With it, the agents keep a registry of groups themselves, beside those of `wanted`. */

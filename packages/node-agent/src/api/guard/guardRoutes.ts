@@ -13,9 +13,9 @@ import {
 
 import { type ApiTokens, parseTokens } from "../../config/files/apiTokens.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { followFiles } from "../../runtime/credentials/followFiles.ts"
 import { Caller } from "../Caller.ts"
 import { MutationRefused } from "../problems.ts"
-import { followFiles } from "../server/followFiles.ts"
 import { readOnlyHeader } from "./callerHeaders.ts"
 import { type AccessRules, type Asking, isReading, type Refusal, refusalOf } from "./core/access.ts"
 import { readAsking } from "./readCaller.ts"
@@ -69,15 +69,12 @@ const markReadOnly = (
 const followTokens = Effect.fnUntraced(function* (file: string | undefined) {
   let tokens: ApiTokens | undefined
   if (file !== undefined)
-    yield* followFiles({
-      key: "api.tokens_file",
-      paths: [file],
-      use: ([text = ""]) =>
-        Effect.fromResult(parseTokens(text)).pipe(
-          Effect.map((parsed) => void (tokens = parsed)),
-          Effect.mapError((detail) => `${file} ${detail}`)
-        )
-    })
+    yield* followFiles("api.tokens_file", { tokens: file }, ({ tokens: text = "" }) =>
+      Effect.fromResult(parseTokens(text)).pipe(
+        Effect.map((parsed) => void (tokens = parsed)),
+        Effect.mapError((detail) => `${file} ${detail}`)
+      )
+    )
   return () => tokens
 })
 

@@ -15,16 +15,15 @@ import {
 import { PrometheusMetrics } from "effect/observability"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { plainLines } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
 import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { followFiles } from "../../runtime/credentials/followFiles.ts"
 import { CarriesFiles, CarriesSecrets } from "../apiOf.ts"
 import { ApiServer } from "../ApiServer.ts"
 import { forwardedRequests } from "../forward.ts"
 import { guardRoutes } from "../guard/guardRoutes.ts"
 import { Routes } from "../Routes.ts"
-import { followFiles } from "./followFiles.ts"
 import { mountGroups, routesMarked } from "./mountRoutes.ts"
 import { limitBodies } from "./uploads.ts"
 import { useCertificate } from "./useCertificate.ts"
@@ -78,12 +77,7 @@ const announce = Effect.fnUntraced(function* (isEncrypted: boolean) {
 const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
   if (tls === undefined) return serveOn(limitBodies(createServer(limits)), ops, "api.ops")
   const server = limitBodies(createTlsServer(limits))
-  const followed = followFiles({
-    key: "api.tls",
-    paths: [tls.cert, tls.key],
-    use: ([cert = "", key = ""]) =>
-      useCertificate(server, tls, { cert: plainLines(cert), key: plainLines(key) })
-  })
+  const followed = followFiles("api.tls", tls, (texts) => useCertificate(server, tls, texts))
   return Layer.unwrap(Effect.as(followed, serveOn(server, ops, "api.ops")))
 }
 

@@ -1,4 +1,3 @@
-/** How commands ask a running agent, and what they say when that fails. */
 import { Context, Duration, Effect, Option, Schema } from "effect"
 import { HttpClientError } from "effect/http"
 import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
@@ -7,6 +6,8 @@ import { CliFailure, exitCode } from "../exit.ts"
 import { Endpoint, Timeout } from "../options.ts"
 import { note } from "../print/output.ts"
 import { printable } from "../print/table.ts"
+/** How commands ask a running agent, and what they say when that fails. */
+import { codeOf, explainSilence } from "./explainSilence.ts"
 
 /** A client of one group of routes: to load and prepare all of them would take longer than the answer. */
 const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
@@ -49,7 +50,8 @@ export const ask = Effect.fnUntraced(function* <
   question: (agent: Agent<Group>) => Effect.Effect<A, E>,
   needs: Duration.Duration = Duration.zero
 ) {
-  const endpoint = yield* Endpoint
+  const endpoints = yield* Endpoint
+  const endpoint = endpoints.join(" or ")
   const timeout = Duration.max(yield* Timeout, needs)
   const agent = yield* clientOf(routes)
   const nothingAnswers = (yield* NothingAnswers)(endpoint)
@@ -59,7 +61,7 @@ export const ask = Effect.fnUntraced(function* <
       (error): error is E => !(error instanceof CliFailure),
       (error) =>
         Effect.flatMap(problemOf(error), (problem) =>
-          Effect.fail(problem ?? explain(error, endpoint, nothingAnswers))
+          Effect.fail(problem ?? explain(error, endpoints, nothingAnswers))
         )
     ),
     Effect.timeoutOrElse({
@@ -122,11 +124,15 @@ const exitCodeOf = (problem: { readonly _tag?: string; readonly status?: unknown
 
 const explain = (
   error: { readonly _tag: string; readonly message: string },
-  endpoint: string,
+  endpoints: ReadonlyArray<string>,
   nothingAnswers: string
 ): CliFailure => {
+  const url = error instanceof HttpClientError.HttpClientError ? error.request.url : ""
+  const endpoint = endpoints.find((one) => url.startsWith(one.replace(/\/?$/, "/"))) ?? endpoints.join(" or ")
   if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
-    return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)) ?? nothingAnswers)
+    return unreachable(
+      explainSilence(endpoint, error.request.method, codeOf(error.reason.cause)) ?? nothingAnswers
+    )
   // The listener answers so until its routes are mounted.
   if (error instanceof HttpClientError.HttpClientError && error.response?.status === 503)
     return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)
@@ -135,18 +141,4 @@ const explain = (
       `${endpoint} did not answer with this version's API; is it a Coterie agent? A program with runShards supports only the commands shards and shard`
     )
   return new CliFailure({ code: exitCodeOf(error), detail: error.message })
-}
-
-const explainSilence = (endpoint: string, code: string): string | undefined => {
-  if (/CERT|SIGNATURE/.test(code))
-    return `the certificate of ${endpoint} is not trusted (${code}); specify its CA with --ca-file or COTERIE_CA_FILE`
-  return code === "ECONNRESET" && endpoint.startsWith("http:")
-    ? `${endpoint} closed the connection; if its api.tls is set, the address begins with https://`
-    : undefined
-}
-
-/** The innermost code: clients wrap what the system said. */
-const codeOf = (cause: unknown): string => {
-  if (!(cause instanceof Error)) return ""
-  return codeOf(cause.cause) || ("code" in cause ? String(cause.code) : "")
 }

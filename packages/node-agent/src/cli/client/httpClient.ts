@@ -1,4 +1,3 @@
-/** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
 import { Agent } from "node:http"
 import { userInfo } from "node:os"
 
@@ -10,8 +9,10 @@ import { reasonHeader, userHeader } from "../../api/guard/callerHeaders.ts"
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import { readSecret } from "../../config/files/readSecret.ts"
 import { usageError } from "../exit.ts"
-import { CaFile, Endpoint, Reason, TokenFile } from "../options.ts"
+import { CaFile, Endpoint, Reason, Timeout, TokenFile } from "../options.ts"
 import { environment } from "../process/environment.ts"
+/** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
+import { failOver } from "./failOver.ts"
 
 const unusable = (file: string) => (detail: string) => usageError(`${file} ${detail}`)
 
@@ -36,7 +37,7 @@ const connections = Layer.unwrap(
     const ca = Option.isNone(file)
       ? undefined
       : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
-    return (yield* Endpoint).startsWith("http:")
+    return (yield* Endpoint).every((endpoint) => endpoint.startsWith("http:"))
       ? plainConnections
       : NodeHttpClient.layerNodeHttpOptions({ ca })
   })
@@ -74,12 +75,15 @@ export const httpClient = Layer.effect(
   HttpClient.HttpClient,
   Effect.gen(function* () {
     const client = yield* HttpClient.HttpClient
-    const endpoint = yield* Endpoint
+    const [first = "", ...others] = yield* Endpoint
+    const toAgent =
+      others.length === 0
+        ? HttpClient.mapRequest(client, HttpClientRequest.prependUrl(first))
+        : failOver(client, [first, ...others], yield* Timeout)
     const token = yield* readToken
     const headers = sayWho(yield* Reason)
-    return HttpClient.mapRequest(client, (request) =>
+    return HttpClient.mapRequest(toAgent, (request) =>
       request.pipe(
-        HttpClientRequest.prependUrl(endpoint),
         HttpClientRequest.setHeaders(headers),
         token === undefined ? (same) => same : HttpClientRequest.bearerToken(token)
       )

@@ -1,10 +1,11 @@
-/** Finds out which kind of server listens at an address. It sends no credentials. */
 import { connect, isIP, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
+/** Finds out which kind of server listens at an address. It sends no credentials. */
+import { explainTls } from "../../core/explainTls.ts"
 import { isEnough, proxyIn, question, recognize, type Server } from "./core/greeting.ts"
 import { anyOf, type FindableKind, isSocket, type Target, usualPorts } from "./core/target.ts"
 
@@ -141,23 +142,6 @@ const explainNoConnection = (
   return code === "ENOTFOUND" || code === "EAI_AGAIN"
     ? unreachable(`the name ${host} cannot be resolved`, "check its spelling")
     : unreachable(`${address} cannot be reached (${code})`, "check the address and the firewall")
-}
-
-/** An alert is the server's word about our certificate; any other code is ours about the server's. */
-export const explainTls = ({ address }: Pick<Target, "address">, code = ""): string | undefined => {
-  if (code.includes("ALERT_CERTIFICATE_EXPIRED"))
-    return `${address} refuses the client certificate as expired or not yet valid; renew it, or correct the server's clock`
-  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE)/.test(code))
-    return `${address} requires a client certificate that it trusts; give one with --tls-cert and --tls-key, or check the CA, expiry and clientAuth usage of yours`
-  if (code === "CERT_NOT_YET_VALID") return `the certificate of ${address} is not valid yet; check the clocks`
-  if (code === "INVALID_PURPOSE")
-    return `the certificate of ${address} is not for servers; issue one with serverAuth`
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
-    return `the certificate of ${address} is for another host; use a name or address that it lists`
-  if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired, or its CA has; renew it`
-  return /CERT|SIGNATURE/.test(code)
-    ? `the certificate of ${address} is not trusted (${code}); give its CA with --tls-ca`
-    : undefined
 }
 
 /** The server runs and speaks TLS, so what it makes of plain text says nothing about its kind. */

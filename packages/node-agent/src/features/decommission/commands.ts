@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
 import { onOff } from "../../cli/onOff.ts"
-import { changeFlags } from "../../cli/options.ts"
+import { atFirstEndpoint, changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 
 const load = () => import("./cli/decommission.ts")
@@ -120,7 +120,7 @@ export const recoverQuorumCommand = Command.make(
     asking(
       () => import("./cli/recoverQuorum.ts"),
       ({ recoverQuorum }) => recoverQuorum(wanted)
-    )
+    ).pipe(atFirstEndpoint)
 ).pipe(
   withHelp({
     description: "Make the surviving agents the only voters, after most voters are lost for good",

@@ -26,7 +26,7 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
         "coterie init 10.0.0.1:2379": "Write the files for an etcd cluster",
         "coterie init valkey://10.0.0.1:6379 --cluster cache --folder /etc/coterie":
           "Choose the name and the directory",
-        "coterie init --platform etcd --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3":
+        "coterie init --platform etcd --tls --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3":
           "Write the files for three empty machines"
       }
     })
@@ -46,8 +46,8 @@ export const joinCommand = (features: ReadonlyArray<Feature>) =>
       examples: {
         "coterie join n4 cluster=prod --peer n1=10.0.0.1:7481 --peer n4=10.0.0.4:7481":
           "Write the file of agent n4; coterie replace prints the whole command for you",
-        "coterie join n4 --like coterie-n1.yaml --host 10.0.0.4":
-          "Write the file of a further machine of a platform"
+        "coterie join n4 --like n1/coterie.yaml --host 10.0.0.4 --tls":
+          "Write the directory of a further machine of a platform"
       }
     })
   )

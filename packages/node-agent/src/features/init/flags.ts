@@ -44,6 +44,10 @@ export const initFlags = {
     Flag.withDescription("With --platform: a machine; repeat it for each, at least three times"),
     Flag.atLeast(0)
   ),
+  tls: onOff(
+    "tls",
+    "With --platform: create a CA and certificates, and write one directory for each machine"
+  ),
   program: textFlag(
     "program",
     "PATH",
@@ -88,6 +92,10 @@ export const joinFlags = {
     "Copy this file of another agent, with the new id and addresses; needs --host"
   ),
   host: textFlag("host", "HOST", "With --like: the new machine's IP address or host name"),
+  tls: onOff(
+    "tls",
+    "With --like: write a directory for the machine, with a certificate from the CA in --folder"
+  ),
   isVoter: onOff("voter", "With --like: give the agent a vote, although the file names its election.voters"),
   folder
 }

@@ -56,6 +56,8 @@ export const runInit = Effect.fnUntraced(
       return yield* usageError(
         "--node, --auth-file, --program, --replica-directory and --replica-ports need --platform ENGINE"
       )
+    if (flags.tls)
+      return yield* usageError("--tls needs --platform ENGINE; for a running engine, give --tls-ca")
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)

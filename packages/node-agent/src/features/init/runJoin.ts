@@ -1,4 +1,3 @@
-/** `coterie join`. */
 import { join } from "node:path"
 
 import { shellLine } from "@coterie/election/rules"
@@ -7,9 +6,12 @@ import { Document } from "yaml"
 
 import { printReport } from "../../cli/print/output.ts"
 import { configSchema } from "../../config/configSchema.ts"
+/** `coterie join`. */
+import { jsonSchemaText } from "../../config/jsonSchema.ts"
 import { shapeAt } from "../../config/sources/schemaKeys.ts"
 import type { Feature } from "../../Feature.ts"
 import { checkWritten, split, usage } from "./checkInput.ts"
+import { schemaFile } from "./configText.ts"
 import { copyModel } from "./copyModel.ts"
 import type { JoinFlags } from "./flags.ts"
 import { writeAll } from "./writeAll.ts"
@@ -23,6 +25,7 @@ const JoinReport = Schema.Struct({
 const startingPoint = Effect.fnUntraced(function* (flags: JoinFlags) {
   if (Option.isSome(flags.like)) return yield* copyModel(flags.like.value, flags)
   if (Option.isSome(flags.host) || flags.isVoter) return yield* usage("--host and --voter need --like FILE")
+  if (flags.tls) return yield* usage("--tls needs --like FILE")
   const document: Document = new Document({})
   document.commentBefore =
     " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
@@ -54,6 +57,15 @@ export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feat
   document.setIn(["membership", "peers"], [...copied, ...peers])
   document.setIn(["membership", "join"], true)
   yield* checkWritten(schema, document.toJS())
+  if (flags.tls) {
+    const { joinWithTls } = yield* Effect.promise(() => import("./joinWithTls.ts"))
+    const others = known.map((peer) => peer.id)
+    const { file, lines } = yield* joinWithTls(flags, document, others, {
+      path: schemaFile,
+      text: jsonSchemaText(schema)
+    })
+    return yield* printReport(JoinReport, { schema: "join/v1", id, file }, () => lines)
+  }
   const file = join(folder, `coterie-${encodeURIComponent(id)}.yaml`)
   yield* writeAll([{ path: file, text: document.toString() }])
   yield* printReport(JoinReport, { schema: "join/v1", id, file }, () => [

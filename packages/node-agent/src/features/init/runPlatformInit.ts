@@ -1,5 +1,4 @@
-/** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
-import { basename, isAbsolute, join } from "node:path"
+import { basename, dirname, isAbsolute, join } from "node:path"
 
 import { listed, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Option, Schema } from "effect"
@@ -19,6 +18,8 @@ import { keysFile, schemaFile } from "./configText.ts"
 import { agentPlaces } from "./core/agentPlaces.ts"
 import { isLocal } from "./findMembers.ts"
 import type { InitFlags } from "./flags.ts"
+/** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
+import { configFile, tlsFilesIn, usualHome } from "./machinePaths.ts"
 import { platformAccount } from "./platformAccount.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"
 import { earlierStateNotes, leaderAdvice, replaceLines } from "./runInit.ts"
@@ -48,25 +49,22 @@ export const runPlatformInit = Effect.fnUntraced(function* (
   const platform = yield* readPlatform(features, flags)
   const { cluster, places, tls } = platform
   const inFolder = (name: string) => join(flags.folder, name)
-  const fileOf = (id: string) => inFolder(`coterie-${id}.yaml`)
+  const fileOf = (id: string) => inFolder(flags.tls ? join(id, configFile) : `coterie-${id}.yaml`)
   const configs = places.map((place) => ({ path: fileOf(place.id), text: platformText(platform, place) }))
   for (const { text } of configs) yield* checkWritten(schema, parse(text))
   const [token, tokenFile] = [newToken(), inFolder("operator.token")]
-  const shared = [
-    { path: inFolder(keysFile), text: `${newSwimKey()}\n`, isSecret: true },
-    { path: inFolder(tokensFile), text: `${tokenLine(token, operator)}\n`, isSecret: true },
-    ...Object.entries(platform.account?.files ?? {}).map(([name, text]) => ({
-      path: inFolder(name),
-      text,
-      isSecret: true
-    }))
-  ]
-  yield* writeAll([
-    ...configs,
-    ...shared,
-    { path: tokenFile, text: `${token}\n`, isSecret: true },
-    { path: inFolder(schemaFile), text: jsonSchemaText(schema) }
-  ])
+  const secrets = Object.entries({
+    [keysFile]: `${newSwimKey()}\n`,
+    [tokensFile]: `${tokenLine(token, operator)}\n`,
+    ...platform.account?.files
+  }).map(([path, text]) => ({ path, text, isSecret: true }))
+  const common = [...secrets, { path: schemaFile, text: jsonSchemaText(schema) }]
+  const withCa = flags.tls ? yield* Effect.promise(() => import("./tlsLayout.ts")) : undefined
+  const files =
+    withCa === undefined
+      ? [...configs, ...Array.from(common, (file) => ({ ...file, path: inFolder(file.path) }))]
+      : yield* withCa.tlsLayout(flags.folder, platform, common)
+  yield* writeAll([...files, { path: tokenFile, text: `${token}\n`, isSecret: true }])
   const report = {
     schema: "init-platform/v1",
     engine: platform.kind,
@@ -76,17 +74,30 @@ export const runPlatformInit = Effect.fnUntraced(function* (
       file: fileOf(id),
       endpoint: tls === undefined ? `127.0.0.1:${apiPort}` : `https://${host}:${apiPort}`
     })),
-    shared: shared.map(({ path }) => path),
+    shared: flags.tls ? [] : secrets.map(({ path }) => inFolder(path)),
     tokenFile,
-    notes: [...(tls === undefined ? [noTls] : []), ...(yield* earlierStateNotes(cluster, places))]
+    notes: [
+      ...(tls === undefined ? [noTls] : []),
+      ...authFileNotes(flags),
+      ...(yield* earlierStateNotes(cluster, places))
+    ]
   } as const
-  yield* printReport(PlatformReport, report, (paint) => describePlatform(report, platform, paint))
+  yield* printReport(PlatformReport, report, (paint) =>
+    withCa === undefined
+      ? describePlatform(report, platform, paint)
+      : [...withCa.describeTlsLayout(flags.folder, places, tokenFile), ...noteLines(report.notes, paint)]
+  )
 })
 
 const operator = { name: "operator", role: "operator" } as const
 
 const noTls =
-  "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls-ca, --tls-cert and --tls-key set it up"
+  "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
+
+const authFileNotes = ({ authFile, tls }: InitFlags): ReadonlyArray<string> =>
+  Option.toArray(authFile)
+    .filter((path) => tls && dirname(path) !== usualHome)
+    .map((path) => `on each machine, move ${basename(path)} from its directory to ${path}`)
 
 const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
   const kinds = features.flatMap(({ engines = {} }) => Object.entries(engines))
@@ -126,7 +137,11 @@ const readTls = Effect.fnUntraced(function* (flags: InitFlags) {
     )
   const given = [flags.tlsCa, flags.tlsCert, flags.tlsKey].filter(Option.isSome).map(({ value }) => value)
   const [ca, cert, key] = given
-  if (given.length === 0) return undefined
+  if (given.length === 0) return flags.tls ? tlsFilesIn(usualHome) : undefined
+  if (flags.tls)
+    return yield* usage(
+      "--tls creates a CA, and --tls-ca, --tls-cert and --tls-key are for your own; choose one way"
+    )
   if (ca === undefined || cert === undefined || key === undefined)
     return yield* usage("--platform needs --tls-ca, --tls-cert and --tls-key together")
   const relative = given.find((path) => !isAbsolute(path))

@@ -16,13 +16,16 @@ export interface NewFile {
 }
 
 /** Fails if any of them exists, even as a dangling link. After any other failure it removes what it has created. */
-export const writeAll = Effect.fnUntraced(function* (files: ReadonlyArray<NewFile>) {
+export const writeAll = Effect.fnUntraced(function* (
+  files: ReadonlyArray<NewFile>,
+  advice: string = "choose another --folder"
+) {
   const existing = yield* Effect.filter(files, ({ path }) =>
     Effect.isSuccess(Effect.tryPromise(() => lstat(path)))
   )
   if (existing.length > 0)
     return yield* refusedError(
-      `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; choose another --folder`
+      `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; ${advice}`
     )
   yield* Effect.tryPromise({
     try: () => createAll(files),

@@ -1,4 +1,3 @@
-/** Starts the feature `processHost`. */
 import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -12,11 +11,12 @@ import { ownAddress } from "../../config/ownAddress.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
 import { hostOf } from "../../core/hostOf.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
-import { engineAt } from "../../runtime/engines/followLogin.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { localBackups } from "./backups/localBackups.ts"
+import { makeCheckRestart } from "./checkRestart.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
@@ -28,6 +28,8 @@ import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
+/** Starts the feature `processHost`. */
+import { differsFromStart } from "./outdated.ts"
 import { isSuspended } from "./processes.ts"
 import { makeProfiles, type Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
@@ -54,7 +56,14 @@ export const hostLayer = (config: HostConfig) =>
       const run = <A>(call: Effect.Effect<A, string>) =>
         runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
       const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
-      return { ...replicaHost(parts, replicas, ports, run), backups }
+      const checkRestart = yield* makeCheckRestart(parts)
+      const restartProblem = async (replica: Replica) => {
+        const home = replicas.find(replica)?.home
+        return (
+          home && run(Effect.match(checkRestart(home), { onSuccess: () => undefined, onFailure: String }))
+        )
+      }
+      return { ...replicaHost(parts, replicas, ports, run), backups, restartProblem }
     })
   )
 
@@ -68,7 +77,8 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     })
   let current = config
   yield* onReload((next: HostConfig) => Effect.succeed(Effect.sync(() => void (current = next))))
-  const engine = yield* hosting.load(() => engineAt(current, only.path), only.path.join("."))
+  const [opened] = (yield* OpenEngines).all
+  const engine = yield* hosting.load(() => opened?.login() ?? only.engine, only.path.join("."))
   return {
     kind: only.engine.kind,
     keys: { ...host, directory: resolve(host.directory) },
@@ -171,7 +181,7 @@ const listed = Effect.fnUntraced(function* (
   const record = home.record()
   // A restart would not help a replica whose profile cannot be run.
   const profile = yield* Effect.orElseSucceed(parts.profiles.of(record), () => undefined)
-  const isOutdated = isRunning && profile !== undefined && profile.version !== record.profileVersion
+  const isOutdated = isRunning && profile !== undefined && (yield* differsFromStart(parts, home, profile))
   return {
     ...only(record),
     spec: record.spec,

@@ -1,4 +1,3 @@
-/** One replica's directory and process. Its callers take turns; see `supervise.ts`. */
 import { mkdir, rm, stat } from "node:fs/promises"
 import { isIP } from "node:net"
 import { join } from "node:path"
@@ -16,6 +15,8 @@ import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
 import type { Profiles, Runnable } from "./profiles.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "./replicaRecord.ts"
+/** One replica's directory and process. Its callers take turns; see `supervise.ts`. */
+import { startFiles } from "./startFiles.ts"
 import type { StartGate } from "./startGate.ts"
 
 /** What the parts of the host share. */
@@ -89,7 +90,13 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
       const { member = { role: "voter", peers: [] } } = record
       const replica = placed(profile.flags)
       const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
-      return yield* spawn(profile.program, args, { url: replica.url, ...versionsAfter(record, profile) })
+      const files = startFiles(engine, directory, profile.flags)
+      const filesHash = yield* Effect.andThen(files.requireAll, files.hash)
+      return yield* spawn(profile.program, args, {
+        url: replica.url,
+        filesHash,
+        ...versionsAfter(record, profile)
+      })
     })
   }
 }

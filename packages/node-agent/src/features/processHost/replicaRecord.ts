@@ -35,6 +35,8 @@ export const ReplicaRecord = Schema.Struct({
   process: Schema.optional(ProcessId),
   /** The version of the profile with which that process began. */
   profileVersion: Schema.optional(Schema.String),
+  /** The hash of the files that this process read only at its start. */
+  filesHash: Schema.optional(Schema.String),
   /** Counts its processes, so that an older copy of the directory can be told from a newer one. */
   starts: Schema.optional(Schema.Int),
   /** The version of the program that last ran it, and the release series of its group's oldest member. */

@@ -1,4 +1,3 @@
-/** Keeps one replica as it was last told to be: running or stopped. */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
@@ -14,6 +13,8 @@ import {
 } from "./core/restarts.ts"
 import { countExits } from "./countExits.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
+/** Keeps one replica as it was last told to be: running or stopped. */
+import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
@@ -157,7 +158,7 @@ const makeRunner = (
       noteState(runs ? "running" : "exited", now)
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
       if (runs && restarts === noFailures) yield* endProbation(home)
-      if (runs) return yield* noteVersions
+      if (runs) return yield* Effect.andThen(Effect.ignore(adoptFiles(parts, home)), noteVersions)
       if (now < restarts.notBefore || !parts.gate.allows(home.record().spec)) return
       yield* requireData(parts, home)
       const fields = { event: "replicas.restart", group, replica: name, failures: restarts.failures }

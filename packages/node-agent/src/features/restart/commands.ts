@@ -18,7 +18,7 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       words: Argument.String("word").pipe(
         Argument.withMetavar("NODE... -- COMMAND"),
         Argument.withDescription(
-          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in. On a platform, leave it out to restart the replicas whose profile has changed"
+          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in. On a platform, leave it out to restart the outdated replicas, or all replicas of the nodes that you name"
         ),
         Argument.atLeast(0)
       ),
@@ -67,7 +67,8 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
         "coterie restart --dry-run -- ssh {host} sudo systemctl restart etcd":
           "Ask the agents, and only print the order and the commands",
         "coterie restart n2 n3 -- docker restart {node}": "Restart two nodes",
-        "coterie restart": "On a platform, apply a changed profile to all replicas"
+        "coterie restart": "On a platform, apply a changed profile, CA file or file of users",
+        "coterie restart n2": "On a platform, restart all replicas on n2"
       }
     })
   )

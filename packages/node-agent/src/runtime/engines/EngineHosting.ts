@@ -68,6 +68,15 @@ export interface EngineVersions {
   ofGroup?(members: ReadonlyArray<string>): Effect.Effect<string | undefined>
 }
 
+/** The TLS files of one of a replica's ports. The engine follows the certificate and its key, but reads the CA file only once. */
+export interface TlsListener {
+  readonly ca: string | undefined
+  readonly cert: string | undefined
+  readonly key: string | undefined
+  /** Who must show a certificate of that CA. */
+  readonly verifies: "agents" | "peers" | undefined
+}
+
 /** How an engine's replicas are started, restored and recovered. */
 export interface EngineProcesses {
   /** The usual name of its server. */
@@ -96,6 +105,18 @@ export interface EngineProcesses {
   electionTimeoutMillis?(flags: ReadonlyArray<string>): number
   /** Whether clients need TLS with these flags. */
   isSecure(flags: ReadonlyArray<string>): boolean
+  /** The paths in these flags. The engine reads the file of `users`, and those of `settings`, only when it starts. */
+  filesIn?(flags: ReadonlyArray<string>): {
+    readonly listeners: ReadonlyArray<TlsListener>
+    readonly users?: string | undefined
+    readonly settings?: ReadonlyArray<string | undefined>
+  }
+  /** Why a replica with this file of users would refuse this agent, or an agent with one of these user names. */
+  lockoutProblem?(
+    text: string,
+    flags: ReadonlyArray<string>,
+    usernames: ReadonlyArray<string | undefined>
+  ): string | undefined
   /** The peers that the coordinator's command names. */
   peersIn(command: ReadonlyArray<string>): ReadonlyArray<string>
   foundingPeers(replica: PlacedReplica): ReadonlyArray<string>

@@ -1,15 +1,17 @@
-/** The engines that `backend` or `backends` name. Each is opened once, and again when a reload changes its credentials. */
 import { combineGroups, ConsensusGroups, GroupMembers } from "@coterie/election"
 import { Context, Effect, Layer, Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
+import { tlsKeys } from "../../config/sections/engineKeys.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
+/** The engines that `backend` or `backends` name. Each is opened once, and again when its credentials change. */
+import type { EngineLogin } from "./credentials.ts"
 import type { EngineKind, OpenOptions } from "./EngineKind.ts"
 import type { Engines } from "./Engines.ts"
 import type { EngineSession } from "./EngineSession.ts"
-import { engineAt, followLogin } from "./followLogin.ts"
+import { followLogin } from "./followLogin.ts"
 import type { MemberRemover } from "./MemberRemover.ts"
 import { newestDriver } from "./newestDriver.ts"
 import { openSession } from "./openSession.ts"
@@ -23,6 +25,8 @@ export interface OpenEngine {
   readonly prefix: string
   /** The session with the newest credentials. */
   readonly session: () => EngineSession
+  /** Its section of the configuration, as that session uses it. */
+  readonly login: () => EngineLogin
   /** Whether `members` gives a driver. Reading this opens nothing. */
   readonly canChangeMembers: boolean
   /** These two change members, so they are opened at their first use. */
@@ -51,7 +55,7 @@ export class OpenEngines extends Context.Service<
 /** Opens the engines until the scope closes. Fails with `AgentFailed`, which names the key to change. */
 export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, kinds: Engines["Service"]) {
   const opened = yield* Effect.forEach(enginesOf(config), (at) =>
-    openEngine(config, at, kinds[at.engine.kind] ?? { keys: {} })
+    openEngine(at, kinds[at.engine.kind] ?? { keys: {} })
   )
   const drivers = opened.flatMap(({ name, session }) => {
     const { groups } = session()
@@ -67,22 +71,23 @@ export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, k
   } satisfies OpenEngines["Service"]
 })
 
-const openEngine = Effect.fnUntraced(function* (
-  config: RuntimeConfig,
-  { engine, path }: EngineAt,
-  kind: EngineKind
-) {
+const openEngine = Effect.fnUntraced(function* ({ engine, path }: EngineAt, kind: EngineKind) {
   const key = path.join(".")
   let hosted: LocalGroups | undefined
   const options = { localGroups: () => hosted ?? noGroups }
-  const current = yield* followLogin(config, key, (now) => openParts(kind, engineAt(now, path), key, options))
+  // A custom engine may mean something else by `tls`, or be unable to open twice.
+  const followsTls = kind.keys["tls"] === tlsKeys.tls && kind.reloadable?.includes("tls") === true
+  const current = yield* followLogin({ engine, path }, followsTls, (login) =>
+    openParts(kind, login, key, options)
+  )
   return {
     name: engine.name ?? engine.kind,
     kind: engine.kind,
-    session: () => current().session,
+    session: () => current().driver.session,
+    login: () => current().login,
     canChangeMembers: kind.members !== undefined,
-    members: Effect.suspend(() => current().members),
-    remover: Effect.suspend(() => current().remover),
+    members: Effect.suspend(() => current().driver.members),
+    remover: Effect.suspend(() => current().driver.remover),
     setLocalGroups: (groups: LocalGroups) => void (hosted = groups),
     isHosted: () => hosted !== undefined
   }

@@ -1,10 +1,19 @@
-/** The credentials and TLS files of an engine, as its driver takes them. */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Redacted, type Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { readArmoured } from "../../config/files/readArmoured.ts"
+import { plainLines, readArmoured } from "../../config/files/readArmoured.ts"
 import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
+/** The credentials and TLS files of an engine, as its driver takes them. */
+import type { FileSet } from "../credentials/FilesInUse.ts"
+
+/** Holds the last usable texts of the files, so that no connection is opened with a half-written pair. */
+export const loadedTexts = Symbol("loadedTexts")
+
+type Tls = NonNullable<Schema.Struct.Type<typeof tlsKeys>["tls"]> & { readonly [loadedTexts]?: FileSet }
+
+/** An engine's section of the configuration. */
+export type EngineLogin = Login & { readonly kind: string; readonly tls?: Tls | undefined }
 
 /** Fails with `AgentFailed` if the password is in a file that has not been read. */
 export const userOf = Effect.fnUntraced(function* (login: Login, key: string) {
@@ -25,15 +34,16 @@ export const refuseUnread = (login: Login, secret: "password" | "token", key: st
     : Effect.void
 
 /** TLS towards an engine, with its files read. Fails with `AgentFailed`. */
-export const readTls = Effect.fnUntraced(function* (
-  { ca, cert, key: clientKey, verify }: NonNullable<Schema.Struct.Type<typeof tlsKeys>["tls"]>,
-  key: string
-) {
+export const readTls = Effect.fnUntraced(function* (tls: Tls, key: string) {
+  const read = (role: keyof FileSet, file: string) => {
+    const loaded = tls[loadedTexts]?.[role]
+    return loaded === undefined ? readNamed(file, `${key}.tls.${role}`) : Effect.succeed(plainLines(loaded))
+  }
   return {
-    rejectUnauthorized: verify,
-    ...(ca === undefined ? {} : { ca: yield* readNamed(ca, `${key}.tls.ca`) }),
-    ...(cert === undefined ? {} : { cert: yield* readNamed(cert, `${key}.tls.cert`) }),
-    ...(clientKey === undefined ? {} : { key: Redacted.make(yield* readNamed(clientKey, `${key}.tls.key`)) })
+    rejectUnauthorized: tls.verify,
+    ...(tls.ca === undefined ? {} : { ca: yield* read("ca", tls.ca) }),
+    ...(tls.cert === undefined ? {} : { cert: yield* read("cert", tls.cert) }),
+    ...(tls.key === undefined ? {} : { key: Redacted.make(yield* read("key", tls.key)) })
   }
 })
 

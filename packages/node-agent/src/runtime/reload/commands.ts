@@ -1,7 +1,7 @@
 import { Command } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
-import { changeFlags } from "../../cli/options.ts"
+import { atFirstEndpoint, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 /** `coterie reload` */
@@ -9,7 +9,7 @@ export const reloadCommand = Command.make("reload", {}, () =>
   asking(
     () => import("./askToReload.ts"),
     ({ askToReload }) => askToReload
-  )
+  ).pipe(atFirstEndpoint)
 ).pipe(
   withHelp({
     description: "Make one agent read its configuration again; it applies all changes or none",

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest"
 
+import { explainTls } from "../../../src/core/explainTls.ts"
 import { findableKinds, parseTarget, splitAddresses } from "../../../src/direct/contact/core/target.ts"
 import { setVariables } from "../../../src/direct/contact/core/variables.ts"
-import { explainTls } from "../../../src/direct/contact/identify.ts"
 import { builtInEngines } from "../../../src/engines/builtIn.ts"
 
 const kinds = findableKinds(builtInEngines)

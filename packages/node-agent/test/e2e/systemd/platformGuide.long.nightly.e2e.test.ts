@@ -1,24 +1,11 @@
 /** Types the commands of the platform's guide into a workstation's shell. Each machine has namespaces and a systemd of its own. */
-import { spawn } from "node:child_process"
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-import { createInterface } from "node:readline"
-
-import { locate, locateOther, requireCapability, requireEngine } from "@coterie/tools-engines"
-import { assert, it, onTestFinished } from "@effect/vitest"
+import { requireCapability, requireEngine } from "@coterie/tools-engines"
+import { assert, it } from "@effect/vitest"
 
 import { eventually } from "../AgentProcess.ts"
-import { builtExecutable } from "../executable/builtExecutable.ts"
-import { lifetimeNow } from "../lifetime.ts"
-import { connectMachines } from "../Machines.ts"
-import { bootSystemd } from "./Systemd.ts"
+import { openSite, sectionsOf } from "./site.ts"
 
-const repository = join(import.meta.dirname, "../../../../..")
-const sections = ["platform", "machines", "recover"]
-  .flatMap((page) => readFileSync(join(repository, `docs/operators/${page}.md`), "utf8").split(/^## /m))
-  .filter((text) => /^```sh$/m.test(text))
-  .map((text) => ({ title: text.split("\n")[0], text }))
+const sections = sectionsOf("platform", "machines", "recover")
 
 const suite = "the guide to a platform"
 const gates = [
@@ -55,63 +42,10 @@ const steady = (text) =>
 
 const missing = (shown, output) => steady(shown).filter((line) => !steady(output).includes(line))
 
-/** An empty machine with the programs that the page asks for. */
-const bootMachine = (machine, executable) =>
-  bootSystemd(
-    { "etc/passwd": "root:x:0:0::/:/bin/sh\n", "etc/group": "root:x:0:\n", "etc/login.defs": "" },
-    (root) => {
-      mkdirSync(join(root, "etc/systemd"))
-      symlinkSync("/run/test/units", join(root, "etc/systemd/system"))
-      const programs = { coterie: executable, etcd: locateOther("etcd"), etcdutl: locate("etcdutl") }
-      for (const [name, path] of Object.entries(programs))
-        cpSync(path, join(root, "bin", name), { dereference: true })
-    },
-    machine
-  )
-
-/** `ssh` and `scp` enter a machine's namespaces, as no sshd runs there. */
-const standIns = {
-  ssh: 'pid=$(cat "$HOME/${1#*@}"); shift; exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin nsenter --target "$pid" --all sh -c "$*"',
-  scp: `[ "$1" != -r ] || shift
-tar -c "$1" | ssh "\${2%:*}" "cd \\$(mktemp -d) && tar -x && mv $1 \${2#*:}"`
-}
-
-const openWorkstation = ({ within: [program, ...words] }, executable, machines) => {
-  const home = mkdtempSync(join(tmpdir(), "coterie-guide-"))
-  const directory = join(home, "platform")
-  cpSync(join(repository, "deploy/systemd/coterie.service"), join(directory, "coterie.service"))
-  symlinkSync(executable, join(home, "coterie"))
-  symlinkSync(locate("etcdctl"), join(home, "etcdctl"))
-  for (const [name, script] of Object.entries(standIns))
-    writeFileSync(join(home, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
-  for (const { address, pid } of machines) writeFileSync(join(home, address), pid)
-  const env = { HOME: home, TMPDIR: home, PATH: `${home}:${process.env["PATH"]}` }
-  const shell = spawn(program, [...words, "bash"], { cwd: directory, env, detached: true })
-  onTestFinished(() => {
-    process.kill(-Number(shell.pid), "SIGKILL")
-    rmSync(home, { recursive: true, force: true, maxRetries: 5 })
-  })
-  shell.stdin.write("trap 'echo \"FAILED: $BASH_COMMAND\"' ERR\n")
-  const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]()
-  return async (commands) => {
-    shell.stdin.write(`{\n${commands}\n} < /dev/null 2>&1; echo END\n`)
-    let output = ""
-    for (let line = await lines.next(); line.done !== true && line.value !== "END"; line = await lines.next())
-      output += `${line.value}\n`
-    process.stdout.write(`$ ${commands}${output}`)
-    return output
-  }
-}
-
 it.skipIf(gates.some(({ available }) => !available))(
   "the guide to a platform works as typed, from empty machines to the last of three",
   async () => {
-    const executable = await builtExecutable()
-    const places = connectMachines(5, lifetimeNow(), "10.0.0")
-    const machines = await Promise.all(
-      places.slice(0, 4).map(async (place) => Object.assign({}, place, await bootMachine(place, executable)))
-    )
-    const type = openWorkstation(places[4], executable, machines)
+    const { machines, type } = await openSite("etcd", 4)
     assert.sameMembers(
       sections.map(({ title }) => title),
       order

@@ -1,10 +1,11 @@
-/** Groups with TLS and credentials. */
-import { writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 
 import { selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
-import { backupOf, etcd, failureOf, forTest, holds, machine, rqlite } from "./machine.ts"
+/** Groups with TLS and credentials. */
+import { makeCa } from "../../support/certificates.ts"
+import { backupOf, etcd, failureOf, forTest, holds, machine, rqlite, until } from "./machine.ts"
 
 it.skipIf(!etcd.available)("founds, grows and recovers etcd with client certificates", async () => {
   const { certificate, key } = (await forTest(selfSigned)).files
@@ -62,3 +63,60 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
   await holds(rqlite, second, ["a"], { user, tls: { certificate, key } })
   assert.isAbove((await node.host.founder.lastEntry(second)).index, 0)
 })
+
+it.skipIf(!rqlite.available)(
+  "changed users or CAs outdate a replica, and must not lock the agent out",
+  async () => {
+    const [node, first, second] = [await machine(rqlite), await makeCa(), await makeCa()]
+    const [ca, cert, key, auth, trusted] = ["ca", "cert", "key", "auth", "trusted"].map(
+      (name) => `${node.folder}/${name}`
+    )
+    const [user, pair] = [{ username: "agent", password: "secret" }, await first.issue("n1")]
+    const users = (change) => JSON.stringify([{ ...user, perms: ["all"], ...change }])
+    const files = { [ca]: first.ca, [cert]: pair.cert, [key]: pair.key, [auth]: users(), [trusted]: first.ca }
+    for (const file of [ca, cert, key, auth]) writeFileSync(file, files[file])
+    const settings = {
+      flags: [
+        `-auth=${auth}`,
+        `-http-ca-cert=${trusted}`,
+        `-http-cert=${cert}`,
+        `-http-key=${key}`,
+        "-http-verify-client"
+      ],
+      backend: { ...user, tls: { ca, cert, key } }
+    }
+    await node.boot(settings)
+    assert.include(await failureOf(node.found("missing")), trusted)
+    writeFileSync(trusted, first.ca)
+    const replica = await node.found("a")
+    const isOutdated = async () => (await node.stateOf(replica)).isOutdated
+
+    // An earlier release has stored no hash.
+    await node.halt()
+    const record = () => JSON.parse(readFileSync(node.pathOf(replica, "replica.json"), "utf8"))
+    writeFileSync(node.pathOf(replica, "replica.json"), JSON.stringify({ ...record(), filesHash: undefined }))
+    await node.boot(settings)
+    assert.isFalse(await isOutdated())
+    await until("the hash", () => record().filesHash !== undefined)
+
+    for (const [file, text, problem] of [
+      [trusted, second.ca, /lacks the CA of the certificate of agent n1/],
+      [trusted, "", /holds no certificate/],
+      [trusted, second.ca + first.ca, /^none$/],
+      [auth, users({ password: "other" }), /add a second user/],
+      [auth, users({ username: "other" }), /lacks the user agent/],
+      [auth, users({ perms: ["status", "ready"] }), /no replica could join/],
+      [auth, users().slice(0, -9), /not a JSON list/],
+      [auth, users().replace("username", "Username"), /^none$/]
+    ]) {
+      writeFileSync(file, text)
+      assert.isTrue(await isOutdated())
+      assert.match((await node.host.restartProblem(replica)) ?? "none", problem)
+      writeFileSync(file, files[file])
+      assert.isFalse(await isOutdated())
+    }
+    writeFileSync(trusted, second.ca + first.ca)
+    await node.host.restart(replica)
+    assert.isFalse(await isOutdated())
+  }
+)

@@ -40,6 +40,6 @@ export const expiryOf = (chain: ReadonlyArray<Validity>, nowMillis: number): Rea
 export const describeExpiry = (title: string, { date, isOfCa, isPast }: Expiry): string =>
   `${isOfCa ? "a CA behind " : ""}${title} ${isPast ? "expired on" : "is valid only until"} ${date}`
 
-/** For the rules' pages. */
+/** Says on a rule's page when the end of a certificate is a note, and when a problem. */
 export const expiryLevels =
   "It is a note in the last 30 days, and a problem in the last 7. For a short-lived certificate, the last fifth and the last tenth of its lifetime count instead."

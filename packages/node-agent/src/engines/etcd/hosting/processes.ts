@@ -13,7 +13,7 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor, valueOf } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, pathIn, valueOf } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { checkPages } from "./checkPages.ts"
@@ -42,12 +42,26 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   dataMarker: walPath,
   electionTimeoutMillis: (flags) => Number(valueOf(flags, "election-timeout") ?? 1000),
   isSecure: (flags) => isSet(flags, "cert-file") || isSet(flags, "auto-tls"),
+  filesIn: (flags) => ({
+    // With a CA file, etcd requires a certificate even without --client-cert-auth.
+    listeners: [
+      { ...tlsFilesIn(flags, ""), verifies: "agents" },
+      { ...tlsFilesIn(flags, "peer-"), verifies: "peers" }
+    ],
+    settings: entriesOf(flags, "auth-token").map((option) => /^(?:pub|priv)-key=(.+)/.exec(option)?.[1])
+  }),
   peersIn: (command) => entriesOf(command, "initial-cluster"),
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
   found: (founding, data) => found(founding, data, { engine: login(), key }),
   addAccount: ({ url }) => addAccount({ engine: login(), key }, url),
   lastEntry: (_, dataDirectory) => Effect.map(readLog(dataDirectory), ({ last }) => last)
+})
+
+const tlsFilesIn = (flags: ReadonlyArray<string>, prefix: string) => ({
+  ca: pathIn(flags, `${prefix}trusted-ca-file`),
+  cert: pathIn(flags, `${prefix}cert-file`),
+  key: pathIn(flags, `${prefix}key-file`)
 })
 
 /** The group's list of members fixes the scheme, so a profile decides it only for a group's first replica. */

@@ -17,12 +17,12 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor, valueOf, without } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, pathIn, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
 import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
 import { streamBackup } from "./streamBackup.ts"
-import { usersProblem } from "./usersProblem.ts"
+import { lockoutProblem, usersProblem } from "./usersProblem.ts"
 import { rqliteVersions } from "./versions.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
@@ -39,6 +39,20 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   electionTimeoutMillis: (flags) =>
     Math.max(...electionFlags.map((name) => goDurationMillis(valueOf(flags, name) ?? "") ?? 1000)),
   isSecure: (flags) => isSet(flags, "http-cert"),
+  filesIn: (flags) => ({
+    listeners: [
+      { ...tlsFilesIn(flags, "http"), verifies: isSet(flags, "http-verify-client") ? "agents" : undefined },
+      {
+        ...tlsFilesIn(flags, "node"),
+        verifies: isSet(flags, "node-verify-client") || !isSet(flags, "node-no-verify") ? "peers" : undefined
+      }
+    ],
+    users: pathIn(flags, "auth"),
+    settings: [pathIn(flags, "auto-backup"), pathIn(flags, "cdc-config")]
+  }),
+  lockoutProblem: (text, flags, usernames) =>
+    lockoutProblem(text, login(), usernames) ??
+    (isSet(flags, "join-as") ? undefined : usersProblem(text, login().username, key)),
   peersIn: (command) => entriesOf(command, "join"),
   foundingPeers: () => [],
   argumentsOf: (replica, start) => argumentsOf(replica, start, login().username),
@@ -47,6 +61,12 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
 })
 
 const electionFlags = ["raft-election-timeout", "raft-heartbeat-timeout", "raft-timeout"]
+
+const tlsFilesIn = (flags: ReadonlyArray<string>, side: string) => ({
+  ca: pathIn(flags, `${side}-ca-cert`),
+  cert: pathIn(flags, `${side}-cert`),
+  key: pathIn(flags, `${side}-key`)
+})
 
 const argumentsOf = (
   replica: PlacedReplica,

@@ -1,6 +1,7 @@
-/** These rules find faults of the agents beside an engine. The shared rules find the engine's own faults. */
 import { listed, type Rule, rule } from "@coterie/election/rules"
 
+/** These rules find faults of the agents beside an engine. The shared rules find the engine's own faults. */
+import { tlsRemedy } from "../../../core/explainTls.ts"
 import { noLeaderRule } from "../../../runtime/election/core/leaderless.ts"
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
 import type { RejectedPeer } from "../observe/Observation.ts"
@@ -119,7 +120,7 @@ const unreadWords = ({ agent, cause, detail }: UnreadEngine, isHosted = false) =
     },
     certificate: {
       summary: `agent ${agent} and its engine do not accept each other's certificate (${detail})`,
-      remedy: "correct backend.tls there, and run coterie reload"
+      remedy: tlsRemedy(detail) ?? "correct backend.tls there, and run coterie reload"
     },
     unreachable: {
       summary: `agent ${agent} cannot read its engine (${detail})`,

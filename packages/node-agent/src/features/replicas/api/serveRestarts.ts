@@ -39,15 +39,26 @@ const restartCall = PeerCall.make({
 
 const withNamesOnly = (replicas: Listed) => replicas.map(({ group, name }) => ({ group, name }))
 
+const outdatedOn = Effect.fnUntraced(function* (host: CheckedHost) {
+  const describe = Effect.fnUntraced(function* (replica: Listed[number]) {
+    const { group, name, versionProblem } = replica
+    const restartProblem = yield* host.restartProblem(replica)
+    return {
+      group,
+      name,
+      ...(versionProblem !== undefined && { versionProblem }),
+      ...(restartProblem !== undefined && { restartProblem })
+    }
+  })
+  const replicas = (yield* host.list).filter(({ isOutdated }) => isOutdated === true)
+  return yield* Effect.forEach(replicas, describe, { concurrency: "unbounded" })
+})
+
 /** Serves until the scope closes. */
 export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
-  const outdated = Effect.map(host.list, (all) =>
-    all.flatMap(({ group, isOutdated, name, versionProblem }) =>
-      isOutdated === true ? [{ group, name, ...(versionProblem !== undefined && { versionProblem }) }] : []
-    )
-  )
+  const outdated = outdatedOn(host)
   const restart = (names: ReadonlyArray<string>) =>
     Effect.provideContext(restartHere(host, self, names), services)
   yield* outdatedCall.serve(calls, () => outdated)
@@ -112,6 +123,10 @@ const restartHere = Effect.fnUntraced(function* (
   const replicas = yield* listed
   const unknown = names.filter((name) => replicas.every((one) => one.name !== name))
   if (unknown.length > 0) return yield* refuseRestart(`${self} has no replica ${fewOf(unknown)}`)
+  // The files may have changed since the command has checked them.
+  const problems = yield* orFail(Effect.forEach(replicas, host.restartProblem, { concurrency: "unbounded" }))
+  const refusal = problems.find((one) => one !== undefined)
+  if (refusal !== undefined) return yield* refuseRestart(`on ${self}, ${refusal}`)
   const reason = `restarting ${fewOf(names)} with the current profile`
   yield* (yield* EventLog).record({ _tag: "notice", notice: "ReplicasRestarting", reason })
   yield* orFail(Effect.forEach(replicas, restart, { concurrency: restartsAtOnce, discard: true }))

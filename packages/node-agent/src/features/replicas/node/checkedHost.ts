@@ -198,6 +198,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     start: (replica: Replica, how: Parameters<typeof host.start>[1], hide?: (text: string) => string) =>
       call("start", () => host.start(only(replica), how), timeoutsLocked, hide),
     stop: (replica: Replica) => call("stop", () => host.stop(only(replica)), timeoutsLocked),
+    restartProblem: (replica: Replica) =>
+      ask("restartProblem", Schema.UndefinedOr(Schema.String), async () =>
+        host.restartProblem?.(only(replica))
+      ),
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
     allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>

@@ -26,13 +26,13 @@ export const askOutdated = Effect.gen(function* () {
 
 type Outdated = NonNullable<Effect.Success<typeof askOutdated>>
 
-/** Why these replicas must not restart with the programs of their profiles. */
-export const versionRefusal = (outdated: Outdated, names: ReadonlyArray<string>): string | undefined => {
-  const unfit = outdated.filter(
-    ({ name, versionProblem }) => versionProblem !== undefined && names.includes(name)
-  )
+const problemOf = ({ restartProblem, versionProblem }: Outdated[number]) => versionProblem ?? restartProblem
+
+/** Why these replicas must not restart with the programs and files of their profiles. */
+export const restartRefusal = (outdated: Outdated, names: ReadonlyArray<string>): string | undefined => {
+  const unfit = outdated.filter((one) => problemOf(one) !== undefined && names.includes(one.name))
   const reasons = Array.from(
-    Map.groupBy(unfit, ({ versionProblem }) => versionProblem),
+    Map.groupBy(unfit, problemOf),
     ([problem, same]) =>
       `cannot restart ${fewOf(same.map(({ group, node }) => `${group} on ${node}`))}: ${problem}`
   )
@@ -50,7 +50,7 @@ export const interruptedReplica = (unfinished: RestartProgress | undefined): str
 
 /**
  * Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. If the operator has
- * named the replicas or their nodes, those that do not respond are due too.
+ * named the replicas or their nodes, all are due.
  */
 export const dueReplicas = (
   replicas: ReadonlyArray<RestartNode>,
@@ -61,10 +61,8 @@ export const dueReplicas = (
   const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
   const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
   return replicas.filter(
-    ({ answers, name }) =>
-      (areNamed && !answers) ||
-      outdated.some((one) => one.name === name) ||
-      (left.includes(name) && inTurn.includes(name))
+    ({ name }) =>
+      areNamed || outdated.some((one) => one.name === name) || (left.includes(name) && inTurn.includes(name))
   )
 }
 

@@ -26,7 +26,7 @@ import {
   interruptedReplica,
   newProfileCommand,
   restartReplicas,
-  versionRefusal
+  restartRefusal
 } from "./outdatedReplicas.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
@@ -132,13 +132,13 @@ const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
       const due = dueReplicas(nodes, outdated, unfinished, wanted.words.length > 0)
       return new Map(due.map(({ name }) => [name, []]))
     },
-    refusalOf: (names) => versionRefusal(outdated, names),
+    refusalOf: (names) => restartRefusal(outdated, names),
     restartByHost: restartReplicas
   })
 })
 
 const nothingToRestart = printReport(Restarted, { schema: "restarted/v1", nodes: [] }, () => [
-  "no replica runs with an earlier version of its profile, so nothing was restarted"
+  "no replica runs with an earlier version of its profile, so nothing was restarted; coterie restart NODE restarts the replicas of a node anyway"
 ])
 
 const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method: Method<Asking>) {

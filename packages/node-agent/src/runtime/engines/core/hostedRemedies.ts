@@ -1,7 +1,8 @@
-/** On a platform, an operator neither starts a replica nor edits its data, so these remedies name the commands that do. */
 import type { EngineReading, Finding } from "@coterie/election"
 import { shellLine } from "@coterie/election/rules"
 
+/** On a platform, an operator neither starts a replica nor edits its data, so these remedies name the commands that do. */
+import { tlsRemedy } from "../../../core/explainTls.ts"
 import { driverIdOf } from "./leadership.ts"
 
 /** For a replica whose port is closed. `discard` is refused unless its group has a quorum. */
@@ -48,9 +49,11 @@ const remedies: ReadonlyArray<
       `check replicas.host.address and the firewall of its machine; if the address has changed, rebuild the replica with ${discard}`
   ],
   [
-    /\.(settingsDiffer|noTls|peerScheme)$/,
-    () => `give every machine the same flags in replicas.profiles, ${applyProfiles}`
+    /\.settingsDiffer$/,
+    () =>
+      `give every machine the same flags in replicas.profiles, ${applyProfiles}; if the flags are equal already, run coterie restart NODE`
   ],
+  [/\.(noTls|peerScheme)$/, () => `give every machine the same flags in replicas.profiles, ${applyProfiles}`],
   [
     /\.(corrupt|diverged|writesFailed|databaseUnreadable)$/,
     (_, { command, remedy }) =>
@@ -58,12 +61,13 @@ const remedies: ReadonlyArray<
         ? undefined
         : `${remedy}; coterie group discard GROUP NODE replaces a replica`
   ],
+  [/\.certificateRefused$/, (_, { summary }) => tlsRemedy(summary)],
   [
     /\.(certificate|peerCertificate)Expires$/,
     (_, { members }) =>
       members.length === 0
-        ? "if the files of backend.tls are already renewed, run coterie reload at each agent; otherwise renew them first"
-        : "if its file is already renewed, load it with coterie restart NODE; otherwise renew it before you restart any replica"
+        ? "renew the files of backend.tls; the agents load them by themselves"
+        : "renew it before you restart any replica; the replica loads the new file by itself"
   ]
 ]
 

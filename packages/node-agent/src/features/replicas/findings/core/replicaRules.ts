@@ -113,11 +113,11 @@ export const outdated: Rule<Round> = rule({
     return replicas.length === 0 ? [] : [{ members: [], replicas: replicas.toSorted() }]
   },
   summary: ({ replicas }) =>
-    `the profile of ${plural(replicas.length, "replica")} has changed since the last start: ${fewOf(replicas)}`,
+    `a file or the profile of ${plural(replicas.length, "replica")} has changed since the last start: ${fewOf(replicas)}`,
   remedy: "run coterie restart, without a command",
   page: {
     meaning:
-      "A changed profile applies at a replica's next start, so these replicas still run with the earlier one.",
+      "A changed profile, CA file or file of users applies at a replica's next start, so these replicas still run with the earlier one.",
     seen: "The node's host lists the replica as outdated.",
     remedy:
       "Give every node the new profile, and run `coterie reload` for each. Then `coterie restart` without a command restarts these replicas, one node at a time."

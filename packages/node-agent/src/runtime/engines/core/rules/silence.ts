@@ -1,7 +1,8 @@
-/** Members that do not respond properly: one finding for each, with the remedy that fits its cause. */
 import type { EngineMember, Finding, MemberSilence, ReplicaGroup, SilenceCause } from "@coterie/election"
 import { rule } from "@coterie/election/rules"
 
+/** Members that do not respond properly: one finding for each, with the remedy that fits its cause. */
+import { tlsRemedy } from "../../../../core/explainTls.ts"
 import { namesOf } from "../agentsBeside.ts"
 import { hostedStart } from "../hostedRemedies.ts"
 import type { SharedFacts } from "../sharedFacts.ts"
@@ -41,7 +42,8 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
         }
       : {
           summary: `${name} runs${at}, but TLS to it fails over a certificate (${detail})`,
-          remedy: "correct its certificate, or the CA and client certificate that Coterie uses"
+          remedy:
+            tlsRemedy(detail) ?? "correct its certificate, or the CA and client certificate that Coterie uses"
         },
   login: ({ at, detail, name }) => ({
     summary: `${name} runs${at}, but rejects the credentials (${detail})`,

@@ -1,0 +1,87 @@
+/** Finds the files with which a restarted replica would not come back, or would lock an agent out. */
+import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { Effect, Schema } from "effect"
+
+import { plainLines } from "../../config/files/readArmoured.ts"
+import { certificatesIn, checkTlsFiles, isTrusted } from "../../runtime/credentials/certificates.ts"
+import { loadedTexts } from "../../runtime/engines/credentials.ts"
+import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { type Answer, gather, livingAgents } from "../../runtime/peers/gather.ts"
+import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { startFiles } from "./startFiles.ts"
+
+/** The public part of an agent's credentials. */
+const Identity = Schema.Struct({
+  username: Schema.optional(Schema.String),
+  certificate: Schema.optional(Schema.String)
+})
+
+type Agents = ReadonlyArray<Answer<typeof Identity.Type>>
+
+/** Earlier releases lack the call. */
+const identityCall = PeerCall.make({
+  name: "host.identity",
+  reply: Identity,
+  timeout: "2 seconds",
+  isSlow: true,
+  replyBytesMax: 65_536
+})
+
+/** Returns a check that fails with the reason. It covers every agent that responds, because all of them connect to each replica. */
+export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles }: HostParts) {
+  const [{ members, self }, calls, { all }] = [yield* Membership, yield* PeerCalls, yield* OpenEngines]
+  const own = Effect.gen(function* () {
+    const { tls, username } = all[0]?.login() ?? {}
+    // The file may hold the key too.
+    const chain = yield* Effect.orElseSucceed(
+      certificatesIn("", plainLines(tls?.[loadedTexts]?.cert ?? "")),
+      () => undefined
+    )
+    return { username, certificate: chain?.join("") }
+  })
+  yield* identityCall.serve(calls, () => own)
+  const askAgents = yield* Effect.cachedWithTTL(
+    Effect.flatMap(members, (known) =>
+      gather(livingAgents(known).toSorted(), (id) => (id === self ? own : identityCall.call(calls, id)))
+    ),
+    "500 millis"
+  )
+  return Effect.fnUntraced(function* (home: ReplicaHome) {
+    const { flags } = yield* profiles.of(home.record())
+    const { listeners, read, users } = startFiles(engine, home.directory, flags)
+    const agents: Agents = (yield* askAgents).answers
+    for (const listener of listeners) yield* checkListener(listener, read, agents)
+    if (users === undefined) return
+    const problem = engine.lockoutProblem?.(
+      yield* read(users),
+      flags,
+      agents.map(({ value }) => value.username)
+    )
+    if (problem !== undefined) return yield* Effect.fail(`${users} would lock the agents out: ${problem}`)
+  })
+})
+
+const checkListener = Effect.fnUntraced(function* (
+  listener: TlsListener,
+  read: (path: string | undefined) => Effect.Effect<string, string>,
+  agents: Agents
+) {
+  const { ca, cert, key, verifies } = listener
+  const texts = { ca: yield* read(ca), cert: yield* read(cert), key: yield* read(key) }
+  yield* checkTlsFiles(listener, texts)
+  if (ca === undefined || verifies === undefined) return
+  const trusted = yield* certificatesIn(ca, texts.ca)
+  const callers =
+    verifies === "peers"
+      ? [{ title: `the peer certificate ${cert}`, text: texts.cert }]
+      : agents.map(({ agent, value }) => ({
+          title: `the certificate of agent ${agent}`,
+          text: value.certificate ?? ""
+        }))
+  for (const { text, title } of callers)
+    if (text !== "" && !isTrusted(yield* certificatesIn(title, text), trusted))
+      return yield* Effect.fail(
+        `${ca} would lock the ${verifies} out: it lacks the CA of ${title}; keep both CAs in it until all certificates are replaced`
+      )
+})
