@@ -235,6 +235,8 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
     assert.isAbove(usages.length, 50)
     const runAbove = new Set(["agent", "check", "dev", "init", "lead", "sql"])
     const flags: Readonly<Record<string, string>> = {
+      "cert ca": "--folder /data/pki",
+      "cert client": "--folder /data/pki",
       "config check": "-c /data/n2.yaml",
       "config show": "-c /data/n2.yaml",
       "group set": "--replicas 3",
