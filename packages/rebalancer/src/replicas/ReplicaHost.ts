@@ -22,6 +22,8 @@ export type FoundingSource =
   | {
       readonly _tag: "backup"
       readonly bytes: AsyncIterable<Uint8Array>
+      /** Call it with the SHA-256, in hex, of what you unpack from `bytes`. A restore then recognizes the backup however it is packed. */
+      readonly onUnpacked?: ((sha256: string) => void) | undefined
       /** An administrator's account in the backup, if the operator has given one. Don't store or log it. */
       readonly login?: { readonly username: string; readonly password: string } | undefined
     }
@@ -126,6 +128,8 @@ export interface BackupStore {
   ): Promise<StoredBackup>
   /** The stream fails if `list` has no such name. */
   read(name: string): AsyncIterable<Uint8Array>
+  /** Sentences that say what a backup holds, which a restore shows before it asks. Without it, the restore warns that the file is unchecked. */
+  describe?(name: string): Promise<ReadonlyArray<string>>
   /** Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a backup on another node. */
   prune(known: {
     readonly endedIds: ReadonlyArray<string>

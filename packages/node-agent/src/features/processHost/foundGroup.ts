@@ -1,4 +1,5 @@
 /** Starts a prepared replica as the first of a group. The engine knows the steps; this gives it the data and runs its programs. */
+import { createHash } from "node:crypto"
 import { constants, createWriteStream } from "node:fs"
 import { cp, mkdir, rename, rm } from "node:fs/promises"
 import { basename, dirname, join } from "node:path"
@@ -9,6 +10,7 @@ import type { FoundingSource } from "@coterie/rebalancer"
 import { Effect, Redacted } from "effect"
 
 import { unpack } from "../../runtime/archives/unpack.ts"
+import { hashing } from "../../runtime/backups/hashing.ts"
 import { attempt } from "../../runtime/engines/attempt.ts"
 import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
 import { errorIn } from "./core/errorIn.ts"
@@ -95,7 +97,9 @@ const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, res
   for (let depth = 0; depth < archivesMax; depth++) {
     const content = yield* attempt("read the backup", () => unpack(file))
     if (content === undefined) break
-    yield* store("unpack", content, `${file}.partial`, restoreSpace)
+    const hash = createHash("sha256")
+    yield* store("unpack", hashing(content, hash), `${file}.partial`, restoreSpace)
+    source.onUnpacked?.(hash.digest("hex"))
     yield* attempt("unpack the backup", () => rename(`${file}.partial`, file))
   }
   const login = source.login && { ...source.login, password: Redacted.make(source.login.password) }

@@ -1,4 +1,5 @@
 /** `group restore` replaces a group's data, or leaves the group as it was. */
+import { createHash } from "node:crypto"
 import { writeFileSync } from "node:fs"
 
 import { assert, it } from "@effect/vitest"
@@ -29,7 +30,7 @@ const restoring = Effect.gen(function* () {
 it.effect("replaces the data once, and keeps the old replicas stopped", () =>
   Effect.gen(function* () {
     const { isAsBefore, old, replicas, request, restore, says, state } = yield* restoring
-    assert.match(yield* restore("--dry-run"), /^0: [^]*gives up every write/)
+    assert.match(yield* restore("--dry-run"), /^0: [^]*gives up every write[^]*could not check the backup/)
     assert.match(yield* restore("--yes", "a letter"), /^5: nothing was restored: .*no backup/)
     const put = (query) => request(`/v1/groups/acme/data?${query}`, { method: "PUT", body: {} })
     assert.strictEqual((yield* put(`id=${old[0].spec.id}&dry_run=1`)).status, 400)
@@ -43,6 +44,22 @@ it.effect("replaces the data once, and keeps the old replicas stopped", () =>
     assert.match(yield* restore(), /^5: .*add --again/)
     assert.strictEqual(yield* says("group show acme", isWhole), after)
     assert.match(yield* restore("--yes --again"), /^0/)
+  }).pipe(quickly)
+)
+
+it.effect("recognizes a backup that its host has unpacked", () =>
+  Effect.gen(function* () {
+    const { hostOf, restore, says, state } = yield* restoring
+    assert.match(yield* restore("--yes", "backup 1"), /^0/)
+    yield* says("group show acme", isWhole)
+    state.faults.n2 = {
+      found: (replica, source) => {
+        state.faults = {}
+        source.onUnpacked(createHash("sha256").update("backup 1").digest("hex"))
+        return hostOf("n2").founder.found(replica, source)
+      }
+    }
+    assert.match(yield* restore("--yes", "backup 1, packed"), /^5: .*add --again/)
   }).pipe(quickly)
 )
 

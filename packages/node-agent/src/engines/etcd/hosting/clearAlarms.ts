@@ -1,5 +1,5 @@
 /** A snapshot keeps the alarms of its old members, and the restored group would refuse writes because of them. */
-import { Duration, Effect } from "effect"
+import { Effect } from "effect"
 
 import type { Access } from "../../askReplica.ts"
 import { adminOf } from "./adminOf.ts"
@@ -14,7 +14,6 @@ export const clearAlarms = Effect.fnUntraced(function* (access: Access, url: str
   const admin = yield* adminOf(access, url)
   const alarms = yield* admin.alarms
   const names = new Set(alarms.map(({ alarm }) => alarm))
-  if (names.has("NOSPACE")) yield* admin.defragment(Duration.minutes(30))
   yield* Effect.forEach(alarms, admin.disarm)
   return [...names].map((name) => `cleared the backup's alarm ${name}; ${advice[name] ?? "check the group"}`)
 }, Effect.scoped)

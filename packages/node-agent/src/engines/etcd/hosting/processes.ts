@@ -20,6 +20,8 @@ import { checkPages } from "./checkPages.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { clearAlarms } from "./clearAlarms.ts"
 import { checkCopiedDatabase, isCopiedDatabase } from "./copiedDatabase.ts"
+import { gaugeOf } from "./core/gaugeOf.ts"
+import { fitQuota } from "./fitQuota.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
 import { etcdVersions } from "./versions.ts"
@@ -91,17 +93,20 @@ const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): Readonly
 const hasLeader = (metrics: string) => gaugeOf(metrics, "etcd_server_has_leader") === 1
 
 const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
-  const warnings = data._tag === "empty" ? [] : yield* restore(founding, data, access)
+  const { isCompacting, warnings } =
+    data._tag === "empty" ? { isCompacting: false, warnings: [] } : yield* restore(founding, data, access)
   yield* founding.launch(awaitResponse(access, `${founding.replica.url}/metrics`, hasLeader))
   if (data._tag !== "backup") return warnings
   // A defragmentation needs its room.
   yield* attempt("delete the backup", () => rm(data.file))
   const { url } = founding.replica
-  return [...warnings, ...(yield* gainAccess(access, url, data.login)), ...(yield* clearAlarms(access, url))]
+  return [
+    ...warnings,
+    ...(yield* gainAccess(access, url, data.login)),
+    ...(yield* fitQuota(access, url, isCompacting)),
+    ...(yield* clearAlarms(access, url))
+  ]
 })
-
-const gaugeOf = (metrics: string, name: string): number =>
-  Number(new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1])
 
 /** More than the revisions that clients can have seen since the backup: 1,500 writes a second for a week. */
 const revisionBump = 1_000_000_000
@@ -137,12 +142,8 @@ const restore = Effect.fnUntraced(function* (
     `--initial-cluster-token=${replica.token}`,
     ...(canBump ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : [])
   ])
-  return canBump
-    ? warnings
-    : [
-        ...warnings,
-        `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
-      ]
+  const unbumped = `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
+  return { isCompacting: canBump, warnings: canBump ? warnings : [...warnings, unbumped] }
 })
 
 /** Lets etcd apply the whole log of a survivor's copy to its database. It starts no election meanwhile, and commits each entry at once. */

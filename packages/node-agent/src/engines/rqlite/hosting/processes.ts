@@ -20,7 +20,7 @@ import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
-import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
+import { backupProblem, checkWarnings, damageProblem, headerBytes } from "./core/backupProblem.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { lockoutProblem, usersProblem } from "./usersProblem.ts"
 import { rqliteVersions } from "./versions.ts"
@@ -112,6 +112,7 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
   }
   const ready = awaitResponse(access, `${url}/readyz`, () => true)
   yield* founding.launch(data._tag === "backup" ? Effect.andThen(ready, boot(url, data.file, access)) : ready)
+  if (data._tag === "backup") return yield* checkLoaded(url, access)
   return data._tag === "survivor" && isSet(flags, "fk") ? [foreignKeysWarning] : []
 })
 
@@ -140,10 +141,14 @@ const boot = Effect.fnUntraced(function* (url: string, file: string, access: Acc
   const response = yield* askReplica(access, `${url}/boot`, file)
   if (response?.status !== 200)
     return yield* Effect.fail(`rqlite did not load the backup: ${response?.body.trim() ?? "it has stopped"}`)
-  // Unlike a snapshot of etcd, the file has no checksum, and rqlite reads only its header.
+})
+
+/** Unlike a snapshot of etcd, the file has no checksum, and rqlite reads only its header. Returns warnings. */
+const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
   const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
-  const problem = damageProblem(checked?.body ?? "")
-  if (problem !== undefined) return yield* Effect.fail(problem)
+  if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")
+  const problem = damageProblem(checked.body)
+  return problem === undefined ? checkWarnings(checked) : yield* Effect.fail(problem)
 })
 
 /** Releases differ in whether these are numbers or text. */

@@ -4,8 +4,8 @@ import { dirname, join } from "node:path"
 
 import { Effect, Schema, Semaphore } from "effect"
 
+import { parseName } from "../../../runtime/backups/backupName.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
-import { parseName } from "./backupName.ts"
 
 /** A later version may only add fields, and they must be optional. */
 const Entry = Schema.Struct({

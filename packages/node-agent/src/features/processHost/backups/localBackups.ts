@@ -7,6 +7,8 @@ import { syncFolder } from "@coterie/membership/replaceFile"
 import type { BackupStore, Replica } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, Semaphore, Struct } from "effect"
 
+import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
+import { describeContent } from "../../../runtime/backups/describeBackup.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
@@ -15,7 +17,6 @@ import { restoreProgramOf } from "../profiles.ts"
 import type { HostParts } from "../replicaHome.ts"
 import { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
-import { formatName, parseName } from "./backupName.ts"
 import { copyBackups } from "./copyBackups.ts"
 import { expiredAmong } from "./core/retention.ts"
 import { removeDraft, requireRoom, writeDraft } from "./writeDraft.ts"
@@ -58,6 +59,11 @@ export const localBackups = Effect.fnUntraced(function* (
     expiresAt: takenAt + keepMillisOf(parts, profile),
     isCopied: keysOf(parts, profile)?.command === undefined ? isCopied : isCopied === true
   })
+  const pathOf = async (name: string) => {
+    const file = (await run(index.files)).find((one) => one.name === name)
+    if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)
+    return file.path
+  }
   const store: BackupStore = {
     status: async () => ({
       schedules: configured().map(({ backup, profile }) => ({
@@ -71,10 +77,9 @@ export const localBackups = Effect.fnUntraced(function* (
       listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica, approve)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
     prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
+    describe: async (name) => describeContent(await pathOf(name)),
     async *read(name) {
-      const file = (await run(index.files)).find((one) => one.name === name)
-      if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)
-      yield* createReadStream(file.path)
+      yield* createReadStream(await pathOf(name))
     }
   }
   return store

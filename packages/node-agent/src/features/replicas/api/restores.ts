@@ -1,12 +1,14 @@
 /** Creates or restores a group from a backup. The node that has the file takes the first replica, so that the file travels at most once. */
+import { formatBytes } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Effect, Fiber } from "effect"
 import type { HttpServerRequest } from "effect/http/HttpServerRequest"
 
 import { withUpload } from "../../../api/server/uploads.ts"
+import { describeName, uncheckedWarning } from "../../../runtime/backups/describeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import type { RestoreRequest } from "../model/coordinatorCalls.ts"
-import { refuse } from "../model/errors.ts"
+import { messageOf, refuse } from "../model/errors.ts"
 import type { Backup } from "../node/bootstrap.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { backupLogin } from "./backupLogin.ts"
@@ -46,12 +48,25 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
   }, Effect.scoped)
   const fromListed = Effect.fnUntraced(function* (request: Wanted, name: string, http: HttpServerRequest) {
     const [{ group }, login] = [request, yield* backupLogin(http)]
-    const node = (yield* nodes.backupsOf(group)).backups.find((one) => one.name === name)?.node
-    if (node === undefined)
+    const file = (yield* nodes.backupsOf(group)).backups.find((one) => one.name === name)
+    if (file === undefined)
       return yield* refuse(
         `no responding node has the backup ${name} of group ${group}; coterie group backups ${group} lists them, and --from takes a file`
       )
-    return yield* coordinator.restore({ ...request, node, from: { _tag: "Listed", name, login } })
+    const { node, sizeBytes } = file
+    const change = yield* coordinator.restore({ ...request, node, from: { _tag: "Listed", name, login } })
+    if (request.dryRun !== true) return change
+    const content = yield* nodes
+      .describeBackup(node, { name })
+      .pipe(
+        Effect.catch((failure) =>
+          Effect.succeed([
+            `the backup has ${formatBytes(sizeBytes)}`,
+            uncheckedWarning(`on ${node}, ${messageOf(failure)}`)
+          ])
+        )
+      )
+    return { ...change, sentences: [...change.sentences, ...describeName(name, group), ...content] }
   })
   return { create, fromFile, fromListed }
 })

@@ -84,7 +84,7 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
     return yield* usageError(
       `give either a file with --from, or a name that coterie group backups ${group} lists`
     )
-  const [params, withBackup] = [{ group }, yield* prepareUpload(from, flags)]
+  const [params, { sentences, withBackup }] = [{ group }, yield* prepareUpload(from, group, flags)]
   const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
     const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
     return backup === undefined
@@ -95,9 +95,13 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
           patience
         )
   }
+  const preview = Effect.map(send({ dryRun: true }, changePatience), (report) => ({
+    ...report,
+    sentences: [...report.sentences, ...sentences]
+  }))
   yield* confirmChange(
     flags,
-    (how) => (how.dryRun === true ? send(how, changePatience) : withBackup(send(how, Duration.infinity))),
+    (how) => (how.dryRun === true ? preview : withBackup(send(how, Duration.infinity))),
     `restored; coterie group show ${group} shows how the group regains its replicas`
   )
 }, Effect.scoped)

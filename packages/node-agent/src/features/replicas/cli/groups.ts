@@ -54,7 +54,7 @@ const upload = Effect.fnUntraced(function* (
   wanted: Pick<GroupFlags, "port" | "profile" | "replicas">,
   login: LoginFlags
 ) {
-  const withBackup = yield* prepareUpload(path, login)
+  const { sentences, withBackup } = yield* prepareUpload(path, group, login)
   const send = (query: { readonly dryRun?: "true" }, patience: Duration.Duration) =>
     ask(
       GroupBackupApi,
@@ -63,6 +63,7 @@ const upload = Effect.fnUntraced(function* (
     )
   // A refusal should not have to wait for the whole file.
   yield* send({ dryRun: "true" }, changePatience)
+  yield* note(sentences.join("\n"))
   return yield* withBackup(send({}, Duration.infinity))
 }, Effect.scoped)
 

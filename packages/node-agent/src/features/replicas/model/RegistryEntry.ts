@@ -21,7 +21,7 @@ const GroupSpec = Schema.Struct({
   isRecovering: Schema.optional(Schema.Boolean),
   /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
   voided: Schema.optional(Names),
-  /** The replica whose data the latest recovery took. After a restore, the name or the hash of its backup. */
+  /** The replica whose data the latest recovery took. After a restore, the name and the hashes of its backup, one a line. */
   source: Text
 })
 export type GroupSpec = typeof GroupSpec.Type

@@ -31,6 +31,16 @@ export const listBackupsCall = PeerCall.make({
   replyBytesMax: 8_388_608
 })
 
+/** The reply says what one of the node's backups holds. */
+export const describeBackupCall = PeerCall.make({
+  name: "replicas.describe-backup",
+  request: Schema.Struct({ name: Schema.String }),
+  reply: Schema.Array(Schema.String),
+  error: Schema.String,
+  timeout: "20 seconds",
+  isSlow: true
+})
+
 export const takeBackupCall = PeerCall.make({
   name: "replicas.take-backup",
   request: Schema.Struct({ group: Schema.String, name: Schema.String }),

@@ -171,6 +171,8 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
         try: () => backups.take(only(replica), approve).then(Schema.decodeUnknownSync(HostedBackup)),
         catch: (cause) => shortened(cause instanceof Error ? cause.message : cause)
       }),
+    describe: (file: string) =>
+      ask("backups.describe", Schema.UndefinedOr(Names), async () => backups.describe?.(file)),
     read: (file: string) => backups.read(file),
     prune: (known: Parameters<BackupStore["prune"]>[0]) => call("backups.prune", () => backups.prune(known))
   }

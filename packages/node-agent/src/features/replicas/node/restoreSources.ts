@@ -3,6 +3,7 @@ import { createHash, randomUUID } from "node:crypto"
 
 import { Effect, Fiber } from "effect"
 
+import { hashing } from "../../../runtime/backups/hashing.ts"
 import type { BootstrapCommand, RestoreCommand } from "../model/nodeCalls.ts"
 import type { Backup } from "./bootstrap.ts"
 import type { LocalNode } from "./localReplicas.ts"
@@ -11,24 +12,32 @@ type Build = (command: BootstrapCommand, backup: Backup) => Effect.Effect<Readon
 
 interface Upload {
   readonly backup: Backup
-  building?: Fiber.Fiber<ReadonlyArray<string>, string>
+  building?: Fiber.Fiber<{ readonly warnings: ReadonlyArray<string>; readonly source: string }, string>
 }
 
 export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNode, build: Build) {
   const [scope, uploads] = [yield* Effect.scope, new Map<string, Upload>()]
+  /** `source` has a line for each way to recognize the backup: its name, its hash, and the hash of its unpacked content. */
+  const buildAndIdentify = Effect.fnUntraced(function* (
+    command: BootstrapCommand,
+    backup: Backup,
+    name?: string
+  ) {
+    const [hash, lines] = [createHash("sha256"), name === undefined ? [] : [name]]
+    const addHash = (sha256: string) => void lines.push(`sha256:${sha256.slice(0, 16)}`)
+    const warnings = yield* build(command, {
+      ...backup,
+      bytes: hashing(backup.bytes, hash),
+      onUnpacked: addHash
+    })
+    addHash(hash.digest("hex"))
+    return { warnings, source: lines.join("\n") }
+  })
   const fromUpload = Effect.fnUntraced(function* (command: BootstrapCommand, upload: Upload | undefined) {
     if (upload === undefined || upload.building !== undefined)
       return yield* Effect.fail("the upload has been interrupted; repeat the command")
-    const [{ backup }, hash] = [upload, createHash("sha256")]
-    async function* hashed() {
-      for await (const chunk of backup.bytes) {
-        hash.update(chunk)
-        yield chunk
-      }
-    }
-    upload.building = yield* Effect.forkIn(build(command, { ...backup, bytes: hashed() }), scope)
-    const warnings = yield* Fiber.join(upload.building)
-    return { warnings, source: `sha256:${hash.digest("hex").slice(0, 16)}` }
+    upload.building = yield* Effect.forkIn(buildAndIdentify(command, upload.backup), scope)
+    return yield* Fiber.join(upload.building)
   })
   return {
     /** Until the scope closes, the coordinator can name the file by `key`. `built` waits for the copy, if one has begun. */
@@ -38,17 +47,22 @@ export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNo
       yield* Effect.addFinalizer(() => Effect.sync(() => uploads.delete(key)))
       return {
         key,
-        built: Effect.suspend(() => (upload.building ? Fiber.join(upload.building) : Effect.succeed([])))
+        built: Effect.suspend(() =>
+          upload.building
+            ? Effect.map(Fiber.join(upload.building), ({ warnings }) => warnings)
+            : Effect.succeed([])
+        )
       }
     }),
     build: Effect.fnUntraced(function* ({ command, from }: RestoreCommand) {
       if (from._tag === "Upload") return yield* fromUpload(command, uploads.get(from.key))
       const bytes = host.backups?.read(from.name)
       if (bytes === undefined) return yield* Effect.fail("its host keeps no backups")
-      return {
-        warnings: yield* build(command, { _tag: "backup", bytes, login: from.login }),
-        source: from.name
-      }
+      return yield* buildAndIdentify(command, { _tag: "backup", bytes, login: from.login }, from.name)
+    }),
+    describe: Effect.fnUntraced(function* (name: string) {
+      const sentences = host.backups && (yield* host.backups.describe(name))
+      return sentences ?? (yield* Effect.fail("its host does not describe backups"))
     })
   }
 })

@@ -4,6 +4,7 @@ import { Clock, Duration, Effect, Struct } from "effect"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { describeBackupCall } from "../model/backupCalls.ts"
 import { endOf } from "../model/core/groupIds.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import {
@@ -106,6 +107,7 @@ const serveBootstraps = Effect.fnUntraced(function* (
   const limits = () => ({ timeout: node.settings().giveUpAfter })
   return {
     restore: found,
+    describeBackup: yield* delegate(describeBackupCall, ({ name }) => sources.describe(name)),
     offerUpload: sources.offer,
     found: yield* delegate(
       foundCall,

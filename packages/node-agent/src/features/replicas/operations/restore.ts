@@ -77,9 +77,9 @@ const checkRequest = Effect.fnUntraced(function* (request: RestoreRequest, snaps
   return spec
 })
 
-/** A repeated command must not give up the writes since its first run. */
+/** A repeated command must not give up the writes since its first run. Two sources are the same backup if they share a name or a hash. */
 const checkSource = ({ again, group }: RestoreRequest, source: string, latest: string | undefined) =>
-  source === latest && again !== true
+  source.split("\n").some((line) => latest?.split("\n").includes(line) === true) && again !== true
     ? Effect.fail(
         refuse(
           `group ${group} has been restored from this backup already; to give up all writes since then, add --again`

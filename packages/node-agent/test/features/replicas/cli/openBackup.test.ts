@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
 import { gzipSync } from "node:zlib"
 
@@ -6,11 +6,12 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { openBackup } from "../../../../src/features/replicas/cli/backupFile/openBackup.ts"
+import { describeName } from "../../../../src/runtime/backups/describeBackup.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 /** The rows of the database that the command would send. */
 const rowsOf = Effect.fnUntraced(function* (path: string) {
-  writeFileSync(`${path}.sent`, readFileSync((yield* openBackup(path)).fd))
+  writeFileSync(`${path}.sent`, readFileSync((yield* openBackup(path)).file.fd))
   const database = new DatabaseSync(`${path}.sent`)
   const rows = database.prepare("SELECT k FROM t").all()
   database.close()
@@ -40,6 +41,7 @@ it.effect.each([
   ["compressed", gzipSync(dump)],
   ["from Notepad", `\ufeff-- saved\r\n${dump.replaceAll("\n", "\r\n")}-- end`],
   ["from PowerShell", Buffer.from(`\ufeff${dump}`, "utf16le")],
+  ["from .recover", `.dbconfig defensive off\n${dump}`],
   ["without a transaction", dump.replaceAll(/BEGIN TRANSACTION;|COMMIT;/g, "")]
 ])("loads a dump %s", ([, content]) =>
   Effect.map(rowsIn(content), (rows) => assert.deepStrictEqual(rows, ["it's; --", long]))
@@ -52,6 +54,8 @@ it.effect.each([
   [/line 4 .*no such table: u/, dump.replace("INTO t", "INTO u")],
   [/not UTF-8/, Buffer.from(dump, "latin1")],
   [/other files/, `/**/ attach ':memory:' AS other; ${dump}`],
+  [/no semicolon; add one if the file is whole/, "CREATE TABLE t (k); DELETE FROM t"],
+  [/full-text.*db\/backup/, "CREATE VIRTUAL TABLE w USING fts5(k); CREATE TABLE 'w_config'(k, v);"],
   [/no table/, "BEGIN; COMMIT;"]
 ])("refuses a dump: %s", ([cause, content]) =>
   Effect.map(Effect.flip(rowsIn(content)), (why) => assert.match(why, cause))
@@ -73,3 +77,34 @@ it.effect("takes the committed rows of a -wal file, and refuses one that is comp
     database.close()
   })
 )
+
+it.effect.each([
+  [
+    /^the backup has \S+ ?KiB and 2 tables$/,
+    `CREATE TABLE "a""" (k); CREATE VIRTUAL TABLE w USING fts5(k); INSERT INTO w VALUES (1)`
+  ],
+  [/0 tables,warning: .*empty/, ""],
+  [/1 table,warning: .*empty/, "CREATE TABLE t (k INTEGER PRIMARY KEY AUTOINCREMENT)"],
+  [
+    /1 table,warning: could not check .*LOCALIZED/,
+    `CREATE TABLE t (k COLLATE NOCASE); CREATE INDEX i ON t (k); INSERT INTO t VALUES (1);
+     PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, 'NOCASE', 'LOCALIZED')`
+  ]
+])("says what a database holds, packed or not, and writes nothing beside it: %s", ([said, sql]) =>
+  Effect.gen(function* () {
+    const directory = yield* temporaryFolder
+    const path = `${directory}/é #1?.db`
+    const database = new DatabaseSync(path, { defensive: false })
+    database.exec(`PRAGMA journal_mode = WAL; ${sql}`)
+    database.close()
+    writeFileSync(`${path}.gz`, gzipSync(readFileSync(path)))
+    for (const file of [path, `${path}.gz`]) assert.match((yield* openBackup(file)).sentences.join(), said)
+    assert.lengthOf(readdirSync(directory), 2)
+  })
+)
+
+it.each([".db", ".db.gz", " (1).db", ".zip"])("warns of another group's file that ends in %s", (end) => {
+  const name = `beta_0a1b_n1_20260131T120000.104Z${end}`
+  assert.match(describeName(name, "beta").join(), /group beta at 2026-01-31T12:00:00.104Z$/)
+  assert.match(describeName(name, "acme").join(), /warning: .* beta, not of acme/)
+})

@@ -20,3 +20,18 @@ export const damageProblem = (verdict: string): string | undefined =>
   /malformed|not a database|\*\*\* in database/.test(verdict) && !/fts\d/i.test(verdict)
     ? "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"
     : undefined
+
+/** Only "ok" is a pass. SQLite checks the pages first, so they are sound if its first finding is about a full-text index. */
+export const checkWarnings = ({
+  body,
+  status
+}: {
+  readonly body: string
+  readonly status: number
+}): ReadonlyArray<string> => {
+  const finding = /"values":\[\["(.*?)"\]/.exec(body)?.[1]
+  if (finding !== undefined)
+    return /^ok$|fts\d/i.test(finding) ? [] : [`warning: PRAGMA quick_check reports: ${finding}`]
+  const why = /"error":"(.*?)"[,}]/.exec(body)?.[1] ?? `HTTP status ${status}`
+  return [`warning: rqlite could not check the backup (${why}), so it may be damaged; check the group's data`]
+}

@@ -7,11 +7,19 @@ import { splitStatements, type Statement } from "./core/statements.ts"
 
 /** Judges a file by its first bytes. */
 export const isDump = (head: Uint8Array): boolean =>
-  /^\s*(--|\/\*|(PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(new TextDecoder(wideEncoding(head)).decode(head))
+  /^\s*(--|\/\*|(\.dbconfig|PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(
+    new TextDecoder(wideEncoding(head)).decode(head)
+  )
 
 const byHand = "or load it with sqlite3, and give the database"
 
 const cutOff = "the dump is cut off, as it ends within a statement or before its COMMIT; give the whole file"
+
+const lacksSemicolon =
+  "the dump may be cut off, as its last statement has no semicolon; add one if the file is whole"
+
+/** The output of `.recover` begins with this command of the sqlite3 shell. */
+const shellPreamble = /^\.dbconfig defensive off\b/
 
 async function* statementsIn(bytes: AsyncIterable<Uint8Array>): AsyncIterable<ReadonlyArray<Statement>> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
@@ -20,13 +28,14 @@ async function* statementsIn(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Re
     decoder ??= new TextDecoder(wideEncoding(chunk), { fatal: true })
     text += decoder.decode(chunk, { stream: true })
     if (text.length < splitAt) continue
-    const { rest, statements } = splitStatements(text)
+    const { rest, statements } = splitStatements(text.replace(shellPreamble, ""))
     // A long statement would otherwise be scanned once for each chunk.
     ;[text, splitAt] = [rest, 2 * rest.length]
     yield statements
   }
   const { rest, statements } = splitStatements(`${text}${decoder?.decode() ?? ""}\n;`)
-  if (rest !== "" || !/^(COMMIT\s*)?;$/i.test(statements.at(-1)?.outline ?? "")) throw new Error(cutOff)
+  if (rest !== "") throw new Error(cutOff)
+  if (!/^(COMMIT\s*)?;$/i.test(statements.at(-1)?.outline ?? "")) throw new Error(lacksSemicolon)
   yield statements
 }
 
@@ -35,6 +44,17 @@ const run = (database: DatabaseSync, { outline, sql }: Statement): void => {
   if (/^ROLLBACK\b/i.test(outline)) throw new Error("ROLLBACK marks the dump of a damaged database")
   if (sql.includes("\0")) throw new Error("the statement has a NUL character")
   database.exec(sql)
+}
+
+/** rqlite dumps a virtual table, and then the shadow tables that SQLite has already created for it. */
+const remedyFor = (database: DatabaseSync, why: string): string => {
+  const table = /^table ['"]?(.+?)['"]? already exists/.exec(why)?.[1]
+  const isShadow =
+    table !== undefined &&
+    database.prepare("SELECT type FROM pragma_table_list(?)").get(table)?.["type"] === "shadow"
+  return isShadow
+    ? "it belongs to a full-text or other virtual table, which rqlite cannot dump as SQL; give the SQLite file that GET /db/backup returns"
+    : `correct that, ${byHand}`
 }
 
 const breaksIn = (text: string): number => text.split("\n").length - 1
@@ -60,7 +80,7 @@ export const loadDump = async (
     } catch (cause) {
       const at = line + breaksIn(statement.sql) - breaksIn(statement.sql.trimStart())
       const why = cause instanceof Error ? cause.message : String(cause)
-      throw new Error(`line ${at} of the dump fails: ${why}; correct that, ${byHand}`, { cause })
+      throw new Error(`line ${at} of the dump fails: ${why}; ${remedyFor(database, why)}`, { cause })
     }
   }
   try {

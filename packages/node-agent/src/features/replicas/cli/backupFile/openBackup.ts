@@ -1,6 +1,6 @@
 /** Opens the file of `--from`. Only this machine sees the files beside a SQLite database, so the command makes one whole database of them. */
 import { createReadStream } from "node:fs"
-import { type FileHandle, mkdtemp, open, realpath, rm, stat } from "node:fs/promises"
+import { type FileHandle, mkdtemp, open, realpath, rm, stat, statfs, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
@@ -8,6 +8,8 @@ import { Effect } from "effect"
 
 import { note } from "../../../../cli/print/output.ts"
 import { unpack } from "../../../../runtime/archives/unpack.ts"
+import { isBolt } from "../../../../runtime/backups/countKeys.ts"
+import { describeContent, isSqlite, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
 import { attempt, ifMissing } from "../../../../runtime/engines/attempt.ts"
 import { isDump, loadDump } from "./loadDump.ts"
 
@@ -20,12 +22,12 @@ const opened = (path: string) =>
 const contentOf = async (path: string): Promise<AsyncIterable<Uint8Array>> =>
   (await unpack(path)) ?? createReadStream(path)
 
-const headOf = async (path: string): Promise<Uint8Array> => {
-  for await (const chunk of await contentOf(path)) return chunk
-  return new Uint8Array()
+const headOf = async (path: string): Promise<Buffer> => {
+  for await (const chunk of await contentOf(path)) return Buffer.from(chunk)
+  return Buffer.alloc(0)
 }
 
-/** The file is open until the scope closes. Each failure is a sentence. */
+/** The file is open until the scope closes, and `sentences` say what it holds. Each failure is a sentence. */
 export const openBackup = Effect.fnUntraced(function* (path: string) {
   const file = yield* opened(path)
   const kind = yield* attempt(`read the backup ${path}`, () => file.stat())
@@ -33,17 +35,19 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
     return yield* Effect.fail(
       `${path} is a directory; give a backup, or the database in a data directory, such as member/snap/db or db.sqlite`
     )
-  // A pipe can be read only once.
-  if (!kind.isFile()) return file
+  if (!kind.isFile())
+    return {
+      file,
+      sentences: [uncheckedWarning("a pipe can be read only once; give a file to see what it holds")]
+    }
   // A custom host may read an archive that we cannot, so the agent judges those.
-  const head = yield* Effect.promise(() => headOf(path).catch(() => new Uint8Array()))
+  const head = yield* Effect.promise(() => headOf(path).catch(() => Buffer.alloc(0)))
   if (isDump(head))
     return yield* built(`load ${path}`, async (target, signal) =>
       loadDump(await contentOf(path), target, signal)
     )
-  if (Buffer.from(head).toString("latin1", 0, 16) !== "SQLite format 3\0") return file
-  const journal = yield* attempt(`look beside ${path}`, () => journalOf(path))
-  if (journal === undefined) return file
+  const journal = isSqlite(head) ? yield* attempt(`look beside ${path}`, () => journalOf(path)) : undefined
+  if (journal === undefined) return { file, sentences: yield* describeUnpacked(path, head) }
   yield* note(`reading ${path} together with ${journal}`)
   return yield* Effect.mapError(
     built(`read ${path} with ${journal}`, (target) => copyDatabase(path, target)),
@@ -51,6 +55,33 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
       `${why}; put both, unpacked, into a writable directory, run sqlite3 DATABASE ".backup whole.db", and give whole.db`
   )
 })
+
+const describe = (path: string) => attempt("read the backup", () => describeContent(path))
+
+/** An archive is sent as it is, so a restore goes on even if this machine cannot unpack it. */
+const describeUnpacked = Effect.fnUntraced(
+  function* (path: string, head: Buffer) {
+    const content = yield* attempt(`read ${path}`, () => unpack(path))
+    if (content === undefined || !(isSqlite(head) || isBolt(head))) return yield* describe(path)
+    const copy = yield* built(`unpack ${path}`, (target, signal) =>
+      writeFile(target, withinRoom(content), { signal })
+    )
+    return copy.sentences
+  },
+  Effect.scoped,
+  Effect.catch((why) => Effect.succeed([uncheckedWarning(why)]))
+)
+
+/** Replicas may share the disk, so half of its free space stays free. */
+async function* withinRoom(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const { bavail, bsize } = await statfs(tmpdir())
+  let room = (bavail * bsize) / 2
+  for await (const chunk of bytes) {
+    room -= chunk.length
+    if (room < 0) throw new Error(`${tmpdir()} (TMPDIR) has too little room`)
+    yield chunk
+  }
+}
 
 /** A file with writes that the database lacks, or must take back. */
 const journalOf = async (path: string): Promise<string | undefined> => {
@@ -83,7 +114,7 @@ const built = (what: string, write: (target: string, signal: AbortSignal) => Pro
       const target = join(directory, "partial")
       return attempt(what, (signal) => write(target, signal)).pipe(
         Effect.mapError((why) => why.replace("database or disk is full", `${tmpdir()} (TMPDIR) is full`)),
-        Effect.andThen(opened(target))
+        Effect.andThen(Effect.all({ file: opened(target), sentences: describe(target) }))
       )
     },
     (directory) => Effect.promise(() => rm(directory, { recursive: true, force: true }))

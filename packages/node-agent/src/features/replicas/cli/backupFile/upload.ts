@@ -1,4 +1,6 @@
 /** Sends a backup, and the credentials of an account in it, to the agent. */
+import { basename } from "node:path"
+
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Stream } from "effect"
 import { HttpClient, HttpClientRequest } from "effect/http"
@@ -6,6 +8,7 @@ import { HttpClient, HttpClientRequest } from "effect/http"
 import { type CliFailure, usageError } from "../../../../cli/exit.ts"
 import { note } from "../../../../cli/print/output.ts"
 import { readSecret } from "../../../../config/files/readSecret.ts"
+import { describeName } from "../../../../runtime/backups/describeBackup.ts"
 import { loginHeader } from "../../api/routes.ts"
 import { openBackup } from "./openBackup.ts"
 
@@ -24,13 +27,20 @@ const headersFor = Effect.fnUntraced(function* ({ passwordFile, username }: Logi
   return { [loginHeader]: Buffer.from(`${username ?? "root"}:${password}`).toString("base64") }
 })
 
-/** Reads the files now, and returns a function that adds them to one request. */
-export const prepareUpload = Effect.fnUntraced(function* (path: string | undefined, login: LoginFlags) {
+/** Reads the files now. `sentences` say what the backup holds, and `withBackup` adds the files to one request. */
+export const prepareUpload = Effect.fnUntraced(function* (
+  path: string | undefined,
+  group: string,
+  login: LoginFlags
+) {
   const client = HttpClient.mapRequest(
     yield* HttpClient.HttpClient,
     HttpClientRequest.setHeaders(yield* headersFor(login))
   )
-  const file = path === undefined ? undefined : yield* Effect.mapError(openBackup(path), usageError)
+  const { file, sentences } =
+    path === undefined
+      ? { file: undefined, sentences: [] }
+      : yield* Effect.mapError(openBackup(path), usageError)
   const unreadable = (cause: unknown) => usageError(`cannot read the backup ${path}: ${String(cause)}`)
   const withFile = Effect.gen(function* () {
     if (file === undefined) return client
@@ -38,5 +48,8 @@ export const prepareUpload = Effect.fnUntraced(function* (path: string | undefin
     const bytes = Stream.fromAsyncIterable<Uint8Array, CliFailure>(file.createReadStream(), unreadable)
     return HttpClient.mapRequest(client, HttpClientRequest.bodyStream(bytes))
   })
-  return Effect.provideServiceEffect(HttpClient.HttpClient, withFile)
+  return {
+    sentences: [...describeName(basename(path ?? ""), group), ...sentences],
+    withBackup: Effect.provideServiceEffect(HttpClient.HttpClient, withFile)
+  }
 })

@@ -1,0 +1,74 @@
+/** Says what a backup holds, before an operator gives up data for it. It refuses nothing: the host that loads the file decides. */
+import { createReadStream } from "node:fs"
+import { stat } from "node:fs/promises"
+import { buffer } from "node:stream/consumers"
+import { pathToFileURL } from "node:url"
+
+import { formatBytes } from "@coterie/election/rules"
+import { DateTime } from "effect"
+
+import { parseName } from "./backupName.ts"
+import { countKeys, isBolt } from "./countKeys.ts"
+
+/** Judges a file by its first bytes. */
+export const isSqlite = (head: Buffer): boolean => head.toString("latin1", 0, 16) === "SQLite format 3\0"
+
+export const uncheckedWarning = (why: unknown): string =>
+  `warning: could not check the backup: ${why instanceof Error ? why.message : String(why)}`
+
+/** What a file's name says, if Coterie has named it. `group` is the group that gets the data. */
+export const describeName = (name: string, group: string): ReadonlyArray<string> => {
+  // Compressing or downloading a file changes the end of its name.
+  const origin = parseName(name.replace(/(\.\d{3}Z)[^_]*$/, "$1.db"))
+  if (origin === undefined) return []
+  const time = DateTime.formatIso(DateTime.makeUnsafe(origin.takenAt))
+  return [
+    `according to its name, the backup was taken of group ${origin.group} at ${time}`,
+    ...(origin.group === group ? [] : [`warning: this is a backup of group ${origin.group}, not of ${group}`])
+  ]
+}
+
+/** The size of an unpacked backup, its number of keys or tables, and warnings. */
+export const describeContent = async (path: string): Promise<ReadonlyArray<string>> => {
+  const size = `the backup has ${formatBytes((await stat(path)).size)}`
+  try {
+    const head = await buffer(createReadStream(path, { end: 511 }))
+    if (!isSqlite(head) && !isBolt(head))
+      return [size, uncheckedWarning("it is neither an etcd nor a SQLite database")]
+    const { count, unit, warnings } = await (isBolt(head) ? keysIn(path) : tablesIn(path))
+    return [`${size} and ${count} ${unit}${count === 1 ? "" : "s"}`, ...warnings]
+  } catch (cause) {
+    return [size, uncheckedWarning(cause)]
+  }
+}
+
+const keysIn = async (path: string) => {
+  const count = await countKeys(path)
+  return { count, unit: "key", warnings: count === 0 ? ["warning: the backup is empty"] : [] }
+}
+
+const tablesIn = async (path: string) => {
+  const sqlite = await import("node:sqlite")
+  // Without `immutable`, SQLite would create files beside a database in WAL mode.
+  const database = new sqlite.DatabaseSync(new URL("?immutable=1", pathToFileURL(path)), { readOnly: true })
+  try {
+    const tables = database
+      .prepare("SELECT name FROM pragma_table_list WHERE type IN ('table', 'virtual')")
+      .all()
+      .map(({ name }) => String(name))
+      .filter((name) => !name.startsWith("sqlite_"))
+    const hasRows = (table: string) =>
+      database.prepare(`SELECT 1 FROM "${table.replaceAll('"', '""')}" LIMIT 1`).get() !== undefined
+    const warnings: Array<string> = []
+    try {
+      if (!tables.some(hasRows)) warnings.push("warning: the backup is empty, as it has no rows")
+      // The host runs the check. Compiling it shows whether it needs a collation or a function of the application.
+      database.prepare("PRAGMA quick_check")
+    } catch (cause) {
+      warnings.push(uncheckedWarning(cause))
+    }
+    return { count: tables.length, unit: "table", warnings }
+  } finally {
+    database.close()
+  }
+}
