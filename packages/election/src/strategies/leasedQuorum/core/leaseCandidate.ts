@@ -79,32 +79,32 @@ export const countRefusal = (
   }
 }
 
-/** A bid fails when half a heartbeat, or more after each that was late, runs out or too many refused; refusals only mean "not yet", so the next try comes sooner. */
+/** Withdraws a bid that can no longer win or has timed out. The next bid follows after a random pause. */
 export const pollCandidate = (
   state: LeasedQuorumState,
   bid: Bid,
   nowMillis: number,
   random: number
 ): Step => {
-  const { deferMillis, heartbeatMillis, leaseMillis } = state.timing
-  if (bid.refusedBy.length > 0 && !mayStillWin(state, bid.refusedBy, nowMillis)) {
+  const { deferMillis, heartbeatMillis } = state.timing
+  const wasRefused = bid.refusedBy.length > 0
+  // A refusal only means "not yet", so this pause is short.
+  if (wasRefused && !mayStillWin(state, bid.refusedBy, nowMillis))
     return abandon(state, bid, nowMillis, nowMillis + (random * deferMillis) / 2)
-  }
-  // On a network or disk slower than half a heartbeat a fixed wait would never end in a leader.
-  const usualMillis = Math.min((heartbeatMillis / 2) * 2 ** state.lateBids, leaseMillis / 2)
-  // Processes that have just started answer late. A first term without a leader costs more than this wait: the next one has to reckon with work of
-  // the first.
-  const patienceMillis = bid.epoch === 1 ? leaseMillis / 2 : usualMillis
-  if (nowMillis - bid.sentAtMillis < patienceMillis) return [state, nothing]
-  // A refusal tells of another bid, which longer waits would only keep from winning.
-  const isLate = bid.refusedBy.length === 0
-  return abandon(
-    isLate ? { ...state, lateBids: state.lateBids + 1 } : state,
-    bid,
-    nowMillis,
-    nowMillis + random * Math.max(heartbeatMillis, 2 * usualMillis)
-  )
+  if (nowMillis - bid.sentAtMillis < timeoutMillis(state, bid)) return [state, nothing]
+  // A refusal shows a competing bid, not a slow network. Longer timeouts would only keep that bid from winning.
+  const lateBids = wasRefused ? state.lateBids : state.lateBids + 1
+  const pauseMillis = random * Math.max(heartbeatMillis, 2 * roundTripMillis(state))
+  return abandon({ ...state, lateBids }, bid, nowMillis, nowMillis + pauseMillis)
 }
+
+/** The time allowed for a vote. It doubles with each late bid, so that a slow network or disk still elects a leader. */
+const roundTripMillis = ({ lateBids, timing }: LeasedQuorumState): number =>
+  Math.min((timing.heartbeatMillis / 2) * 2 ** lateBids, timing.leaseMillis / 2)
+
+/** A cluster's first bid waits longest. New processes respond late, and a leader of a later epoch must allow for work of the first. */
+const timeoutMillis = (state: LeasedQuorumState, bid: Bid): number =>
+  bid.epoch === 1 ? state.timing.leaseMillis / 2 : roundTripMillis(state)
 
 const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
   const validUntilMillis = validUntil(state, bid.votes)
