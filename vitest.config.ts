@@ -8,7 +8,6 @@ import { BaseSequencer, type TestSpecification } from "vitest/node"
 
 import { makeReporter } from "./tools/repository/src/makeReporter.ts"
 import { runSeed } from "./tools/repository/src/runSeed.ts"
-import { secondRun } from "./tools/repository/src/TestReport.ts"
 
 /** Resolve workspace packages to `src/` (no build needed) through the `@coterie/source` export condition. */
 const conditions = ["@coterie/source", ...defaultServerConditions]
@@ -20,7 +19,7 @@ const simulations = files(".sim")
 const integration = files(".integration")
 /** Suites that start processes of our own. */
 const endToEnd = files(".e2e")
-/** `.ci/nightly` runs these files, and `.ci/run` all others. The second run of failed files names its own. */
+/** `.ci/nightly` runs these files, and `.ci/run` all others. */
 const nightly = ["**/*.nightly.*"]
 
 /** The name of CI's run, if this is one. */
@@ -44,7 +43,7 @@ const isQuick = process.env["COTERIE_QUICK"] === "1" && !isLong
 const leftOut = [
   ...(isLong ? [] : [files(".long*")]),
   ...(isQuick ? [simulations] : []),
-  ...(report === undefined || isNightly || report === secondRun ? [] : nightly)
+  ...(report === undefined || isNightly ? [] : nightly)
 ]
 
 /** In CI, `packages:try` runs the same programs as this file. */

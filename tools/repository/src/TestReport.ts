@@ -6,6 +6,8 @@ export interface Failure {
   /** The test, the suite whose hook failed, or what happened to the file. */
   readonly test: string
   readonly message: string
+  /** The name and the first line of each error. */
+  readonly errors: ReadonlyArray<string>
 }
 
 export interface Skip {

@@ -40,7 +40,7 @@ const failuresOf = (module: TestModule): ReadonlyArray<Failure> => {
   const suites = [...module.children.allSuites()].filter((suite) => suite.errors().length > 0)
   const isUnfinished = ["queued", "pending"].includes(module.state())
   return [
-    ...(isUnfinished ? [{ test: "did not finish", message: "" }] : []),
+    ...(isUnfinished ? [failure("did not finish")] : []),
     ...(module.errors().length > 0 ? [failure("outside of its tests", module.errors())] : []),
     ...suites.map((suite) => failure(suite.fullName, suite.errors())),
     ...[...module.children.allTests("failed")].map((test) => failure(test.fullName, test.result().errors))
@@ -53,7 +53,8 @@ const hasFailedHook = (parent: TestCase["parent"] | TestSuite): boolean =>
 
 const failure = (test: string, errors: ReadonlyArray<SerializedError> = []): Failure => ({
   test,
-  message: errors.map(describeError).join("\n")
+  message: errors.map(describeError).join("\n"),
+  errors: errors.map(({ message, name }) => `${name}: ${message}`.replace(/\n[^]*/, ""))
 })
 
 const describeError = ({ cause, message, stack }: SerializedError): string => {

@@ -1,26 +1,28 @@
 /**
  * Runs the failed files with real processes a second time, alone and with the same seed. A test that then passes depends on something it shouldn't,
  * most often on how busy the machine is. `test-summary.ts` names it as a bug to mend, but it does not hold up everybody's work.
- * Fails without a second run when another kind of test failed, an error was unhandled, or more than three files failed.
+ * Fails without a second run when a failure could be a broken promise (see `mayRunAgain.ts`),
+ * an error was unhandled, or more than three files failed.
  */
 import { spawnSync } from "node:child_process"
 
-import { readFirstReports, secondRun } from "./TestReport.ts"
+import { mayRunAgain } from "./mayRunAgain.ts"
+import { type FileReport, readFirstReports, secondRun } from "./TestReport.ts"
 
 const maxFiles = 3
 
-const hasRealProcesses = (file: string): boolean => /\.(e2e|integration)\.test\.ts$/.test(file)
+const isFinal = ({ failures, file }: FileReport): boolean =>
+  failures.some(({ errors }) => errors.length === 0 || !errors.every((error) => mayRunAgain(file, error)))
 
 const reports = readFirstReports()
 const failed = reports.flatMap(({ files }) =>
   files.flatMap(({ failures, file }) => (failures.length > 0 ? [file] : []))
 )
-const mayRunAgain =
+const runsAgain =
   failed.length > 0 &&
   failed.length <= maxFiles &&
-  failed.every(hasRealProcesses) &&
-  reports.every(({ unhandled }) => unhandled.length === 0)
-if (!mayRunAgain) process.exit(1)
+  reports.every(({ files, unhandled }) => unhandled.length === 0 && !files.some(isFinal))
+if (!runsAgain) process.exit(1)
 
 const { status } = spawnSync("npx", ["vitest", "run", ...failed, "--maxWorkers=1"], {
   stdio: "inherit",

@@ -6,6 +6,7 @@ import { join } from "node:path"
 
 import { assert, it, onTestFinished } from "vitest"
 
+import { mayRunAgain } from "../src/mayRunAgain.ts"
 import { root } from "../src/Sources.ts"
 
 const imports = `
@@ -43,7 +44,7 @@ const ci = (seed: number, files: Readonly<Record<string, string>>) => {
 const failsOnce = `it("fails once", () => {
   if (existsSync("failed")) return
   writeFileSync("failed", "")
-  throw new Error("bad luck")
+  throw new Error("listen EADDRINUSE")
 })`
 
 /** Its only input is below 5 with the seed 7, and not with the seed 8. */
@@ -56,13 +57,29 @@ it("a property that fails on the run's seed is red, and no unit test runs a seco
   assert.include(summary, "COTERIE_SEED=7\n")
 })
 
-it("another seed, a skip with a reason, and real processes that pass the second time are green, and named", () => {
+it("another seed, a skip with a reason, and a port that is free the second time are green, and named", () => {
   const skip = `it("needs wings", ({ skip }) => skip("the engine cannot fly"))`
   const { lastLine, passes, summary } = ci(8, { property, skip, "engine.integration": failsOnce })
   assert.deepStrictEqual([passes, lastLine], [[true, true], "2 passed, 0 failed, 1 skipped"], summary)
   assert.include(summary, "SKIPPED: the engine cannot fly\n  packages/a/test/skip.test.ts > needs wings")
-  assert.match(summary, /PASSED ONLY THE SECOND TIME.* > fails once\nError: bad luck/)
+  assert.match(summary, /PASSED ONLY THE SECOND TIME.* > fails once\nError: listen EADDRINUSE/)
 })
+
+it("a write that is lost only once is red, also beside a failure that would get a second try", () => {
+  const losesOnce = failsOnce.replaceAll("failed", "lost").replace("listen EADDRINUSE", "1 write was lost")
+  const { lastLine, passes, summary } = ci(8, { "engine.integration": `${failsOnce}\n${losesOnce}` })
+  assert.deepStrictEqual([passes, lastLine], [[false, false], "0 passed, 2 failed, 0 skipped"], summary)
+})
+
+it.each([
+  ["e2e/a.e2e", "EngineStartFailed: etcd did not get ready", true],
+  ["e2e/a.e2e", "AssertionError: two leaders; the log says Error: listen EADDRINUSE", false],
+  ["e2e/a.e2e", "Error: not within 40 s; last: no such key", false],
+  ["ui/a.e2e", "TimeoutError: the page is stale", true],
+  ["ui/a.e2e", "AssertionError: two owners", false]
+])("%s runs again after %s: %s", (file, error, expected) =>
+  assert.strictEqual(mayRunAgain(`packages/a/test/${file}.test.ts`, error), expected)
+)
 
 it("an unhandled rejection is red and named, also beside a test that would pass the second time", () => {
   const rejects = `it("forgets a promise", async () => {
