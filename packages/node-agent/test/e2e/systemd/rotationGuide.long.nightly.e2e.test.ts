@@ -3,11 +3,10 @@ import { createPrivateKey, X509Certificate } from "node:crypto"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { requireCapability, requireEngine } from "@coterie/tools-engines"
+import { pollUntil, requireCapability, requireEngine } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
 import { holderOf, sign } from "../../../src/features/init/cert/x509.ts"
-import { eventually } from "../AgentProcess.ts"
 import { openSite, sectionsOf } from "./site.ts"
 
 const suite = "the guide to rotations"
@@ -23,7 +22,7 @@ const blocksOf = (title) => {
 
 /** Shell functions. `put KEY` writes at any machine, and `keys URL LOGIN CERTIFICATE` reads at one. */
 const clients = {
-  etcd: `put() { timeout 2 etcdctl --endpoints $address put $1 1; }
+  etcd: `put() { env -u ETCDCTL_USER timeout 2 etcdctl --endpoints $address put $1 1; }
 keys() { ETCDCTL_USER=$2 ETCDCTL_CERT=$3.pem ETCDCTL_KEY=$3.key timeout 3 etcdctl --endpoints $1 get --prefix --keys-only key; }`,
   rqlite: `ask() { curl -fsS -m 2 --cacert ca.pem -u $2 --cert $3.pem --key $3.key "$1" "\${@:4}"; }
 put() {
@@ -42,6 +41,12 @@ const writer = `for ((n = 0; ; n++)); do
   echo key$n $(($(date +%s%3N) - began)); sleep 0.2
 done > writes.log &`
 
+const allWell = /^status +ok(?![^]*(certificate|password|has changed|not checked: group))/m
+
+/** The writer logs in by its certificate, because etcd spends 0.1 s of processor time on each password. */
+const addWriter =
+  "etcdctl --endpoints $address user add client --no-password && etcdctl --endpoints $address user grant-role client root"
+
 const toAll = (file) => `for i in 1 2 3; do scp ${file} root@10.0.0.$i:/etc/coterie; done`
 
 const startPlatform = async (engine) => {
@@ -52,9 +57,10 @@ const startPlatform = async (engine) => {
     for (const commands of blocks) assert.notInclude(await type(commands), "FAILED: ")
   }
   const says = (commands, pattern) =>
-    eventually(
-      () => type(`${commands}\n`),
-      (output) => pattern.test(output)
+    pollUntil(
+      async () =>
+        pattern.test(await type(`${commands}\n`)) ? undefined : `${commands} does not say ${pattern}`,
+      { timeoutMillis: 120_000 }
     )
   const [init, start] = blocksOf("Start the agents")
   await run(engine === "etcd" ? init : init.replace("etcd", "rqlite --auth-file /etc/coterie/auth.json"))
@@ -65,7 +71,7 @@ const startPlatform = async (engine) => {
   await run(start)
   await says("coterie replicas", /(n\d +up[^]*){3}/)
   await run("coterie group create acme && address=$(coterie group address acme)", clients[engine])
-  if (engine === "etcd") await run(...blocksOf("Switch authentication on"))
+  if (engine === "etcd") await run(...blocksOf("Switch authentication on"), addWriter)
   /** Waits until this many machines accept the credentials. */
   const accepted = (count, login, certificate = "client") =>
     says(
@@ -90,7 +96,7 @@ const replaceCa = async ({ accepted, run, says, type }) => {
   await run(trustBoth)
   await accepted(3, "root:secret", "first")
   await run(reissue)
-  await says("coterie status", /^(?![^]*(certificate|FAILED))/)
+  await says("coterie status", allWell)
   await run(dropOld)
   await accepted(3, "root:secret")
   await accepted(0, "root:secret", "first")
@@ -110,12 +116,12 @@ const changeUsers = async ({ accepted, run, says, type }) => {
   await accepted(0, "alice:secret")
 }
 
-it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
+it.skipIf(gates.some(({ available }) => !available)).each(["rqlite", "etcd"])(
   "every credential of %s changes under load, and the guide leads back from an expiry and a lockout",
   async (engine) => {
     const platform = await startPlatform(engine)
     const { accepted, read, run, says, type } = platform
-    const isWell = () => says("coterie status", /^(?![^]*(certificate|password|has changed|FAILED))/)
+    const isWell = () => says("coterie status", allWell)
     await run(writer, ...blocksOf("Renew certificates"))
     await replaceCa(platform)
     if (engine === "rqlite") await changeUsers(platform)
