@@ -33,6 +33,12 @@ const rangesPerShare = 2000
  */
 const cheapRangesPerNode = 8
 
+/**
+ * Beyond this many ranges for each node, those that a balance adds cost their square. At a fixed price, a plan would scatter hundreds of
+ * shards to save some moves, or for the last percent of balance.
+ */
+const usualRangesPerNode = 20
+
 /** How the search came to its layout. */
 export interface Searched {
   /** The layout before anything moved. */
@@ -170,8 +176,11 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
 const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean): number => {
   const { cost, home, load, nodes, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
-  const added = countRanges(home) - countRanges(start)
-  const ranges = isBalancing ? added : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
+  const [before, after] = [countRanges(start), countRanges(home)]
+  const added = after - before
+  const ranges = isBalancing
+    ? added + Math.max(0, after - Math.max(before, usualRangesPerNode * nodes)) ** 2 / nodes
+    : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
   const moves = home.reduce(
     (sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)),
     0

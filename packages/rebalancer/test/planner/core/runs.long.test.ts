@@ -67,6 +67,11 @@ describe("a planner that prefers runs", () => {
       12
     ],
     [
+      "relieves a node with hundreds of scattered busy slots",
+      cluster((slot, owner) => [slot % 7 === 0 ? (owner === "a" ? 3 : 1) * noise(slot, 1) : 0, 5]),
+      80
+    ],
+    [
       "exchanges slots between a busy node and a full one",
       cluster((slot, owner) => even(slot).map((load, d) => (owner === "ab".charAt(d) ? 20 * load : load))),
       40
