@@ -16,7 +16,7 @@ it.each([
 ])(
   "a command says of an agent's certificate: %s",
   async (words, { host = "127.0.0.1", isForeign = false, period }) => {
-    const [{ ca, issue }, file] = [await makeCa(), `${await forTest(temporaryFolder)}/ca.pem`]
+    const [{ ca, issue }, file] = [await makeCa(), `${String(await forTest(temporaryFolder))}/ca.pem`]
     writeFileSync(file, isForeign ? (await makeCa()).ca : ca)
     const server = createServer(await issue("n1", period))
     await once(server.listen(0, host), "listening")

@@ -2,7 +2,7 @@
 import { type KeyObject, X509Certificate } from "node:crypto"
 import { join } from "node:path"
 
-import { Clock, Effect } from "effect"
+import { Clock, DateTime, Effect } from "effect"
 
 import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { certificatesIn, privateKeyIn } from "../../../runtime/credentials/certificates.ts"
@@ -13,11 +13,13 @@ import { type Ca, type Holder, holderNamed, newKey, sign, signCa, withHosts } fr
 
 const hourMillis = 3_600_000
 
+const dateAt = (millis: number) => DateTime.toDateUtc(DateTime.makeUnsafe(millis))
+
 /** It begins an hour ago, because another machine's clock may be behind. */
 const periodOf = (days: number, latestMillis = Infinity) =>
   Effect.map(Clock.currentTimeMillis, (now) => ({
-    notBefore: new Date(now - hourMillis),
-    notAfter: new Date(Math.min(now + days * 24 * hourMillis, latestMillis))
+    notBefore: dateAt(now - hourMillis),
+    notAfter: dateAt(Math.min(now + days * 24 * hourMillis, latestMillis))
   }))
 
 export const keyFile = (path: string, key: KeyObject): NewFile => ({

@@ -90,7 +90,7 @@ export const sign = async (ca: Ca, holder: Holder, key: KeyObject, period: Perio
   const [issuer, publicKey] = [new x509.X509Certificate(ca.certificate.raw), publicPart(key)]
   const issuerId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage
-  const encipherment = key.asymmetricKeyType === "rsa" ? x509.KeyUsageFlags.keyEncipherment : 0
+  const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags
   const certificate = await x509.X509CertificateGenerator.create({
     ...period,
     ...signerOf(ca.key),
@@ -99,7 +99,10 @@ export const sign = async (ca: Ca, holder: Holder, key: KeyObject, period: Perio
     publicKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature | encipherment, true),
+      new x509.KeyUsagesExtension(
+        key.asymmetricKeyType === "rsa" ? digitalSignature | keyEncipherment : digitalSignature,
+        true
+      ),
       new x509.ExtendedKeyUsageExtension(
         hostsOf(holder).length === 0 ? [clientAuth] : [serverAuth, clientAuth]
       ),
