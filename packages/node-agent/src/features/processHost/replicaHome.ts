@@ -90,22 +90,23 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
       const { member = { role: "voter", peers: [] } } = record
       const replica = placed(profile.flags)
       const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
-      const files = startFiles(engine, directory, profile.flags)
-      const filesHash = yield* Effect.andThen(files.requireAll, files.hash)
-      return yield* spawn(profile.program, args, {
-        url: replica.url,
-        filesHash,
-        ...versionsAfter(record, profile)
-      })
+      const versions = yield* versionsAfter(record, profile, startFiles(engine, directory, profile.flags))
+      return yield* spawn(profile.program, args, { url: replica.url, ...versions })
     })
   }
 }
 
-const versionsAfter = (before: ReplicaRecord, { engineVersion, version }: Runnable) => ({
-  profileVersion: version,
-  engineVersion,
-  upgradedFrom: engineVersion === before.engineVersion ? before.upgradedFrom : before.engineVersion
-})
+const versionsAfter = (
+  before: ReplicaRecord,
+  { engineVersion, version }: Runnable,
+  files: ReturnType<typeof startFiles>
+) =>
+  Effect.map(Effect.andThen(files.requireAll, files.hash), (filesHash) => ({
+    filesHash,
+    profileVersion: version,
+    engineVersion,
+    upgradedFrom: engineVersion === before.engineVersion ? before.upgradedFrom : before.engineVersion
+  }))
 
 /** The replica as it would start with these flags, which decide the scheme of its URL. */
 const placedWith = (
