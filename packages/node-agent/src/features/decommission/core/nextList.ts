@@ -14,6 +14,8 @@ export interface ListChanges extends VoterChanges {
   readonly living: ReadonlyArray<string>
   /** A voter that loses its vote to a spare, and stays a peer. */
   readonly failed?: string | undefined
+  /** An agent that gets a vote beyond the wanted number, until another voter has gone. */
+  readonly extra?: string | undefined
   /** The agents fill vacancies by themselves. */
   readonly movesVotes?: boolean | undefined
 }
@@ -53,11 +55,11 @@ const formerVoters = (list: AgentList, { leaving }: ListChanges): ReadonlyArray<
 
 /** Spares and former voters only fill vacancies. */
 const voterChanges = (list: AgentList, changes: ListChanges): VoterChanges => {
-  const { failed, leaving, reports } = changes
+  const { extra, failed, leaving, reports } = changes
   const former = formerVoters(list, changes)
   const eligible = [...reports].filter(
     ([id, { isSpare = false }]) =>
-      hasVacancy(list) || voterIds(list).includes(id) || !(isSpare || former.includes(id))
+      hasVacancy(list) || id === extra || voterIds(list).includes(id) || !(isSpare || former.includes(id))
   )
   return {
     ...changes,
@@ -79,11 +81,15 @@ const movedAfter = (
   const removed = voterIds(list).filter(isOut)
   const ordered = removed.filter((id) => changes.leaving.some((one) => one.id === id))
   // A voter with a new state directory goes in order to be added again. It may die before that, or another vote may move.
-  const returns = removed.some((id) => !ordered.includes(id) && changes.reports.get(id)?.folder !== undefined)
+  const returns = removed.some((id) => {
+    const report = changes.reports.get(id)
+    return !ordered.includes(id) && (report?.folder !== undefined || report?.votes === false)
+  })
   const leavesVacancy = changes.failed !== undefined || (returns && changes.movesVotes === true)
   if (list.moved === undefined && !leavesVacancy) return undefined
+  const wanted = (list.moved?.wanted ?? list.voters.length) - ordered.length
   return {
-    wanted: Math.max(voters.length, (list.moved?.wanted ?? list.voters.length) - ordered.length),
+    wanted: changes.extra === undefined ? Math.max(voters.length, wanted) : wanted,
     former: [
       ...formerVoters(list, changes).filter(isOut),
       ...removed.filter((id) => !ordered.includes(id))

@@ -25,6 +25,7 @@ const candidacyCall = PeerCall.make({
     votes: Schema.Boolean,
     /** Whether it would move votes and replicas as the leader. */
     isWilling: Schema.Boolean,
+    isSpare: Schema.optional(Schema.Boolean),
     unwritableMillis: Schema.optional(Schema.Finite)
   }),
   timeout: "2 seconds"
@@ -59,7 +60,12 @@ export const serveCandidacy = Effect.fnUntraced(function* (first: Config) {
     const failure = yield* stateDisks?.ownFailure ?? Effect.undefined
     // An agent that is starting may not serve its copy of the registry yet.
     const isWilling = replaceAfterMillis() !== undefined && (yield* health.startup) === undefined
-    return { votes: agents.current().votes, isWilling, unwritableMillis: failure?.forMillis }
+    return {
+      votes: agents.current().votes,
+      isWilling,
+      isSpare: agents.isSpare(),
+      unwritableMillis: failure?.forMillis
+    }
   })
   yield* candidacyCall.serve(calls, () => own)
   yield* appointCall.serve(calls, () => Effect.mapError(agents.becomeSpare, ({ message }) => message))

@@ -1,9 +1,10 @@
-/** On a platform, the agents' leader watches the voters, and gives the vote of one that has failed to a spare. */
+/** On a platform, the agents' leader watches the voters, and gives the vote of one that has failed to a spare. It also spreads such votes over the zones again. */
 import type { Election } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { hasVacancy, voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { crowdedZone } from "../../../core/crowdedZone.ts"
+import { type AgentList, hasVacancy, voterIds } from "../../../runtime/agents/core/ownList.ts"
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { gather } from "../../../runtime/peers/gather.ts"
@@ -20,6 +21,7 @@ export type VoteMover = ReturnType<typeof makeVoteMover>
 
 export const makeVoteMover = (store: OperationStore, election: Election["Service"], candidacy: Candidacy) => {
   let failingSince = new Map<string, number>()
+  let upSince = new Map<string, number>()
   let obstacle: VoteObstacle | undefined
   let nextPollMillis = -Infinity
   const pollMillis = () => {
@@ -28,6 +30,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
   }
   const forget = () => {
     failingSince = new Map()
+    upSince = new Map()
     obstacle = undefined
   }
   const nextStep = Effect.fnUntraced(function* (replaceAfterMillis: number) {
@@ -35,18 +38,16 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
     const failures = yield* failuresOf(voterIds(list), candidacy)
     const now = yield* monotonicMillis
     failingSince = new Map(failures.map(({ forMillis, id }) => [id, failingSince.get(id) ?? now - forMillis]))
-    const overdue = [...failingSince].flatMap(([id, since]) =>
-      now - since >= replaceAfterMillis ? [id] : []
-    )
-    if (overdue.length === 0 && !hasVacancy(list)) return undefined
-    const failing = [...failingSince.keys()]
-    return nextVoteStep({
-      leader: election.self,
-      list,
-      failing,
-      overdue,
-      ...(yield* survey(store, candidacy))
-    })
+    upSince = new Map((yield* livingMembers).map((id) => [id, upSince.get(id) ?? now]))
+    const lasting = (all: typeof upSince) =>
+      [...all].flatMap(([id, since]) => (now - since >= replaceAfterMillis ? id : []))
+    const times = {
+      failing: [...failingSince.keys()],
+      overdue: lasting(failingSince),
+      steady: lasting(upSince)
+    }
+    if (times.overdue.length === 0 && (yield* isAsWanted(list))) return undefined
+    return nextVoteStep({ leader: election.self, list, ...times, ...(yield* survey(store, candidacy)) })
   })
   return {
     /** Takes the next step, if there is one, and returns whether there was. */
@@ -73,6 +74,19 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
   }
 }
 
+/** Whether the voters are as many as wanted, and as well spread as before any move. It asks nobody. */
+const isAsWanted = Effect.fnUntraced(function* (list: AgentList) {
+  if (list.moved === undefined) return true
+  const zones = new Map(
+    (yield* (yield* Membership).members).map(({ id, metadata }) => [id, metadata["zone"]])
+  )
+  const crowded = crowdedZone(
+    voterIds(list).map((id) => zones.get(id)),
+    [...zones.values()]
+  )
+  return list.voters.length === list.moved.wanted && crowded === undefined
+})
+
 /** The voters that are dead, cannot write, or have lost their state directory. `forMillis` is 0 unless the voter knows better. */
 const failuresOf = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, { ask }: Candidacy) {
   const living = yield* livingMembers
@@ -94,10 +108,15 @@ const survey = Effect.fnUntraced(function* (store: OperationStore, { ask }: Cand
   const members = new Map((yield* (yield* Membership).members).map((member) => [member.id, member]))
   const { drained, paused } = yield* (yield* Overrides).latest()
   const operations = yield* store.read
-  const candidates = answers.map(({ agent: id, value: { isWilling, unwritableMillis } }) => {
+  const candidates = answers.map(({ agent: id, value: { isSpare, isWilling, unwritableMillis } }) => {
     const metadata = members.get(id)?.metadata ?? {}
     const isDrained = drained.includes(id) || isDraining({ metadata })
-    return { id, zone: metadata["zone"], isFit: isWilling && unwritableMillis === undefined && !isDrained }
+    return {
+      id,
+      zone: metadata["zone"],
+      isSpare,
+      isFit: isWilling && unwritableMillis === undefined && !isDrained
+    }
   })
   const busy = [
     ...namesInTurn(yield* store.restart.read),
@@ -109,25 +128,29 @@ const survey = Effect.fnUntraced(function* (store: OperationStore, { ask }: Cand
 
 /** Undefined unless the spare has stored its appointment. Failing voters are not asked, so they don't count towards the new majority. */
 const changesFor = Effect.fnUntraced(function* (
-  { spare, voter }: { readonly spare: string; readonly voter: string | undefined },
+  { spare, voter }: Readonly<Record<"spare" | "voter", string | undefined>>,
   failing: ReadonlyArray<string>,
   { appoint }: Candidacy
 ) {
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
-  if (exchange === undefined || !(yield* Effect.isSuccess(appoint(spare)))) return undefined
+  const spares = spare === undefined ? [] : [spare]
+  if (exchange === undefined || !(yield* Effect.isSuccess(Effect.forEach(spares, appoint)))) return undefined
   const { list } = agents.current()
-  const asked = [...voterIds(list).filter((id) => !failing.includes(id)), spare]
+  const asked = [...voterIds(list).filter((id) => !failing.includes(id)), ...spares]
   const { answers } = yield* gather(asked, (agent) => exchange.reportOf(agent))
   const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
-  if (!reports.has(spare)) return undefined
-  const isPeer = list.peers.some(({ id }) => id === spare)
+  if (!spares.every((id) => reports.has(id))) return undefined
+  const extra = voter === undefined && !hasVacancy(list) ? spare : undefined
   return {
     leader: agents.part.self,
     reports,
     failed: voter,
+    extra,
     leaving: [],
-    newcomers: isPeer ? [] : [{ id: spare, address: reports.get(spare)?.address }],
+    newcomers: spares
+      .filter((id) => !list.peers.some((peer) => peer.id === id))
+      .map((id) => ({ id, address: reports.get(id)?.address })),
     living: [],
-    votersMax: list.moved?.wanted ?? list.voters.length
+    votersMax: (list.moved?.wanted ?? list.voters.length) + Number(extra !== undefined)
   } satisfies ListChanges
 })

@@ -69,6 +69,10 @@ export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters
 
 export const hasVacancy = ({ moved, voters }: AgentList): boolean => voters.length < (moved?.wanted ?? 0)
 
+/** A vote that returns to its zone is added before another is removed. */
+export const hasSurplus = ({ moved, voters }: AgentList): boolean =>
+  voters.length > (moved?.wanted ?? Infinity)
+
 export const isFormerVoter = ({ moved }: AgentList, id: string): boolean =>
   moved?.former.includes(id) === true
 

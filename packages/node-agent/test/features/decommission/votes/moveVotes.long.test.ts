@@ -11,10 +11,16 @@ import { makeFleet, quickly, three, until } from "../../replicas/fleet.ts"
 /** Votes move only where this key is set. */
 const hostKey = defineFeature({ name: "hostKey", config: { replicas: { host: Schema.String } } })
 
-const platformOf = Effect.fnUntraced(function* (ids: string[], sections = {}, replaceAfter = "5s") {
+const platformOf = Effect.fnUntraced(function* (
+  ids: string[],
+  sections = {},
+  replaceAfter = "5s",
+  zones = {}
+) {
   const fleet = yield* makeFleet("learner", { host: "memory", replaceAfter }, true, three)
   fleet.state.profiles = {}
-  const start = (id, own = sections) => fleet.startAs(id, {}, [hostKey], own)
+  const start = (id, own = sections) =>
+    fleet.startAs(id, id in zones ? { zone: zones[id] } : {}, [hostKey], own)
   yield* Effect.forEach(ids, (id) => start(id), { concurrency: 5 })
   yield* fleet.says("status", new RegExp(`on ${ids.length} nodes`))
   const election = (at) => Effect.map(fleet.request("/v1/status", { at }), (status) => status.election)
@@ -114,5 +120,18 @@ it.effect("no vote moves with decommission.moveVotes: false", () =>
     })
     yield* stop("n3")
     assert.deepStrictEqual((yield* Effect.delay(election("n4"), "20 seconds")).voters, three)
+  }).pipe(quickly)
+)
+
+it.effect("a vote returns to its zone, and the agents then survive the loss of another", () =>
+  Effect.gen(function* () {
+    const zones = { n1: "a", n2: "b", n3: "c", n4: "b" }
+    const { election, start, stop, vote } = yield* platformOf([...three, "n4"], {}, "5s", zones)
+    yield* stop("n3")
+    yield* vote("n1", "n2", "n4")
+    yield* start("n3")
+    yield* until(election("n1"), ({ voters }) => voters.length === 3 && !voters.includes("n4"))
+    yield* Effect.forEach(["n2", "n4"], stop)
+    yield* Effect.delay(vote(...three), "10 seconds")
   }).pipe(quickly)
 )

@@ -16,7 +16,24 @@ const facts = {
 }
 const vacancy = { list: listOf(["a", "b", "c", "d"], { wanted: 5, former: [] }) }
 
+const moved = { wanted: 3, former: ["e"] }
+const crowded = {
+  list: listOf(["a", "b", "d"], moved),
+  failing: [],
+  overdue: [],
+  steady: ["e"],
+  candidates: [...fit({ a: "x", b: "y", e: "z" }), { id: "d", zone: "x", isFit: true, isSpare: true }]
+}
+const surplus = { ...crowded, list: listOf(["a", "b", "d", "e"], moved) }
+
 it.each([
+  ["returns to its zone by an addition", crowded, { voter: undefined, spare: "e" }],
+  ["returns only to a machine that has stayed up", { ...crowded, steady: [] }, { _tag: "None" }],
+  ["returns only while all voters work", { ...crowded, failing: ["b"] }, { _tag: "None" }],
+  ["stays where an operator has put it", { ...crowded, candidates: facts.candidates }, { _tag: "None" }],
+  ["that is surplus leaves the crowded zone", surplus, { voter: "d", spare: undefined }],
+  ["that is surplus is not the leader's", { ...surplus, leader: "d" }, { voter: "a" }],
+  ["that is surplus is a failed voter's", { ...surplus, failing: ["b"] }, { voter: "b" }],
   ["goes to the zone without a voter", {}, { _tag: "Move", voter: "c", spare: "e" }],
   ["passes over a spare in its turn", { busy: ["e"] }, { spare: "d" }],
   ["stays before replaceAfter", { overdue: [] }, { _tag: "None" }],
