@@ -46,6 +46,11 @@ const down = (listed = {}) =>
   })
 const lacking = (settings) =>
   round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
+const zoned = Object.entries({ a: "x", b: "x", c: "y", d: "z" }).map(([id, zone]) => [
+  id,
+  { id, zone, state: "up" }
+])
+const inZones = (agentVoters) => round({}, { agentVoters }, {}, { entries: new Map(), nodes: new Map(zoned) })
 const scheduled = { x: { group: "g", everyMs: 1000, since: 0, problem: "no room" } }
 const withoutBackups = round(
   { registered: { id: "x" } },
@@ -218,6 +223,13 @@ export const agentCases = [
     "a-1: SIGKILL"
   ],
   ["replicas.backupUnchecked", withoutBackups, "on a is unchecked (g: no time)"],
+  [
+    "replicas.diskFull",
+    round({}, {}, { disk: { totalBytes: 100, freeBytes: 4 } }, { entries: new Map() }),
+    "on a is more than 95 % full"
+  ],
+  ["replicas.weakAgentVoters", inZones(["a", "b"]), "the loss of one machine"],
+  ["replicas.weakAgentVoters", inZones(["a", "b", "c"]), "the loss of zone x"],
   ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
   ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
   ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],

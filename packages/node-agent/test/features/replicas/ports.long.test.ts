@@ -192,3 +192,16 @@ it.effect("at rest, the ports cost a node one report for each poll", () =>
     assert.closeTo(reports, 20, 10)
   }).pipe(quickly)
 )
+
+it.effect("a deleted group's port stays taken while a silent node may serve it", () =>
+  Effect.gen(function* () {
+    const { run, says, start, stop } = yield* platform(three, four)
+    yield* run("group create a --port 40000")
+    yield* start("n4")
+    yield* stop("n3")
+    yield* says("group delete a --yes", /^0/)
+    yield* says("group create a --port 40000 --detach", /the deleted group a, until n3 returns/)
+    yield* start("n3")
+    yield* says("group create a --port 40000 --detach", /^0/)
+  }).pipe(quickly)
+)

@@ -106,7 +106,8 @@ const discardCommand = Command.make(
   "discard",
   {
     group,
-    node,
+    node: node.pipe(Argument.optional, Argument.map(Option.getOrUndefined)),
+    old: onOff("old", "Instead of one replica, give up all that a restore or recovery has left behind"),
     ...consent
   },
   (wanted) => asking(givingUp, ({ discard }) => discard(wanted))
@@ -114,7 +115,10 @@ const discardCommand = Command.make(
   withHelp({
     description: "Give one node's replica up; a voter is rebuilt before its data is deleted",
     uses: changeFlags,
-    examples: { "coterie group discard t2 n3": "Rebuild the damaged replica of t2 on n3" }
+    examples: {
+      "coterie group discard t2 n3": "Rebuild the damaged replica of t2 on n3",
+      "coterie group discard t2 --old": "Give up the data from before a restore"
+    }
   })
 )
 

@@ -106,14 +106,33 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   )
 }, Effect.scoped)
 
-export const discard = ({ node, ...params }: Consent & { readonly node: string }) =>
-  confirmChange(
-    params,
-    (how) =>
-      ask(
-        ReplicasApi,
-        ({ replicas }) => replicas.discard({ params, payload: { ...how, node } }),
-        changePatience
-      ),
-    recorded(params)
+const sendDiscard = (group: string, node: string, how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) =>
+  ask(
+    ReplicasApi,
+    ({ replicas }) => replicas.discard({ params: { group }, payload: { ...how, node } }),
+    changePatience
   )
+
+export const discard = Effect.fnUntraced(function* ({
+  node,
+  old,
+  ...params
+}: Consent & { readonly node: string | undefined; readonly old: boolean }) {
+  const { group } = params
+  if (old === (node !== undefined)) return yield* usageError("give either a node, or --old")
+  if (node !== undefined)
+    return yield* confirmChange(params, (how) => sendDiscard(group, node, how), recorded(params))
+  yield* pollRecord(group)
+  const { groups } = yield* ask(ReplicasApi, ({ replicas }) => replicas.replicas())
+  const all = groups.find((one) => one.group === group)?.replicas.filter(({ isOld }) => isOld === true) ?? []
+  const send = Effect.fnUntraced(function* (how: Pick<ReplicaRequest, "dryRun" | "id">) {
+    const reports = yield* Effect.forEach(all, ({ name }) =>
+      sendDiscard(group, name, { ...how, replica: name })
+    )
+    const none = `no responding node has an old replica of group ${group}`
+    const sentences = all.length === 0 ? [none] : reports.flatMap((one) => one.sentences)
+    const isDone = reports.every((one) => one.isDone)
+    return { schema: "group-change/v1" as const, group, id: reports[0]?.id, isDone, sentences }
+  })
+  yield* confirmChange(params, send, recorded(params))
+})

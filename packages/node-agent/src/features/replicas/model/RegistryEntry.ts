@@ -32,6 +32,8 @@ const Tombstone = Schema.Struct({
   nodes: Names,
   /** The nodes of the voters. Until a majority of them has obeyed, the rest could still serve. */
   voters: Names,
+  /** The port at which those nodes may still serve it. */
+  port: Schema.optional(Schema.Natural),
   /** No operator has asked for it: a founding was given up. The registry may be out of date, so this spares a replica that has been ready. */
   isAbandoned: Schema.optional(Schema.Boolean)
 })

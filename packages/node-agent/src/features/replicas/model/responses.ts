@@ -77,7 +77,9 @@ export const Overview = Schema.Struct({
           health: Schema.optional(ReplicaHealth),
           url: Text,
           /** Why Coterie neither trusts nor deletes it. */
-          kept: Text
+          kept: Text,
+          /** A restore or recovery has left it behind. */
+          isOld: Schema.optional(Schema.Boolean)
         })
       )
     })

@@ -40,7 +40,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
 /** A leftover of a group that the registry does not know can be deleted too. */
 const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapshot) => {
   const reported = status.replicas.flatMap(({ spec }) => spec?.id ?? [])
-  const { earlier, founding, id = reported.toSorted()[0] } = group ?? {}
+  const { earlier, founding, port, id = reported.toSorted()[0] } = group ?? {}
   const voters = ((status.identity ?? status.latestIdentity)?.voters ?? []).flatMap(
     (one) => nodeOfMember(one, cluster.nodes) ?? []
   )
@@ -48,6 +48,7 @@ const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapsho
   const unknown = voters.length === 0 && founding === undefined
   const silent = [...cluster.nodes.values()].flatMap((node) => (unknown && !responds(node) ? [node.id] : []))
   const tombstone = {
+    port,
     ids: union(id === undefined ? [] : [id], earlier?.ids ?? [], reported),
     nodes: union(holdersOf(status, cluster), earlier?.nodes ?? [], founding ? [founding.node] : [], silent),
     voters: founding === undefined ? union(voters, silent) : []

@@ -38,10 +38,17 @@ export const survivorOn = Effect.fnUntraced(function* (request: ReplicaRequest, 
   return yield* refuse(`${from} has the replicas ${names} of group ${group}; give a replica's name instead`)
 })
 
-/** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared. */
-const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes }: GroupTools) {
+/** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared, so all have the id of `like`, or else the latest. */
+const byRecency = Effect.fnUntraced(function* (
+  snapshot: GroupSnapshot,
+  { nodes }: GroupTools,
+  like?: string
+) {
   const { conflicts, registered, group } = snapshot.status
-  const current = preferring(candidatesIn(snapshot), (replica) => !isOutsider(replica, registered))
+  const [all, ids] = [candidatesIn(snapshot), [...(registered?.earlier?.ids ?? []), registered?.id]]
+  const rankOf = ({ name, spec }: ReportedReplica) => (name === like ? ids.length : ids.indexOf(spec?.id))
+  const [first] = all.toSorted((one, other) => rankOf(other) - rankOf(one))
+  const current = all.filter(({ spec }) => spec?.id === first?.spec?.id)
   const members = preferring(current, ({ name }) => !conflicts.has(name))
   const read = ({ name, node }: ReportedReplica) =>
     Effect.match(nodes.lastEntry(node, { group, name }), {
@@ -63,7 +70,7 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
   tools: GroupTools
 ) {
   const { group } = snapshot.status
-  const logs = yield* byRecency(snapshot, tools)
+  const logs = yield* byRecency(snapshot, tools, survivor)
   const [best, own] = [logs[0], logs.find(({ name }) => name === survivor)]
   const isBehind = best && own && (best.term > own.term || best.index > own.index)
   return [

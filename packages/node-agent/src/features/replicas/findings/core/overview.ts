@@ -3,7 +3,7 @@ import { backupStateOf } from "../../backups/core/backupState.ts"
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
-import { isKept } from "../../state/core/classifyReplica.ts"
+import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
@@ -93,7 +93,8 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
           role: strays.includes(replica) ? roleOfStray(replica, group) : "new",
           isUp,
           url,
-          kept: keptOf(name)
+          kept: keptOf(name),
+          ...(reasonOf(group.states.get(name))?._tag === "voided" && { isOld: true })
         } as const
       })
     ]

@@ -9,6 +9,7 @@ import { groupState, type GroupStatus, workingVoters } from "../../state/core/gr
 import { backupRules } from "./backupRules.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { healthRules } from "./healthRules.ts"
+import { marginRules } from "./marginRules.ts"
 import { obstacleOf } from "./overview.ts"
 import { portRules } from "./portRules.ts"
 import { registryRules } from "./registryRules.ts"
@@ -266,6 +267,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   cannotDefragment,
   outdated,
   deadAgentVoter,
+  ...marginRules,
   modesDiffer,
   unmanaged,
   foreignMember

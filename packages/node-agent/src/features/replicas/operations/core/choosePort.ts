@@ -5,6 +5,7 @@ import { keepsMajority } from "../../model/core/identity.ts"
 import type { ClusterStatus } from "../../scheduler/core/Round.ts"
 import { type ClusterState, responds } from "../../state/core/ClusterState.ts"
 import { type GroupStatus, groupStatusOf } from "../../state/core/groupStatus.ts"
+import { awaitedBy, hasLeftForGood, holdersOf } from "../../state/core/tombstones.ts"
 
 const livingNodes = ({ nodes }: ClusterState) =>
   [...nodes.values()].filter(({ isListed, state }) => isListed && state !== "dead")
@@ -28,9 +29,9 @@ export const whyNoPorts = (
 export const portHolders = (
   group: string,
   claimed: ReadonlyArray<readonly [string, number]>,
-  { nodes }: ClusterState
+  cluster: ClusterState
 ): ReadonlyMap<number, string> => {
-  const holders = new Map<number, string>()
+  const [{ nodes }, holders] = [cluster, new Map(portsOfDeleted(cluster))]
   for (const { forwarder, id } of nodes.values())
     for (const port of forwarder?.agentPorts ?? []) holders.set(port, `the agent on ${id}`)
   const reports = [...nodes.values()].flatMap(({ groupReports }) => Array.from(groupReports.values()))
@@ -45,13 +46,23 @@ export const portHolders = (
   return holders
 }
 
+/** A node that has missed a deletion still serves the old data, even to the clients of a new group of that name. */
+const portsOfDeleted = (cluster: ClusterState) =>
+  [...(cluster.entries ?? [])].flatMap(([group, { deletions = [] }]) =>
+    deletions.flatMap((tombstone) => {
+      const node = awaitedBy(tombstone, group, cluster).find((id) => !responds(cluster.nodes.get(id)))
+      const holder = `the deleted group ${group}, until ${node} returns or is decommissioned`
+      return node === undefined || tombstone.port === undefined ? [] : [[tombstone.port, holder] as const]
+    })
+  )
+
 /** A node that has missed a change of another group's port still serves that group at the old port, and clients would write to the wrong one. */
 export const whyNotFreedYet = (group: string, cluster: ClusterState): string | undefined => {
   for (const [other, entry] of cluster.entries ?? []) {
     if (other === group || (entry.group?.revision ?? 0) === 0) continue
-    const node = groupStatusOf(other, cluster).voters.find(
-      (one) => one.node !== undefined && !responds(cluster.nodes.get(one.node))
-    )?.node
+    const node = holdersOf(groupStatusOf(other, cluster), cluster).find(
+      (id) => !responds(cluster.nodes.get(id)) && !hasLeftForGood(id, cluster)
+    )
     if (node !== undefined) return `${node} does not respond, and may still serve group ${other} there`
   }
   return undefined

@@ -1,4 +1,5 @@
 /** Decides whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
+import { isKept } from "../../state/core/classifyReplica.ts"
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
@@ -6,12 +7,15 @@ import { excessOf } from "../../state/core/hostFaults.ts"
 /** A node gets a replica only if its disk is then at most this full. */
 const takeUpTo = 0.9
 
-/** A new replica grows as large as the group's largest. 0 if no host reports a size. */
-export const sizeOf = ({ replicas }: GroupStatus): number =>
-  Math.max(0, ...replicas.map(({ sizeBytes = 0 }) => sizeBytes))
+/** A replica that only keeps old data neither moves nor says how large its group is. */
+const inUse = ({ replicas, states }: GroupStatus) => replicas.filter(({ name }) => !isKept(states.get(name)))
 
-const sizeOn = ({ replicas }: GroupStatus, node: string): number =>
-  Math.max(0, ...replicas.flatMap((replica) => (replica.node === node ? (replica.sizeBytes ?? 0) : [])))
+/** A new replica grows as large as the group's largest. 0 if no host reports a size. */
+export const sizeOf = (group: GroupStatus): number =>
+  Math.max(0, ...inUse(group).map(({ sizeBytes = 0 }) => sizeBytes))
+
+const sizeOn = (group: GroupStatus, node: string): number =>
+  Math.max(0, ...inUse(group).flatMap((replica) => (replica.node === node ? (replica.sizeBytes ?? 0) : [])))
 
 /** A move that is running, or whose first step is. */
 export interface OpenMove {
@@ -49,7 +53,12 @@ export const groupToShed = (
 ): GroupStatus | undefined => {
   const [{ id, state }, excess] = [node, excessOf(node)]
   if (excess <= 0 || state !== "up") return undefined
-  if (groups.some(({ strays }) => strays.some((one) => one.node === id))) return undefined
+  if (
+    groups.some(({ states, strays }) =>
+      strays.some((one) => one.node === id && !isKept(states.get(one.name)))
+    )
+  )
+    return undefined
   const smallestFirst = groups
     .filter((group) => group.voters.some((one) => one.node === id) && sizeOf(group) > 0 && mayGo(group))
     .toSorted((one, other) => sizeOn(one, id) - sizeOn(other, id))

@@ -45,12 +45,14 @@ export const holdersOf = ({ latestIdentity, replicas }: GroupStatus, { nodes }: 
   )
 }
 
+/** A group remembers its former nodes for longer than the agents remember their decommissions. */
+export const hasLeftForGood = (node: string, cluster: ClusterState): boolean =>
+  isGivenUp(node, cluster) || cluster.nodes.get(node)?.isTakenOut === true
+
 /** The nodes that have neither obeyed the deletion nor left for good. */
 export const awaitedBy = (tombstone: Tombstone, group: string, cluster: ClusterState) => {
   const { nodes } = cluster
-  // A group remembers its former nodes for longer than the agents remember their decommissions.
-  const hasLeft = (id: string) => isGivenUp(id, cluster) || nodes.get(id)?.isTakenOut === true
-  const mayHold = (id: string) => nodes.get(id)?.state !== "up" && !hasLeft(id)
+  const mayHold = (id: string) => nodes.get(id)?.state !== "up" && !hasLeftForGood(id, cluster)
   const holders = [...nodes.values()].filter(({ deleting }) => deleting?.has(group) === true)
   return union(
     tombstone.nodes.filter(mayHold),

@@ -1,0 +1,55 @@
+/** These rules report a platform that works now, but may not survive the next failure. They apply only where the agents keep the registry. */
+import { type Rule, rule } from "@coterie/election/rules"
+
+import { crowdedZone } from "../../../../core/crowdedZone.ts"
+import type { Round } from "../../scheduler/core/Round.ts"
+import { responds } from "../../state/core/ClusterState.ts"
+import { excessOf } from "../../state/core/hostFaults.ts"
+
+const machinesIn = ({ cluster: { entries, nodes } }: Round) =>
+  entries === undefined ? [] : [...nodes.values()].filter(responds)
+
+const diskFull = rule({
+  code: "replicas.diskFull",
+  level: "problem",
+  atStop: "tolerated",
+  detect: (round: Round) =>
+    machinesIn(round)
+      .filter((node) => excessOf(node) > 0)
+      .map(({ id }) => ({ members: [], subject: id })),
+  summary: ({ subject }) => `the replicas' disk on ${subject} is more than 95 % full`,
+  remedy: "free some space, or add a machine that can take its replicas",
+  page: {
+    meaning:
+      "The replicas on a node may soon be unable to write. The agents move them away, if another node has room.",
+    seen: "The node's host measures the disk of `replicas.host.directory`.",
+    remedy:
+      "Free some space, or add a machine. `coterie group discard GROUP --old` gives up the old replicas of a restore."
+  }
+})
+
+const weakVoters = rule({
+  code: "replicas.weakAgentVoters",
+  level: "note",
+  detect: (round: Round) => {
+    const [{ agentVoters, cluster }, machines] = [round, machinesIn(round)]
+    const zone = crowdedZone(
+      agentVoters.map((id) => cluster.nodes.get(id)?.zone),
+      machines.map((one) => one.zone)
+    )
+    const areTooFew = agentVoters.length < 3 && machines.length >= 3
+    return areTooFew || zone !== undefined ? [{ members: [], zone: areTooFew ? undefined : zone }] : []
+  },
+  summary: ({ zone }, { agentVoters }) =>
+    `the agents' voters (${agentVoters.toSorted().join(", ")}) would not survive the loss of ${zone === undefined ? "one machine" : `zone ${zone}`}`,
+  remedy: ({ zone }) => (zone === undefined ? "give three machines a vote" : "move a vote to another zone"),
+  page: {
+    meaning:
+      "One failure can leave the agents without a coordinator. The groups would keep running, but none would be repaired.",
+    seen: "The agents have fewer than three voters. Or the machines are in at least three zones, and one zone has half of the votes or more.",
+    remedy:
+      "Change `election.voters` on every agent, by one voter at a time. A vote that the agents have moved returns to its zone by itself, after `replicas.replaceAfter`."
+  }
+})
+
+export const marginRules: ReadonlyArray<Rule<Round>> = [diskFull, weakVoters]
