@@ -58,7 +58,7 @@ export const slowCommands = (rows: ReadonlyArray<CommandRow>): ReadonlyArray<str
     .filter(({ medianMillis, nodeMillis }) => medianMillis >= nodeMillis * timesNodeMax)
     .map(
       ({ command, medianMillis, nodeMillis }) =>
-        `coterie ${command}: ${medianMillis.toFixed(0)} ms, less than ${(nodeMillis * timesNodeMax).toFixed(0)}`
+        `coterie ${command}: ${medianMillis.toFixed(0)} ms, against a limit of ${(nodeMillis * timesNodeMax).toFixed(0)}`
     )
 
 /** The rows for people. */

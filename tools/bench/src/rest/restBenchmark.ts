@@ -168,10 +168,10 @@ export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string
   rows.flatMap(({ cpuPercent, residentBytes, what }) => [
     ...(residentBytes < residentBytesMax
       ? []
-      : [`${what}: ${(residentBytes / 1e6).toFixed(0)} MB, less than ${residentBytesMax / 1e6}`]),
+      : [`${what}: ${(residentBytes / 1e6).toFixed(0)} MB, against a limit of ${residentBytesMax / 1e6}`]),
     ...(cpuPercent < cpuPercentMax
       ? []
-      : [`${what}: ${cpuPercent.toFixed(2)} % of a core, less than ${cpuPercentMax}`])
+      : [`${what}: ${cpuPercent.toFixed(2)} % of a core, against a limit of ${cpuPercentMax}`])
   ])
 
 /** The rows for people. */

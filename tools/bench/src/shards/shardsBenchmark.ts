@@ -133,7 +133,7 @@ const brokenPromises = (
   ...costs.flatMap(({ hosts, percent }) =>
     percent < 5
       ? []
-      : [`the coordinator of ${hosts} hosts needs ${percent.toFixed(1)} % of a core, less than 5`]
+      : [`the coordinator of ${hosts} hosts needs ${percent.toFixed(1)} % of a core, against a limit of 5`]
   )
 ]
 

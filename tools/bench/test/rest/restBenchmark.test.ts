@@ -12,8 +12,8 @@ describe("an agent at rest", () => {
 
   it("breaks it with more memory or more time of the processor, and says how much", () => {
     assert.deepStrictEqual(brokenAtRest([{ ...row, residentBytes: 140e6, cpuPercent: 1.5 }]), [
-      "agent: 140 MB, less than 135",
-      "agent: 1.50 % of a core, less than 1"
+      "agent: 140 MB, against a limit of 135",
+      "agent: 1.50 % of a core, against a limit of 1"
     ])
   })
 })
@@ -21,7 +21,7 @@ describe("an agent at rest", () => {
 describe("a command", () => {
   it("may take 150 ms where Node alone takes 40, and more on a slower machine", () => {
     const status = { command: "status", firstMillis: 300, medianMillis: 160, nodeMillis: 40 }
-    assert.deepStrictEqual(slowCommands([status]), ["coterie status: 160 ms, less than 150"])
+    assert.deepStrictEqual(slowCommands([status]), ["coterie status: 160 ms, against a limit of 150"])
     assert.deepStrictEqual(slowCommands([{ ...status, nodeMillis: 50 }]), [])
   })
 })
