@@ -67,6 +67,7 @@ const replicasLines = (
   "  profiles: # after a change, run `coterie reload` on each machine, and then `coterie restart` once",
   "    default:",
   ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),
+  "      requireLeader: true # a machine that is cut off sends clients away",
   "      backup:",
   "        every: 12h",
   "        keep: 3d",

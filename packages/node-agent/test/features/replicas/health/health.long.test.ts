@@ -132,16 +132,17 @@ it.effect("a node keeps the fields of a later release in its records", () =>
 
 const entry = (replicas) => ({ later: 1, group: { id: "x", replicas, profile: "default", later: 2 } })
 
+const page = (replicas) => ({
+  schema: "group-list/v1",
+  later: 3,
+  listings: [
+    ["a", entry(replicas)],
+    ["b", entry(3)]
+  ]
+})
+
 it.effect("the registry keeps the fields of a later release", () =>
   Effect.gen(function* () {
-    const page = (replicas) => ({
-      schema: "group-list/v1",
-      later: 3,
-      listings: [
-        ["a", entry(replicas)],
-        ["b", entry(3)]
-      ]
-    })
     let text = JSON.stringify(page(3))
     const open = Effect.succeed({ change: (next) => Effect.map(next(text), (after) => (text = after)) })
     const registry = yield* openRegistry(Array.from({ length: 16 }, () => ({ open })))
