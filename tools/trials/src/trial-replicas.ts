@@ -13,7 +13,14 @@ import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { applicationsOf, stepNames } from "./replicas/applications/core/judge.ts"
 import { describeApplications, runApplications } from "./replicas/applications/runApplications.ts"
-import { machineAccidents, planSteps, type StepKind, stepKinds } from "./replicas/builtIn/core/planSteps.ts"
+import {
+  ailmentKinds,
+  falseAlarmKinds,
+  machineAccidents,
+  planSteps,
+  type StepKind,
+  stepKinds
+} from "./replicas/builtIn/core/planSteps.ts"
 import { builtInTable, describeBuiltInSeed } from "./replicas/builtIn/report.ts"
 import { runBuiltInSeeds } from "./replicas/builtIn/runSeeds.ts"
 import { accidentKinds, type EngineName, engineNames, planSeed } from "./replicas/core/planSeed.ts"
@@ -22,7 +29,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -47,6 +54,8 @@ const readFlags = () =>
       "built-in": { type: "boolean" },
       unattended: { type: "boolean" },
       minutes: { type: "string" },
+      "three-machines": { type: "boolean" },
+      noise: { type: "string" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -91,20 +100,26 @@ const withExample = (flags: Flags): Trial => {
   }
 }
 
+const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
+  if (flags.unattended !== true) return stepKinds
+  if ("minutes" in flags) return machineAccidents
+  if ("noise" in flags) return falseAlarmKinds
+  return "three-machines" in flags ? ailmentKinds : [...ailmentKinds, ...machineAccidents]
+}
+
 const withBuiltIn = (flags: Flags): Trial => {
-  const steps = kindsOf<StepKind>(
-    "steps",
-    flags.unattended === true ? machineAccidents : stepKinds,
-    flags.steps
-  )
+  const steps =
+    kindsOf("steps", possibleSteps(flags), flags.steps) ?? ("noise" in flags ? falseAlarmKinds : undefined)
   const size = {
-    groups: wholeNumber("groups", flags.groups ?? "2"),
+    groups: wholeNumber("groups", flags.groups ?? (flags.unattended === true ? "1" : "2")),
     megabytes:
       steps?.some((kind) => kind === "move" || kind === "defragment") === true
         ? wholeNumber("megabytes", flags.megabytes ?? "1000")
         : 0,
     steps,
     isUnattended: flags.unattended,
+    hasThreeMachines: "three-machines" in flags || "noise" in flags,
+    noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
     minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
   }
   // Each minute may take a new machine, and their network has 253 addresses.
@@ -140,7 +155,9 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  if ("minutes" in flags && flags.unattended !== true) throw new Error("--minutes needs --unattended")
+  const [mode, other] = ["minutes", "three-machines", "noise"].filter((flag) => flag in flags)
+  if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)
+  if (other !== undefined) throw new Error(`--${mode} excludes --${other}`)
   if (flags.applications === true) return withApplications(flags)
   const isBuiltIn = flags["built-in"] === true
   const foreign = isBuiltIn

@@ -30,9 +30,12 @@ export class Tenant {
   readonly acknowledgedMs: Array<number> = []
   /** Why each of the other writes failed. */
   readonly failures: Array<string> = []
+  /** Otherwise every second write is a transaction. */
+  usesOnlyTransactions: boolean = false
   readonly #engine: Engine
   readonly #timeline: Timeline
-  readonly #acknowledged = new Set<string>()
+  /** Each value, with the time of its acknowledgement. */
+  readonly #acknowledged = new Map<string, number>()
   readonly #readings: Array<MembersReading> = []
   /** Every replica that the group has ever had, by name. */
   readonly #replicas = new Map<string, Replica>()
@@ -69,6 +72,12 @@ export class Tenant {
   /** How many replicas it has ever had. */
   get replicaCount(): number {
     return this.#replicas.size
+  }
+
+  /** The values that were acknowledged at least so many ms ago. */
+  acknowledged(ageMs: number = 0): ReadonlyArray<string> {
+    const untilMs = this.#timeline.now() - ageMs
+    return [...this.#acknowledged].flatMap(([value, atMs]) => (atMs <= untilMs ? value : []))
   }
 
   /** Takes note of what is on the nodes' disks now. */
@@ -114,7 +123,7 @@ export class Tenant {
       this.#lastCopies.push({ name, fromMs: this.#timeline.now(), toMs: Number.MAX_SAFE_INTEGER })
     }
     for (const name of names) this.#avoided.delete(name)
-    const givenUp = lacking(this.#acknowledged, held)
+    const givenUp = lacking(this.acknowledged(), held)
     for (const value of givenUp) this.#acknowledged.delete(value)
     this.#note(`begins again with ${names.join(" ")}, without ${givenUp.length} writes`)
     this.#lineage = names
@@ -130,7 +139,7 @@ export class Tenant {
   async audit(): Promise<void> {
     const expected = {
       group: this.group,
-      values: [...this.#acknowledged],
+      values: this.acknowledged(),
       sent: this.#sent,
       flags: this.flags
     }
@@ -189,9 +198,13 @@ export class Tenant {
   }
 
   async #write(url: string, isLarge = false): Promise<void> {
-    const value = valueOf(this.group, this.#sent++)
-    await this.#engine.write(url, value, isLarge)
-    this.#acknowledged.add(value)
+    const [value, turn] = [valueOf(this.group, this.#sent++), this.acknowledgedMs.length]
+    await this.#engine.write(url, value, {
+      isLarge,
+      isTransaction: this.usesOnlyTransactions || turn % 2 === 1,
+      route: turn % 4 < 2 ? "execute" : "request"
+    })
+    this.#acknowledged.set(value, this.#timeline.now())
     this.acknowledgedMs.push(this.#timeline.now())
   }
 

@@ -8,14 +8,21 @@ import type { MembersReading } from "./core/brokenPromises.ts"
 import type { EngineName } from "./core/planSeed.ts"
 import { largeWriteBytes } from "./launcher.ts"
 
+/** How a value is written. Only rqlite tells these apart. */
+interface Manner {
+  /** A large write does not fit on a small disk. */
+  readonly isLarge: boolean
+  readonly isTransaction: boolean
+  readonly route: "execute" | "request"
+}
+
 /** Requests reject if they fail. */
 export interface Engine {
   /** Flags that every replica of a group must keep. Their values differ between groups. */
   readonly flagsOf: (serial: number) => ReadonlyArray<string>
   /** The command with which one of a group's first voters starts. */
   readonly bootstrap: (self: Replica, voters: ReadonlyArray<Replica>, flags: ReadonlyArray<string>) => string
-  /** A large write does not fit on a small disk. */
-  readonly write: (url: string, value: string, isLarge?: boolean) => Promise<unknown>
+  readonly write: (url: string, value: string, manner?: Partial<Manner>) => Promise<unknown>
   /** Every value that this replica holds. It asks no other replica. */
   readonly read: (url: string) => Promise<ReadonlyArray<string>>
   /** Rejects unless a majority confirms that this replica is current. */
@@ -31,6 +38,8 @@ export interface Engine {
   ) => Promise<{ readonly command: string; readonly remove: (url: string) => Promise<unknown> }>
   /** A file without which a replica cannot start, as a pattern below its directory. */
   readonly vitalFile: string
+  /** The file that holds the values, as such a pattern. */
+  readonly databaseFile: string
 }
 
 /** Sends JSON if there is a body, and parses the response. A redirection is a failure. */
@@ -109,7 +118,8 @@ const etcd = (ask: Ask): Engine => ({
       remove: (url) => ask(`${url}/v3/cluster/member/remove`, { ID: member.ID })
     }
   },
-  vitalFile: "*/member/snap/db"
+  vitalFile: "*/member/snap/db",
+  databaseFile: "*/member/snap/db"
 })
 
 /** rqlite reports a failed statement with status 200. */
@@ -121,6 +131,9 @@ export const runSql = async (ask: Ask, url: string, ...statements: ReadonlyArray
   return results[0]?.values ?? []
 }
 
+/** The writes of a few seconds fill a page. */
+const rowBytes = 200
+
 const rqliteAt = ({ name, peerAddress, url }: Replica): string =>
   `rqlited -node-id=${name} -http-addr=${new URL(url).host} -raft-addr=${peerAddress}`
 
@@ -129,12 +142,12 @@ const rqlite = (ask: Ask): Engine => ({
   bootstrap: (self, voters, flags) =>
     `${rqliteAt(self)} ${flags.join(" ")}
       -bootstrap-expect=${voters.length} -join=${voters.map((voter) => voter.peerAddress).join()} data`,
-  write: (url, value, isLarge = false) =>
+  write: (url, value, { isLarge = false, isTransaction = false, route = "execute" } = {}) =>
     runSql(
       ask,
-      `${url}/db/execute`,
+      `${url}/db/${route}${isTransaction ? "?transaction" : ""}`,
       "CREATE TABLE IF NOT EXISTS w (value, padding)",
-      `INSERT INTO w VALUES ('${value}', zeroblob(${isLarge ? largeWriteBytes : 0}))`
+      `INSERT INTO w VALUES ('${value}', zeroblob(${isLarge ? largeWriteBytes : rowBytes}))`
     ),
   read: async (url) => (await runSql(ask, `${url}/db/query?level=none`, "SELECT value FROM w")).flat(),
   // Only the leader answers this without a redirection.
@@ -151,7 +164,8 @@ const rqlite = (ask: Ask): Engine => ({
     command: `${rqliteAt(learner)} -raft-non-voter -join=${voter.peerAddress} data`,
     remove: (url) => ask(`${url}/remove`, { id: learner.name }, "DELETE")
   }),
-  vitalFile: "*/raft.db"
+  vitalFile: "*/raft.db",
+  databaseFile: "*/db.sqlite"
 })
 
 /** By name, for a client that sends its requests in this way. */

@@ -6,6 +6,14 @@ import { join } from "node:path"
 const run = (program: string, ...words: ReadonlyArray<string>): string =>
   execFileSync(program, words, { encoding: "utf8" }).trim()
 
+/** A seed that is killed may leave a disk frozen, and no signal ends the processes that wait for it. Call this outside its namespaces. */
+export const thawDisks = (folder: string): void => {
+  for (const note of fs.globSync(join(folder, "disks/*/*.frozen"))) {
+    const thaw = 'mount -o loop "$0.image" "$0" && fsfreeze --unfreeze "$0"'
+    spawnSync("unshare", ["--mount", "sh", "-c", thaw, note.replace(/\.frozen$/, "")])
+  }
+}
+
 /** Create it before its machine boots. */
 export class DataDisk {
   /** Where the trial sees it, whether its machine has mounted it or not. */
@@ -34,6 +42,17 @@ export class DataDisk {
   /** As after an error in the file system, which also ends the writes to open files. */
   turnReadOnly(): void {
     run("mount", "-o", "remount,abort", this.#device, this.path)
+  }
+
+  /** Every write waits. Returns the repair. */
+  freeze(): () => void {
+    const note = `${this.path}.frozen`
+    fs.writeFileSync(note, "")
+    run("fsfreeze", "--freeze", this.path)
+    return () => {
+      run("fsfreeze", "--unfreeze", this.path)
+      fs.rmSync(note)
+    }
   }
 
   /** Takes all free space, and any that is freed later. Returns the repair. */

@@ -10,8 +10,18 @@ import { agentVoters } from "../core/planSeed.ts"
 import type { Engine } from "../engines.ts"
 import { Unsettled } from "../Platform.ts"
 import { Tenant } from "../Tenant.ts"
-import type { AgentRestart, Direction, Ending, Healing, History, LargeMove, Usage } from "./core/judge.ts"
-import { type Fault, isAccident } from "./core/planSteps.ts"
+import type {
+  AgentRestart,
+  BackupReading,
+  Direction,
+  Ending,
+  Healing,
+  History,
+  LargeMove,
+  Noise,
+  Usage
+} from "./core/judge.ts"
+import { type Fault, isUnattended } from "./core/planSteps.ts"
 import { Machine, type Running } from "./Machine.ts"
 import { type SeedJob, Site } from "./Site.ts"
 
@@ -19,6 +29,8 @@ import { type SeedJob, Site } from "./Site.ts"
 export interface Group {
   readonly name: string
   readonly tenant: Tenant
+  /** The same on every machine. */
+  readonly port: number
   wanted: number
 }
 
@@ -34,7 +46,7 @@ export const itemOf = <A>(items: ReadonlyArray<A>, choice: number): A => items[c
 
 const listed = (items: ReadonlyArray<string>): string => items.toSorted().join(", ")
 
-/** It has five machines, which are still off. */
+/** Its machines are still off. */
 export class Fleet {
   readonly site: Site
   readonly engine: Engine
@@ -48,6 +60,8 @@ export class Fleet {
   readonly restarts: Array<AgentRestart> = []
   readonly largeMoves: Array<LargeMove> = []
   readonly healings: Array<Healing> = []
+  readonly backups: Array<BackupReading> = []
+  readonly noises: Array<Noise> = []
   readonly usages: Array<Usage> = []
   /** The groups for whose endpoints a client keeps asking each agent. */
   readonly watched: Set<string> = new Set()
@@ -66,7 +80,7 @@ export class Fleet {
     // One slow repair must not end a long run.
     this.#patienceMs = (job.plan.minutes === undefined ? 120_000 : 300_000) + 300 * job.plan.megabytes
     this.#job = job
-    while (this.machines.length < 5) this.#addMachine(agentVoters)
+    while (this.machines.length < (job.plan.hasThreeMachines === true ? 3 : 5)) this.#addMachine(agentVoters)
     setInterval(() => this.#observe(), 500)
   }
 
@@ -207,7 +221,7 @@ export class Fleet {
     // A successor's writes differ from those of the deleted group.
     const lives = this.endings.filter(({ group }) => group === name).length
     const founding = { group: name + "+".repeat(lives), flags: this.site.flags, voters, address }
-    const group = { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 }
+    const group = { name, port, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 }
     this.groups.set(name, group)
     return group
   }
@@ -254,7 +268,7 @@ export class Fleet {
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
-    const { endings, healings, largeMoves, restarts, usages } = this
+    const { backups, endings, healings, largeMoves, noises, restarts, usages } = this
     const [groups, outages, directions, moves] = [
       this.#finished,
       this.#outages,
@@ -272,6 +286,8 @@ export class Fleet {
       restarts,
       largeMoves,
       healings,
+      backups,
+      noises,
       usages
     }
   }
@@ -332,7 +348,9 @@ export class Fleet {
   #addMachine(voters: ReadonlyArray<string>): Machine {
     const { coterie, folder, plan } = this.#job
     const machine = new Machine(`n${this.#byId.size + 1}`, folder, coterie)
-    if (plan.steps.some(({ kind }) => isAccident(kind))) machine.addDataDisk(500 * (plan.groups + 1))
+    const [megabytes, hasOneDisk] = [500 * (plan.groups + 1), plan.hasThreeMachines === true]
+    if (hasOneDisk || plan.steps.some(({ kind }) => kind === "hungDisk")) machine.addSystemDisk(megabytes)
+    if (!hasOneDisk && isUnattended(plan)) machine.addDataDisk(megabytes)
     this.machines.push(machine)
     this.#byId.set(machine.id, machine)
     this.site.install(machine, voters)

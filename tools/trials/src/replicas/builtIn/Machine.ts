@@ -54,6 +54,7 @@ export class Machine {
   readonly #power: EngineProcess
   #agent: Program | undefined
   #dataDisk: DataDisk | undefined
+  #systemDisk: DataDisk | undefined
   #isSuspended = false
 
   /** `coterie` is the program's command. Its log goes into the directory, and its disk below that. */
@@ -99,11 +100,36 @@ export class Machine {
   }
 
   get dataDisk(): DataDisk {
-    if (this.#dataDisk === undefined) throw new Error(`${this.id} has no data disk of its own`)
-    return this.#dataDisk
+    const disk = this.#dataDisk ?? this.#systemDisk
+    if (disk === undefined) throw new Error(`${this.id} has no disk of its own`)
+    return disk
   }
 
-  /** Without this, its data directory is on the trial's own file system. Call it before the first boot. */
+  get #hasOneDisk(): boolean {
+    return this.#systemDisk !== undefined && this.#dataDisk === undefined
+  }
+
+  /** It holds the agent's state and the backups, and without a data disk also the replicas. Call it before the first boot. */
+  addSystemDisk(megabytes: number): void {
+    this.#systemDisk = new DataDisk(join(this.#disk, "lib"), megabytes)
+    fs.mkdirSync(this.pathOf("replicas"), { recursive: true })
+  }
+
+  /** Returns the repair. */
+  freezeDisks(): () => void {
+    const repairs = [this.#systemDisk?.freeze(), this.#dataDisk?.freeze()]
+    return () => repairs.forEach((repair) => repair?.())
+  }
+
+  /** The lines that its agents have logged for this event. */
+  logged(event: string): ReadonlyArray<string> {
+    return fs
+      .readFileSync(this.#log, "utf8")
+      .split("\n")
+      .filter((line) => line.includes(`"event":"${event}"`))
+  }
+
+  /** Without any disk, its data directory is on the trial's own file system. Call it before the first boot. */
   addDataDisk(megabytes: number): void {
     this.#dataDisk = new DataDisk(join(this.#disk, "data"), megabytes)
   }
@@ -131,7 +157,7 @@ export class Machine {
 
   /** Boots if it is off, starts the agent, and waits until that has started. */
   async start(hasStarted: (url: string) => Promise<unknown>, withoutDataDisk: boolean): Promise<void> {
-    const mounts = !this.isOn && !withoutDataDisk
+    const mounts = !this.isOn && !withoutDataDisk && !this.#hasOneDisk
     this.#power.start()
     // It looks from outside, because a process that entered too early would become process 1, and its exit would end the machine.
     const root = `/proc/${this.#power.pid}/root`
@@ -213,7 +239,10 @@ export class Machine {
     if (name === undefined || address === undefined) return []
     const directory = fs.readlinkSync(`/proc/${pid}/cwd`)
     const group = /\bt\d+\b/.exec(directory)?.[0] ?? ""
-    const home = directory.replace(dataDirectory, join(this.#disk, "data"))
+    const home = directory.replace(
+      dataDirectory,
+      this.#hasOneDisk ? this.pathOf("replicas") : join(this.#disk, "data")
+    )
     return [{ group, name, url: `https://${address}`, peerAddress: "", pid: Number(pid), command, home }]
   }
 

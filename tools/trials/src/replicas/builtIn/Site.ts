@@ -9,7 +9,7 @@ import { createSecureContext } from "node:tls"
 import { keptConnections } from "../../harness/keptConnections.ts"
 import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
 import { type Ask, askThrough, enginesThrough, runSql } from "../engines.ts"
-import type { Plan } from "./core/planSteps.ts"
+import { isUnattended, type Plan } from "./core/planSteps.ts"
 import { addressOf, type Machine } from "./Machine.ts"
 
 /** What the process of one seed is told. */
@@ -60,14 +60,14 @@ export class Site {
   readonly #engine: EngineName
   /** Holds the files that all machines get. */
   readonly #shared: string
-  readonly #hasBackups: boolean
+  readonly #plan: Plan
   readonly #folder: string
   readonly #connections: Agent
 
   constructor({ coterie: [program, ...words], folder, plan }: SeedJob) {
     this.#engine = plan.engine
     this.flags = flags[plan.engine]
-    this.#hasBackups = plan.minutes !== undefined
+    this.#plan = plan
     this.#folder = folder
     this.#shared = join(folder, "shared")
     fs.mkdirSync(this.#shared)
@@ -124,8 +124,13 @@ export class Site {
           default: {
             program: this.#engine === "etcd" ? "etcd" : "rqlited",
             flags: this.flags,
-            ...(this.#hasBackups && {
-              backup: { directory: "/var/lib/coterie/backups", every: "1m", keep: "5m" }
+            ...(isUnattended(this.#plan) && {
+              requireLeader: true,
+              backup: {
+                directory: "/var/lib/coterie/backups",
+                every: this.#plan.minutes === undefined ? "15s" : "1m",
+                keep: "5m"
+              }
             }),
             ...(this.#engine === "etcd" && { defragment: true })
           }

@@ -63,7 +63,7 @@ const candidatesFor = async (
 }
 
 /** Undefined once every agent names the same voters, as many as at first, and all of them respond. */
-const lackOfVotes = async (fleet: Fleet): Promise<string | undefined> => {
+export const lackOfVotes = async (fleet: Fleet): Promise<string | undefined> => {
   const lists = await Promise.all(fleet.machinesOn.map((machine) => fleet.agentVoters(machine)))
   const living = fleet.machinesOn.filter(({ id }) => lists.every((voters) => voters.includes(id)))
   return [living, ...lists].every(({ length }) => length === agentVoters.length)

@@ -2,7 +2,7 @@
 import type { SeedResult } from "../../harness/runPlans.ts"
 import { markdownTable } from "../../harness/table.ts"
 import { describeVerdict, seconds, seedCells } from "../report.ts"
-import type { History, Usage } from "./core/judge.ts"
+import type { Healing, History, Usage } from "./core/judge.ts"
 import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
@@ -10,11 +10,27 @@ type Result = SeedResult<Plan, History>
 const describeStep = ({ fault, kind }: Step): string =>
   fault === undefined ? kind : `${kind} with a ${fault.kind}`
 
-const measurements = ({ healings, largeMoves, restarts, usages }: History): ReadonlyArray<string> => [
-  ...healings.map(
-    ({ agentsMs, groupsMs, kind, node }) =>
-      `${kind} at ${node}: the groups were whole after ${seconds(groupsMs)}, and the agents after ${seconds(agentsMs)}`
+const describeHealing = ({ agentsMs, effect, groupsMs, kind, node, portMs }: Healing): string => {
+  const whole = `the groups were whole after ${seconds(groupsMs)}`
+  const port = portMs === undefined ? "stayed open" : `closed after ${seconds(portMs)}`
+  return agentsMs === undefined
+    ? `${kind} at ${node}: ${effect}; its port ${port}, and ${whole}`
+    : `${kind} at ${node}: ${whole}, and the agents after ${seconds(agentsMs)}`
+}
+
+const measurements = ({
+  backups,
+  healings,
+  largeMoves,
+  noises,
+  restarts,
+  usages
+}: History): ReadonlyArray<string> => [
+  ...healings.map(describeHealing),
+  ...noises.map(
+    ({ deleted, marks, story }) => `${story}: ${marks.length} marks, ${deleted.length} replicas deleted`
   ),
+  ...(backups.length === 0 ? [] : [`${backups.length} backups were read`]),
   ...restarts.map(
     ({ after, before, failures, writes }) =>
       `all agents restarted: ${before.filter((one) => after.includes(one)).length} of ${before.length} replicas ran on, and ${failures.length} of ${writes + failures.length} writes failed`

@@ -11,6 +11,7 @@ import { runPlans, type TrialOptions } from "../../harness/runPlans.ts"
 import { oneThread } from "../runSeeds.ts"
 import { type History, judge } from "./core/judge.ts"
 import type { Plan } from "./core/planSteps.ts"
+import { thawDisks } from "./DataDisk.ts"
 import type { SeedJob } from "./Site.ts"
 
 /** Which programs run. */
@@ -54,14 +55,19 @@ export const installEngine = (
 /** Gives the results in the order of the plans. */
 export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOptions<Plan, History> & Programs) {
   const coterie = yield* commandOf(options.program)
+  const folders: Array<string> = []
+  yield* Effect.addFinalizer(() => Effect.sync(() => folders.forEach(thawDisks)))
   return yield* runPlans(options, {
     trial: "replicas",
     seedProcess: new URL("seedProcess.ts", import.meta.url),
-    prepare: (plan, folder) => ({
-      job: { plan, coterie, folder } satisfies SeedJob,
-      variables: installEngine(plan.engine, folder, options),
-      minutes: 15 + plan.megabytes / 50 + (plan.minutes ?? 0)
-    }),
+    prepare: (plan, folder) => {
+      folders.push(folder)
+      return {
+        job: { plan, coterie, folder } satisfies SeedJob,
+        variables: installEngine(plan.engine, folder, options),
+        minutes: 15 + plan.megabytes / 50 + (plan.minutes ?? plan.noiseMinutes ?? 0)
+      }
+    },
     judge
   })
 }, Effect.scoped)

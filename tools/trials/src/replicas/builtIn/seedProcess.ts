@@ -4,8 +4,11 @@ import { join } from "node:path"
 import { recordHistory } from "../../harness/recordHistory.ts"
 import { Timeline } from "../../harness/Timeline.ts"
 import { suffer } from "./accidents.ts"
+import { ail } from "./ailments.ts"
+import { auditBackups, readBackups } from "./auditBackups.ts"
 import type { History } from "./core/judge.ts"
-import { isAccident } from "./core/planSteps.ts"
+import { isAccident, isAilment, isUnattended } from "./core/planSteps.ts"
+import { fillAllDisks, makeNoise } from "./falseAlarms.ts"
 import { Fleet } from "./Fleet.ts"
 import { startNetwork } from "./Machine.ts"
 import type { SeedJob } from "./Site.ts"
@@ -19,11 +22,16 @@ const timeline = new Timeline(join(folder, "timeline.log"))
 const runSteps = async (fleet: Fleet): Promise<void> => {
   for (const step of plan.steps) {
     timeline.note(`step: ${step.kind}`)
-    await (isAccident(step.kind)
-      ? suffer(fleet, step.kind, step.choice)
-      : steps[step.kind](fleet, step, plan))
+    const { choice, kind } = step
+    // The group may need its operator afterwards.
+    if (kind === "allDisksFull") return fillAllDisks(fleet)
+    if (kind === "noise") await makeNoise(fleet, plan)
+    else if (isAilment(kind)) await ail(fleet, kind, choice, plan)
+    else if (isAccident(kind)) await suffer(fleet, kind, choice)
+    else await steps[kind](fleet, step, plan)
     await fleet.settle()
     await fleet.audit()
+    if (isUnattended(plan)) await auditBackups(fleet, plan)
   }
 }
 
@@ -37,6 +45,7 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
     await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
     return await fleet.finish(undefined)
   } catch (error) {
+    await readBackups(fleet, plan)
     return fleet.finish(error instanceof Error ? error.message : String(error))
   }
 }

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises"
 import { longestGap } from "../../harness/latencies.ts"
 import { nodeOf } from "../core/brokenPromises.ts"
 import { agentVoters } from "../core/planSeed.ts"
-import type { AccidentKind, Plan, Step, StepKind } from "./core/planSteps.ts"
+import type { Plan, Step, stepKinds } from "./core/planSteps.ts"
 import { type Fleet, type Group, itemOf } from "./Fleet.ts"
 import type { Machine } from "./Machine.ts"
 
@@ -204,7 +204,7 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
 }
 
 /** By kind. */
-export const steps: Record<Exclude<StepKind, AccidentKind>, Run> = {
+export const steps: Record<(typeof stepKinds)[number], Run> = {
   create,
   grow,
   shrink,

@@ -22,13 +22,13 @@ it.live.skipIf(gates.some(({ available }) => !available))(
 )
 
 it.live.skipIf(gates.some(({ available }) => !available))(
-  "groups of rqlite heal unattended after a dead disk, a late mount and a hung replica",
+  "groups of rqlite heal unattended after failed commits, a cut, a dead disk, a late mount and a hung replica",
   () =>
     Effect.gen(function* () {
-      const plan = planSteps("rqlite", 2, { groups: 2, megabytes: 0, isUnattended: true })
+      const plan = planSteps("rqlite", 2, { groups: 1, megabytes: 0, isUnattended: true })
       const [result] = yield* runBuiltInSeeds({ plans: [plan], parallel: 1 })
       assert.isEmpty(result.failures, describeBuiltInSeed(result))
-      assert.lengthOf(result.history.healings, 3)
+      assert.lengthOf(result.history.healings, 5)
     }),
   960_000
 )

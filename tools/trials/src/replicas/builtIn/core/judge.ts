@@ -45,7 +45,31 @@ export interface Healing {
   readonly kind: string
   readonly node: string
   readonly groupsMs: number
-  readonly agentsMs: number
+  /** Not measured after an ailment. */
+  readonly agentsMs?: number
+  /** After an ailment: when the machine first refused a connection at the group's port, if it did. */
+  readonly portMs?: number | undefined
+  /** What the ailment did. */
+  readonly effect?: string
+}
+
+/** What the trial found in a backup's file. */
+export interface BackupReading {
+  readonly name: string
+  /** How many of the writes that it must have are missing. */
+  readonly lacks: number
+  /** Why it cannot be read. */
+  readonly damage?: string
+}
+
+/** A time in which no replica deserved a repair. */
+export interface Noise {
+  /** What happened. */
+  readonly story: string
+  /** The log's lines about marks of damage. */
+  readonly marks: ReadonlyArray<string>
+  /** The replicas whose data is gone. */
+  readonly deleted: ReadonlyArray<string>
 }
 
 /** What a machine that stays up uses after a round of a long run. */
@@ -66,6 +90,8 @@ export interface History extends MovesHistory {
   readonly restarts: ReadonlyArray<AgentRestart>
   readonly largeMoves: ReadonlyArray<LargeMove>
   readonly healings: ReadonlyArray<Healing>
+  readonly backups: ReadonlyArray<BackupReading>
+  readonly noises: ReadonlyArray<Noise>
   readonly usages: ReadonlyArray<Usage>
 }
 
@@ -114,10 +140,22 @@ const brokenInRound = (now: Usage, index: number, all: ReadonlyArray<Usage>): Re
   ].map((sentence) => `${sentence} after ${Math.round(now.minute)} min`)
 }
 
+const brokenInBackup = ({ damage, lacks, name }: BackupReading): ReadonlyArray<string> => [
+  ...(damage === undefined ? [] : [`the backup ${name} is damaged: ${damage}`]),
+  ...(lacks > 0 ? [`the backup ${name} lacks ${lacks} acknowledged writes`] : [])
+]
+
+const falseAlarms = ({ deleted, marks, story }: Noise): ReadonlyArray<string> => [
+  ...marks.slice(0, 1).map((mark) => `a replica was marked as damaged after ${story}: ${mark}`),
+  ...deleted.map((name) => `${name} was deleted after ${story}`)
+]
+
 /** One sentence for each broken promise. */
 export const judge = (history: History): ReadonlyArray<string> => [
   ...brokenPromises(history),
   ...history.endings.flatMap((ending) => misdirections(ending, history.directions)),
   ...history.restarts.flatMap(brokenInRestart),
+  ...history.backups.flatMap(brokenInBackup),
+  ...history.noises.flatMap(falseAlarms),
   ...history.usages.flatMap(brokenInRound)
 ]

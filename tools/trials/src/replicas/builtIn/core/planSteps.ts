@@ -27,8 +27,33 @@ export type AccidentKind = (typeof accidentSeries)[number][number]
 /** Each of them once. */
 export const machineAccidents: ReadonlyArray<AccidentKind> = [...new Set(accidentSeries.flat())]
 
-/** What the operator does, or an accident. */
-export type StepKind = (typeof stepKinds)[number] | AccidentKind
+/** A seed has them before its accidents. It damages only one replica, because damage to a rebuilt one is left to the operator. */
+const ailmentSeries = [
+  ["damagedPage", "repeatedKills"],
+  ["brieflyFullDisk", "hungDisk"],
+  ["failedCommits", "cutOff"]
+] as const
+
+/** A fault after which the replica still accepts connections. `ailments.ts` describes each. */
+export type AilmentKind = (typeof ailmentSeries)[number][number]
+
+export const ailmentKinds: ReadonlyArray<AilmentKind> = ailmentSeries.flat()
+
+/** What looks like damage to one replica, but is not. `falseAlarms.ts` describes each. */
+export const falseAlarmKinds = ["noise", "allDisksFull"] as const
+
+/** What the operator does, or what happens without one. */
+export type StepKind =
+  | (typeof stepKinds)[number]
+  | AccidentKind
+  | AilmentKind
+  | (typeof falseAlarmKinds)[number]
+
+export const isAilment = (kind: StepKind): kind is AilmentKind => ailmentKinds.some((one) => one === kind)
+
+/** Its machines have disks that can fail, and take backups. */
+export const isUnattended = ({ steps }: Plan): boolean =>
+  steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
 /** No command belongs to such a step. */
 export const isAccident = (kind: StepKind): kind is AccidentKind =>
@@ -52,7 +77,7 @@ export interface Step {
   readonly fault?: Fault
 }
 
-/** One run, on five machines. */
+/** One run. */
 export interface Plan {
   readonly engine: EngineName
   readonly seed: number
@@ -63,12 +88,19 @@ export interface Plan {
   readonly steps: ReadonlyArray<Step>
   /** The steps, which are accidents, repeat for this long. */
   readonly minutes?: number | undefined
+  /** Instead of five. As after `coterie init`, one disk holds a machine's state, replicas and backups. No spare is set up. */
+  readonly hasThreeMachines?: boolean | undefined
+  /** How long the step `noise` lasts. */
+  readonly noiseMinutes?: number | undefined
 }
 
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
-export interface Size extends Pick<Plan, "groups" | "megabytes" | "minutes"> {
+export interface Size extends Pick<
+  Plan,
+  "groups" | "hasThreeMachines" | "megabytes" | "minutes" | "noiseMinutes"
+> {
   readonly steps?: ReadonlyArray<StepKind> | undefined
-  /** The seed has accidents instead. */
+  /** The seed has ailments and accidents instead. */
   readonly isUnattended?: boolean | undefined
 }
 
@@ -77,21 +109,25 @@ const undisturbed: ReadonlySet<StepKind> = new Set([
   "restartAgents",
   "move",
   "defragment",
-  ...machineAccidents
+  ...machineAccidents,
+  ...ailmentKinds,
+  ...falseAlarmKinds
 ])
 
 /** The kinds of fault take turns. */
 export const planSteps = (
   engine: EngineName,
   seed: number,
-  { groups, isUnattended, megabytes, minutes, steps }: Size
+  { isUnattended: hasAccidents = false, steps, ...size }: Size
 ): Plan => {
   const draw = drawFrom(seed)
+  const { hasThreeMachines = false, minutes } = size
+  const ailments =
+    hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
   const series = minutes === undefined ? accidentSeries[seed % accidentSeries.length] : machineAccidents
-  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> =
-    isUnattended === true
-      ? (series ?? []).map((kind) => [kind])
-      : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]
+  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> = hasAccidents
+    ? (series ?? []).map((kind) => [kind])
+    : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]
   const shuffled = blocks
     .map((kinds) => ({ kinds, place: draw.next() }))
     .toSorted((one, other) => one.place - other.place)
@@ -106,5 +142,7 @@ export const planSteps = (
     choice: draw.below(60),
     ...(!undisturbed.has(kind) && { fault: faultOf(index) })
   })
-  return { engine, seed, groups, megabytes, minutes, steps: (steps ?? shuffled).map(stepOf) }
+  // Most accidents need a spare machine.
+  const kinds = steps ?? (hasThreeMachines ? ailments : [...ailments, ...shuffled])
+  return { engine, seed, ...size, steps: kinds.map(stepOf) }
 }

@@ -10,8 +10,22 @@ const calm = {
   endings: [],
   restarts: [],
   largeMoves: [],
+  backups: [],
+  noises: [],
   usages: []
 }
+
+it.each([
+  [{ backups: [{ name: "a.db", lacks: 0 }], noises: [{ story: "noise", marks: [], deleted: [] }] }, []],
+  [{ backups: [{ name: "a.db", lacks: 2 }] }, ["the backup a.db lacks 2 acknowledged writes"]],
+  [{ backups: [{ name: "a.db", lacks: 0, damage: "page 3" }] }, ["the backup a.db is damaged: page 3"]],
+  [
+    { noises: [{ story: "noise", marks: ["n1"], deleted: ["n2"] }] },
+    ["a replica was marked as damaged after noise: n1", "n2 was deleted after noise"]
+  ]
+])("an unattended run with %j gives %j", (change, broken) => {
+  assert.deepStrictEqual(judge({ ...calm, ...change }), broken)
+})
 
 describe("after a deletion or a recovery that n1 has confirmed at 2 s", () => {
   const ending = {

@@ -1,0 +1,108 @@
+/** What looks like damage, but singles out no replica. The agents must mark none, and delete none. */
+import { spawn } from "node:child_process"
+import { globSync } from "node:fs"
+import { availableParallelism } from "node:os"
+import { setTimeout as pause } from "node:timers/promises"
+
+import type { Ask } from "../engines.ts"
+import { giveLogRoom } from "./ailments.ts"
+import type { Plan } from "./core/planSteps.ts"
+import { type Fleet, itemOf } from "./Fleet.ts"
+
+type Request = (ask: Ask, url: string, turn: number) => Promise<unknown>
+
+const failingStatements = [
+  "INSERT INTO w (rowid) VALUES (1)",
+  "INSERT INTO missing VALUES (1)",
+  // A user's text must not pass for the engine's.
+  'INSERT INTO "database disk image is malformed" VALUES (1)',
+  'INSERT INTO "database or disk is full" VALUES (1)',
+  "INSERT INTO w VALUES (1, abs(-9223372036854775808))"
+]
+
+const routes = ["execute", "execute?transaction", "request", "request?transaction"]
+
+const endlessQuery =
+  "WITH RECURSIVE c(i) AS (SELECT count(*) FROM w UNION ALL SELECT i + 1 FROM c) SELECT count(*) FROM c"
+
+/** A failing write enters the log, and fails on every replica. */
+const requests: Record<Plan["engine"], Record<"failingWrite" | "longRead", Request>> = {
+  etcd: {
+    failingWrite: (ask, url) => ask(`${url}/v3/kv/put`, { key: btoa("leased"), lease: 1 }),
+    longRead: (ask, url) => ask(`${url}/v3/kv/range`, { key: btoa("\0"), range_end: btoa("\0") })
+  },
+  rqlite: {
+    failingWrite: (ask, url, turn) =>
+      ask(`${url}/db/${itemOf(routes, turn)}`, [itemOf(failingStatements, turn)]),
+    longRead: (ask, url) => ask(`${url}/db/query?level=none&db_timeout=12s`, [endlessQuery])
+  }
+}
+
+/** Records what the agents did to the replicas during the disturbance, which resolves with its story. */
+const witness = async (fleet: Fleet, disturb: () => Promise<string>): Promise<void> => {
+  const replicas = fleet.running
+  const story = await disturb()
+  fleet.noises.push({
+    story,
+    marks: fleet.machines.flatMap((machine) => machine.logged("replicas.mark")),
+    deleted: replicas.flatMap(({ home, name }) =>
+      globSync(`${home}/${fleet.engine.vitalFile}`).length > 0 ? [] : name
+    )
+  })
+}
+
+/** Sends to the replicas in turn, and ignores the responses. Returns a function that stops, and gives the number of requests. */
+const keepSending = ({ running, site }: Fleet, everyMs: number, request: Request): (() => number) => {
+  let turn = 0
+  const send = () => request(site.askEngine, itemOf(running, turn).url, turn++).catch(() => undefined)
+  const timer = setInterval(() => void send(), everyMs)
+  return () => {
+    clearInterval(timer)
+    return turn
+  }
+}
+
+const forceElection = async (fleet: Fleet, group: string): Promise<void> => {
+  const { name, pid } = itemOf(await fleet.replicasOf(group, itemOf(fleet.machines, 0)), 0)
+  fleet.timeline.note(`the leader ${name} stalls`)
+  process.kill(pid, "SIGSTOP")
+  await pause(4000)
+  process.kill(pid, "SIGCONT")
+}
+
+/** Writes fail and reads take long on busy processors, while elections and rolling restarts take turns. */
+export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Promise<void> =>
+  witness(fleet, async () => {
+    const spinners = Array.from({ length: availableParallelism() }, () =>
+      spawn("nice", ["-n", "15", "sh", "-c", "while :; do :; done"])
+    )
+    const stopWrites = keepSending(fleet, 330, requests[engine].failingWrite)
+    const stopReads = keepSending(fleet, 40_000, requests[engine].longRead)
+    let rounds = 0
+    for (const endMs = fleet.timeline.now() + noiseMinutes * 60_000; fleet.timeline.now() < endMs; rounds++) {
+      await forceElection(fleet, itemOf([...fleet.groups.keys()], rounds))
+      await pause(20_000)
+      await fleet.command(`restart ${fleet.machines.map(({ id }) => id).join(" ")} --yes`, rounds)
+      await pause(20_000)
+      await fleet.settle()
+    }
+    for (const spinner of spinners) spinner.kill()
+    return `${stopWrites()} failing writes, ${stopReads()} long reads, and ${rounds} elections and rolling restarts`
+  })
+
+/** The engine itself may now lose writes on any replica, so the audits end first. The agents then get a minute to draw a wrong conclusion. */
+export const fillAllDisks = (fleet: Fleet): Promise<void> =>
+  witness(fleet, async () => {
+    await Promise.all([...fleet.groups.values()].map((group) => fleet.release(group)))
+    const stop = keepSending(fleet, 200, (_, url, turn) => fleet.engine.write(url, `full/${turn}`))
+    fleet.running.forEach(giveLogRoom)
+    const repairs = fleet.machines.map(({ dataDisk }) => dataDisk.fill())
+    await pause(15_000)
+    // The replicas differ afterwards, because one of them gets its room back last.
+    for (const repair of repairs) await pause(700).then(repair)
+    await pause(20_000)
+    stop()
+    await pause(40_000)
+    fleet.timeline.note((await itemOf(fleet.machines, 0).coterie("status")).output)
+    return "all disks were full for 15 s"
+  })
