@@ -195,6 +195,14 @@ export class Machine {
     return this.#run([...this.#coterie, ...line.split(" ")])
   }
 
+  /** Edits the configuration until the next boot, and has the agent read it. */
+  async reconfigure(edit: (text: string) => string): Promise<void> {
+    const text = edit(fs.readFileSync(join(this.etc, "coterie.yaml"), "utf8"))
+    fs.writeFileSync(`/proc/${this.#power.pid}/root/etc/coterie/coterie.yaml`, text)
+    const { code, output } = await this.coterie("reload")
+    if (code !== 0) throw new Error(output)
+  }
+
   /** Drops its packets to these machines without a word. Returns the repair. */
   dropPacketsTo(others: ReadonlyArray<Machine>): () => void {
     const neighbours = others.map(({ id }) => `${addressOf(id)} dev eth0`)

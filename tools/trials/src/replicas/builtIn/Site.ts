@@ -99,15 +99,17 @@ export class Site {
   install({ etc, id }: Machine, voters: ReadonlyArray<string>): void {
     fs.cpSync(this.#shared, etc, { recursive: true })
     this.#issue(join(etc, "node"), addressOf(id))
+    // `coterie init` chooses heartbeats.
+    const [mode, scheme] = this.#plan.hasThreeMachines === true ? ["heartbeat", "http://"] : ["swim", ""]
     const config = {
       cluster: "trial",
       node: { id, stateFolder: "/var/lib/coterie/state" },
       api: { ops: `${addressOf(id)}:7480`, tls: { cert, key }, tokens_file: "tokens" },
       peer: { listen: `${addressOf(id)}:7481` },
       membership: {
-        mode: "swim",
+        mode,
         keys_file: "keys",
-        peers: voters.map((voter) => ({ id: voter, address: `${addressOf(voter)}:7481` }))
+        peers: voters.map((voter) => ({ id: voter, address: `${scheme}${addressOf(voter)}:7481` }))
       },
       election: { voters: agentVoters },
       backend: { kind: this.#engine, username: "root", password_file: "password", tls: { ca, cert, key } },

@@ -70,6 +70,17 @@ const forceElection = async (fleet: Fleet, group: string): Promise<void> => {
   process.kill(pid, "SIGCONT")
 }
 
+/** A new flag makes every replica outdated. */
+const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
+  const [before, flag] = [fleet.running, itemOf(fleet.engine.flagsOf(round), 1)]
+  for (const machine of fleet.machines)
+    await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
+  await fleet.until("a replica was not restarted", async () => {
+    await fleet.command("restart", round)
+    return fleet.running.find(({ pid }) => before.some((one) => one.pid === pid))?.name
+  })
+}
+
 /** Writes fail and reads take long on busy processors, while elections and rolling restarts take turns. */
 export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Promise<void> =>
   witness(fleet, async () => {
@@ -82,7 +93,7 @@ export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Pr
     for (const endMs = fleet.timeline.now() + noiseMinutes * 60_000; fleet.timeline.now() < endMs; rounds++) {
       await forceElection(fleet, itemOf([...fleet.groups.keys()], rounds))
       await pause(20_000)
-      await fleet.command(`restart ${fleet.machines.map(({ id }) => id).join(" ")} --yes`, rounds)
+      await restartInTurn(fleet, rounds)
       await pause(20_000)
       await fleet.settle()
     }
