@@ -3,7 +3,7 @@
 /** Replaces `right` with `wrong` in the file with this ending. */
 export interface Mistake {
   /** Default: `replicas`. */
-  readonly workload?: "votes"
+  readonly workload?: "tenants" | "votes"
   readonly file: string
   readonly right: string
   readonly wrong: string
@@ -46,6 +46,24 @@ export const mistakes = {
     file: "/members/MembersDriver.ts",
     right: "applied <= known",
     wrong: "true"
+  },
+  "damaged-serves": {
+    workload: "tenants",
+    file: "/replicas/model/core/replicaHealth.ts",
+    right: "return isMajorityDamaged",
+    wrong: "return true"
+  },
+  "isolated-serves": {
+    workload: "tenants",
+    file: "/replicas/model/core/replicaHealth.ts",
+    right: "requireLeader !== true",
+    wrong: "true"
+  },
+  "mark-without-proof": {
+    workload: "tenants",
+    file: "/replicas/health/core/judgeData.ts",
+    right: "signs.length >= 2",
+    wrong: "signs.length >= 1"
   },
   "two-votes-at-once": {
     workload: "votes",

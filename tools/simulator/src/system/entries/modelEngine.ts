@@ -102,6 +102,9 @@ const groupsOf = (
         options
       )
     }),
+  // The model's followers are at most a tick behind, so a backup need not wait for them.
+  confirmed: () => Effect.succeed(0),
+  readable: () => Effect.succeed({ position: 0, run: "", lastChange: undefined, survivesRestarts: true }),
   reachability: unsupported("reachability"),
   probe: unsupported("probe"),
   transferLeadership: unsupported("transfer")

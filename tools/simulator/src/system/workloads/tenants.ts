@@ -2,6 +2,7 @@
 import type * as Api from "../entries/platform.ts"
 import type { Workload } from "../Workload.ts"
 import { agentArgs, Platform } from "./replicas/Platform.ts"
+import { Ailments } from "./tenants/Ailments.ts"
 import { Breakdowns } from "./tenants/Breakdowns.ts"
 import { Owner } from "./tenants/Owner.ts"
 import { Tenants } from "./tenants/Tenants.ts"
@@ -27,6 +28,7 @@ export const tenants: Workload<typeof Api> = {
     const all = new Tenants(platform)
     const owner = new Owner(world, all)
     const breakdowns = new Breakdowns(world, platform)
+    const ailments = new Ailments(world, platform)
     void Promise.all([owner.work(), owner.beClients(), owner.watchMachines()])
     return {
       hosts,
@@ -36,14 +38,17 @@ export const tenants: Workload<typeof Api> = {
       stopMillis: 30_000,
       recoveryMillis: 240_000,
       main: async (process, api) => {
-        const found = all.beside(process)
+        const found = ailments.affect(all.beside(process), process.host)
         api.main({ ...found, host: breakdowns.affect(found.host, process.host) })
         if ((await process.ended) !== "SIGKILL" && process.terminated === undefined)
           world.violate("badExit", `${process.name} ended by itself with exit code ${process.exitCode}`)
       },
       leader: () => platform.agents.find(([, { token }]) => token() !== undefined)?.[0],
       missing: () => (world.isStormy && platform.agents.length > 0 ? undefined : owner.missing()),
-      whenRecovered: () => breakdowns.strike(),
+      whenRecovered: async () => {
+        const groups = [...platform.groups.values()].filter(({ replicas }) => replicas.length > 0)
+        if (groups.length > 0) await (random.chance(0.4) ? breakdowns : ailments).strike(groups)
+      },
       violations: () => []
     }
   }

@@ -16,6 +16,25 @@ const healMillis = 120_000
 
 const totalBytes = 1e12
 
+const missing = ({ hosts, timeline }: World, groups: ReadonlyArray<Group>): string | undefined =>
+  groups.flatMap((group) => {
+    const silent = group.rightful.voters.find((voter) => !isUp(voter, timeline.now))
+    if (silent !== undefined) return `the voter ${silent.name} of ${group.name} does not respond`
+    return unsettledGroup(group, 3, { living: [], open: hosts, foreign: new Set() }) ?? []
+  })[0]
+
+/** Every group must get three sound voters that respond. */
+export const untilHealed = async (
+  world: World,
+  groups: ReadonlyArray<Group>,
+  cause: string
+): Promise<void> => {
+  const { timeline } = world
+  const endMillis = timeline.now + healMillis
+  for (let lack; (lack = missing(world, groups)) !== undefined; await timeline.sleep(250))
+    if (timeline.now > endMillis) return world.violate("notHealed", `after ${cause}, ${lack}`)
+}
+
 /** At most one breakdown in a run. */
 export class Breakdowns {
   readonly #world: World
@@ -29,19 +48,15 @@ export class Breakdowns {
   }
 
   /** Call it while all groups are whole. */
-  async strike(): Promise<void> {
+  async strike(groups: ReadonlyArray<Group>): Promise<void> {
     const world = this.#world
-    const { random, timeline } = world
-    const groups = [...this.#platform.groups.values()].filter(({ replicas }) => replicas.length > 0)
-    if (groups.length === 0 || random.chance(0.4)) return
+    const { random } = world
     const [kind, victim] = [random.pick(kinds), random.pick(random.pick(groups).rightful.voters)]
     world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)
     this.#current = { kind, victim }
     if (kind === "hang" || kind === "lastingHang") victim.opensAtMillis = Number.MAX_VALUE
     else this.#failDisk(victim.host, kind === "lateMount")
-    const endMillis = timeline.now + healMillis
-    for (let lack; (lack = this.#missing(groups)) !== undefined; await timeline.sleep(250))
-      if (timeline.now > endMillis) return world.violate("notHealed", `after ${kind}, ${lack}`)
+    await untilHealed(world, groups, kind)
   }
 
   /** The host as its machine's breakdown leaves it. */
@@ -81,14 +96,5 @@ export class Breakdowns {
       this.#current = undefined
       for (const replica of stopped) replica.isRunning = replica.exists
     })
-  }
-
-  #missing(groups: ReadonlyArray<Group>): string | undefined {
-    const { hosts, timeline } = this.#world
-    return groups.flatMap((group) => {
-      const silent = group.rightful.voters.find((voter) => !isUp(voter, timeline.now))
-      if (silent !== undefined) return `the voter ${silent.name} of ${group.name} does not respond`
-      return unsettledGroup(group, 3, { living: [], open: hosts, foreign: new Set() }) ?? []
-    })[0]
   }
 }
