@@ -3,13 +3,20 @@ import { Effect, Result } from "effect"
 
 import { isCorruptEverywhere, judgeData } from "../health/core/judgeData.ts"
 import { type InspectingNode, isOverruled } from "../health/Inspector.ts"
-import { markOf } from "../model/core/marks.ts"
-import type { Named } from "../model/core/membershipRecord.ts"
+import { markOf, type Marks } from "../model/core/marks.ts"
+import type { ReportedReplica } from "../state/core/ClusterState.ts"
 
-/** Fails with a sentence if the file must go. A check that cannot run stops no backup. */
+/** Its disk was full, so it may have dropped writes, and a voter without that doubt can take the group's backups. */
+const shouldDefer = ({ group, name, record }: ReportedReplica, marks: Marks): boolean => {
+  const isDoubted = (voter: string) =>
+    (["diskFull", "damaged"] as const).some((kind) => markOf(marks, { group, name: voter }, kind))
+  return isDoubted(name) && record?.identity?.voters.every(isDoubted) === false
+}
+
+/** Fails with a sentence if the file must go. A check that cannot run never stops all backups of a group. */
 export const approveBackup = Effect.fnUntraced(function* (
   { engine, inspector, marks }: InspectingNode,
-  replica: Named,
+  replica: ReportedReplica,
   { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string }
 ) {
   const result = yield* Effect.result(inspector.inspect(replica.group))
@@ -19,8 +26,14 @@ export const approveBackup = Effect.fnUntraced(function* (
   const reason = damage ?? markOf(marks.current(), replica)?.reason
   if (reason !== undefined) return yield* Effect.fail(`the replica is damaged: ${reason}`)
   if (engine.session().inspect === undefined) return { unchecked }
+  const verdict = reading
+    ? judgeData(inspector.withHealth(reading), replica, marks.current())
+    : ({ _tag: "Unknown" } as const)
+  if (verdict._tag === "Unknown" && shouldDefer(replica, marks.current()))
+    return yield* Effect.fail(
+      "the replica's disk was full, and no comparison has shown yet that it lost no write"
+    )
   if (Result.isFailure(result)) return { unchecked: `cannot inspect its group: ${result.failure}` }
-  const verdict = judgeData(inspector.withHealth(result.success), replica, marks.current())
   if ("reason" in verdict && !isOverruled(marks.current(), replica, reading))
     return yield* Effect.fail(`the replica may be damaged: ${verdict.reason}`)
   return { unchecked, isVerified: unchecked === undefined && verdict._tag === "Clean" }

@@ -64,6 +64,25 @@ it.effect("a mark closes the port, outlasts its evidence and its node's copy, an
   }).pipe(quickly)
 )
 
+it.effect("a replica in doubt after a full disk takes no backup, unless all are in doubt", () =>
+  Effect.gen(function* () {
+    const { backups, on, says, state } = yield* platform
+    const evidence = { kind: "failedWrites", witnesses: [] }
+    state.findings.acme = {
+      code: "memory.unclear",
+      level: "note",
+      summary: "",
+      members: [on("n3").name],
+      evidence
+    }
+    state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
+    yield* says("status", /n3.*no comparison has shown/)
+    const { length } = backups.n3.files
+    state.faults.n1 = state.faults.n2 = state.faults.n3
+    yield* soon(() => backups.n3.files.length > length)
+  }).pipe(quickly)
+)
+
 it.effect("a damaged leader hands over and is rebuilt on its own machine, but only once", () =>
   Effect.gen(function* () {
     const { backups, on, request, says, state, steps } = yield* platform

@@ -6,7 +6,10 @@ import { drawManner, endAs } from "../misbehave.ts"
 
 /** A host with all its methods. */
 export type SoundHost = Required<
-  Omit<ReplicaHost["Service"], "disk" | "backups" | "forwarder" | "founder" | "restart" | "suppliesSettings">
+  Omit<
+    ReplicaHost["Service"],
+    "disk" | "diskFaults" | "backups" | "forwarder" | "founder" | "restart" | "suppliesSettings"
+  >
 >
 
 /** `replicas.hostTimeout`. */
