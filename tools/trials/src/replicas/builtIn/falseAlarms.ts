@@ -75,10 +75,14 @@ const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
   const [before, flag] = [fleet.running, itemOf(fleet.engine.flagsOf(round), 1)]
   for (const machine of fleet.machines)
     await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
-  await fleet.until("a replica was not restarted", async () => {
-    await fleet.command("restart", round)
-    return fleet.running.find(({ pid }) => before.some((one) => one.pid === pid))?.name
-  })
+  const isLeft = () => fleet.running.some(({ pid }) => before.some((one) => one.pid === pid))
+  // On busy processors, a restart may outlast the trial's limit for one command. The next one resumes it.
+  for (let attempt = 0; attempt < 4; attempt++) {
+    const { code, output } = await itemOf(fleet.machines, round).coterie("restart")
+    fleet.timeline.note(`coterie restart exits with ${String(code)}\n${output}`)
+    if (code === 0 && !isLeft()) return
+  }
+  throw new Error("the rolling restart did not end")
 }
 
 /** Writes fail and reads take long on busy processors, while elections and rolling restarts take turns. */
