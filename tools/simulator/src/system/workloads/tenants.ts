@@ -46,8 +46,9 @@ export const tenants: Workload<typeof Api> = {
       leader: () => platform.agents.find(([, { token }]) => token() !== undefined)?.[0],
       missing: () => (world.isStormy && platform.agents.length > 0 ? undefined : owner.missing()),
       whenRecovered: async () => {
+        await owner.keepAGroup()
         const groups = [...platform.groups.values()].filter(({ replicas }) => replicas.length > 0)
-        if (groups.length > 0) await (random.chance(0.4) ? breakdowns : ailments).strike(groups)
+        await (random.chance(0.4) ? breakdowns : ailments).strike(groups)
       },
       violations: () => []
     }

@@ -8,7 +8,14 @@ import { drawManner, endAs } from "../misbehave.ts"
 export type SoundHost = Required<
   Omit<
     ReplicaHost["Service"],
-    "disk" | "diskFaults" | "backups" | "forwarder" | "founder" | "restart" | "suppliesSettings"
+    | "disk"
+    | "diskFaults"
+    | "backups"
+    | "forwarder"
+    | "founder"
+    | "restart"
+    | "restartProblem"
+    | "suppliesSettings"
   >
 >
 

@@ -68,6 +68,13 @@ export class Owner {
     this.#isDone = true
   }
 
+  /** Creates a group if none is left, and waits until it is whole. */
+  async keepAGroup(): Promise<void> {
+    const { timeline } = this.#world
+    while (this.#kept.size === 0 && !(await this.#create("t1"))) await timeline.sleep(2000)
+    while (this.#unsettled() !== undefined) await timeline.sleep(500)
+  }
+
   /** Asks agents for the groups' addresses, for as long as the run lasts. */
   async beClients(): Promise<never> {
     const { random, timeline } = this.#world
