@@ -191,8 +191,8 @@ export class Machine {
   }
 
   /** Runs a command of `coterie` here. */
-  coterie(line: string): Promise<Outcome> {
-    return this.#run([...this.#coterie, ...line.split(" ")])
+  coterie(line: string, timeoutMs?: number): Promise<Outcome> {
+    return this.#run([...this.#coterie, ...line.split(" ")], timeoutMs)
   }
 
   /** Edits the configuration until the next boot, and has the agent read it. */
@@ -271,7 +271,7 @@ export class Machine {
     return ["nsenter", `--net=${at}/net`, `--mount=${at}/mnt`, `--pid=${at}/pid_for_children`, ...words]
   }
 
-  #run(words: ReadonlyArray<string>): Promise<Outcome> {
+  #run(words: ReadonlyArray<string>, timeout: number = 120_000): Promise<Outcome> {
     const [program, ...rest] = this.#inside(words)
     const env = {
       ...process.env,
@@ -280,7 +280,7 @@ export class Machine {
       COTERIE_TOKEN_FILE: "/etc/coterie/token"
     }
     return new Promise((resolve) => {
-      execFile(program, rest, { env, timeout: 120_000 }, (error, stdout, stderr) =>
+      execFile(program, rest, { env, timeout }, (error, stdout, stderr) =>
         resolve({
           code: error === null ? 0 : (error.code ?? error.signal),
           output: `${stderr}${stdout}`.trim()

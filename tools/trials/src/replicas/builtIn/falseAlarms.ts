@@ -76,9 +76,9 @@ const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
   for (const machine of fleet.machines)
     await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
   const isLeft = () => fleet.running.some(({ pid }) => before.some((one) => one.pid === pid))
-  // On busy processors, a restart may outlast the trial's limit for one command. The next one resumes it.
+  // On busy processors, a restart takes minutes, and may lose its coordinator. The next command resumes it.
   for (let attempt = 0; attempt < 4; attempt++) {
-    const { code, output } = await itemOf(fleet.machines, round).coterie("restart")
+    const { code, output } = await itemOf(fleet.machines, round).coterie("restart", 300_000)
     fleet.timeline.note(`coterie restart exits with ${String(code)}\n${output}`)
     if (code === 0 && !isLeft()) return
   }
