@@ -105,7 +105,7 @@ const replaceCa = async ({ accepted, run, says, type }) => {
 
 const changeUsers = async ({ accepted, run, says, type }) => {
   await run("echo [] > auth.json && scp auth.json root@10.0.0.3:/etc/coterie")
-  await says("coterie status", /1 replica has changed/)
+  await says("coterie status", /has changed.*acme on n3/)
   assert.match(
     await type("coterie restart n1 n3"),
     /^coterie: cannot restart acme on n3: .* lock the agents out/
