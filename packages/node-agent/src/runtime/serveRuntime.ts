@@ -1,7 +1,7 @@
+/** The routes that every agent has. */
 import { Effect } from "effect"
 
 import type { Feature } from "../Feature.ts"
-/** The routes that every agent has. */
 import { serveElection } from "./election/handlers.ts"
 import { eventKindsOf } from "./events/AgentEvent.ts"
 import { serveEvents } from "./events/handlers.ts"

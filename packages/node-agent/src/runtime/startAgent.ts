@@ -1,3 +1,4 @@
+/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import { Heartbeats } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
@@ -14,7 +15,6 @@ import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
 import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import type { GivenTransports } from "./cluster/startCluster.ts"
-/** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import { FilesInUse } from "./credentials/FilesInUse.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"

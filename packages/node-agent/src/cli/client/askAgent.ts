@@ -1,3 +1,4 @@
+/** How commands ask a running agent, and what they say when that fails. */
 import { Context, Duration, Effect, Option, Schema } from "effect"
 import { HttpClientError } from "effect/http"
 import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
@@ -6,7 +7,6 @@ import { CliFailure, exitCode } from "../exit.ts"
 import { Endpoint, Timeout } from "../options.ts"
 import { note } from "../print/output.ts"
 import { printable } from "../print/table.ts"
-/** How commands ask a running agent, and what they say when that fails. */
 import { codeOf, explainSilence } from "./explainSilence.ts"
 
 /** A client of one group of routes: to load and prepare all of them would take longer than the answer. */

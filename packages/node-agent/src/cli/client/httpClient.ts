@@ -1,3 +1,4 @@
+/** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
 import { Agent } from "node:http"
 import { userInfo } from "node:os"
 
@@ -11,7 +12,6 @@ import { readSecret } from "../../config/files/readSecret.ts"
 import { usageError } from "../exit.ts"
 import { CaFile, Endpoint, Reason, Timeout, TokenFile } from "../options.ts"
 import { environment } from "../process/environment.ts"
-/** How commands reach an agent: over TLS when its address says so, with a token where one is given. */
 import { failOver } from "./failOver.ts"
 
 const unusable = (file: string) => (detail: string) => usageError(`${file} ${detail}`)

@@ -1,10 +1,10 @@
+/** Finds out which kind of server listens at an address. It sends no credentials. */
 import { connect, isIP, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
-/** Finds out which kind of server listens at an address. It sends no credentials. */
 import { explainTls } from "../../core/explainTls.ts"
 import { isEnough, proxyIn, question, recognize, type Server } from "./core/greeting.ts"
 import { anyOf, type FindableKind, isSocket, type Target, usualPorts } from "./core/target.ts"

@@ -1,3 +1,4 @@
+/** `coterie join --tls`: a directory for the new machine, like that of its model. */
 import { basename, dirname, isAbsolute, join, normalize, relative } from "node:path"
 
 import { Effect, Option } from "effect"
@@ -9,7 +10,6 @@ import { holderOf, hostsOf } from "./cert/x509.ts"
 import { hostIn, usage } from "./checkInput.ts"
 import type { JoinFlags } from "./flags.ts"
 import { machineFiles, startLines } from "./machineDirectory.ts"
-/** `coterie join --tls`: a directory for the new machine, like that of its model. */
 import { configFile, homeOf, tlsFilesIn } from "./machinePaths.ts"
 import { type NewFile, writeAll } from "./writeAll.ts"
 

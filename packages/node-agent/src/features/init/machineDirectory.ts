@@ -1,3 +1,4 @@
+/** The directory that `--tls` writes for each machine. It becomes that machine's /etc/coterie. */
 import { join } from "node:path"
 
 import { shellLine } from "@coterie/election/rules"
@@ -6,7 +7,6 @@ import { Effect } from "effect"
 import { machineHolder, newPair } from "./cert/issue.ts"
 import type { Ca } from "./cert/x509.ts"
 import { bare, isLocal } from "./findMembers.ts"
-/** The directory that `--tls` writes for each machine. It becomes that machine's /etc/coterie. */
 import { configFile, type Machine, usualHome } from "./machinePaths.ts"
 import { systemdUnit } from "./systemdUnit.ts"
 import type { NewFile } from "./writeAll.ts"

@@ -1,3 +1,4 @@
+/** `coterie join`. */
 import { join } from "node:path"
 
 import { shellLine } from "@coterie/election/rules"
@@ -6,7 +7,6 @@ import { Document } from "yaml"
 
 import { printReport } from "../../cli/print/output.ts"
 import { configSchema } from "../../config/configSchema.ts"
-/** `coterie join`. */
 import { jsonSchemaText } from "../../config/jsonSchema.ts"
 import { shapeAt } from "../../config/sources/schemaKeys.ts"
 import type { Feature } from "../../Feature.ts"

@@ -1,3 +1,4 @@
+/** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
 import { basename, dirname, isAbsolute, join } from "node:path"
 
 import { listed, plural, shellLine } from "@coterie/election/rules"
@@ -18,7 +19,6 @@ import { keysFile, schemaFile } from "./configText.ts"
 import { agentPlaces } from "./core/agentPlaces.ts"
 import { isLocal } from "./findMembers.ts"
 import type { InitFlags } from "./flags.ts"
-/** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
 import { configFile, tlsFilesIn, usualHome } from "./machinePaths.ts"
 import { platformAccount } from "./platformAccount.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"

@@ -1,3 +1,4 @@
+/** The files of `init --platform --tls`: a CA, a client certificate, and a directory for each machine. */
 import { join } from "node:path"
 
 import { listed, shellLine } from "@coterie/election/rules"
@@ -7,7 +8,6 @@ import { newCa, newPair } from "./cert/issue.ts"
 import { holderNamed } from "./cert/x509.ts"
 import type { AgentPlace } from "./core/agentPlaces.ts"
 import { machineFiles, startLines } from "./machineDirectory.ts"
-/** The files of `init --platform --tls`: a CA, a client certificate, and a directory for each machine. */
 import { configFile, homeOf, usualHome } from "./machinePaths.ts"
 import { type Platform, platformText } from "./platformText.ts"
 import type { NewFile } from "./writeAll.ts"

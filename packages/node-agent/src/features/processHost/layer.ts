@@ -1,3 +1,4 @@
+/** Starts the feature `processHost`. */
 import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -28,7 +29,6 @@ import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
-/** Starts the feature `processHost`. */
 import { differsFromStart } from "./outdated.ts"
 import { isSuspended } from "./processes.ts"
 import { makeProfiles, type Runnable } from "./profiles.ts"

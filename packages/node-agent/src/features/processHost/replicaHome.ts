@@ -1,3 +1,4 @@
+/** One replica's directory and process. Its callers take turns; see `supervise.ts`. */
 import { mkdir, rm, stat } from "node:fs/promises"
 import { isIP } from "node:net"
 import { join } from "node:path"
@@ -15,7 +16,6 @@ import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
 import type { Profiles, Runnable } from "./profiles.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "./replicaRecord.ts"
-/** One replica's directory and process. Its callers take turns; see `supervise.ts`. */
 import { startFiles } from "./startFiles.ts"
 import type { StartGate } from "./startGate.ts"
 

@@ -1,3 +1,4 @@
+/** Keeps one replica as it was last told to be: running or stopped. */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
@@ -13,7 +14,6 @@ import {
 } from "./core/restarts.ts"
 import { countExits } from "./countExits.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
-/** Keeps one replica as it was last told to be: running or stopped. */
 import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"

@@ -1,3 +1,4 @@
+/** The engines that `backend` or `backends` name. Each is opened once, and again when its credentials change. */
 import { combineGroups, ConsensusGroups, GroupMembers } from "@coterie/election"
 import { Context, Effect, Layer, Scope } from "effect"
 
@@ -6,7 +7,6 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
 import { tlsKeys } from "../../config/sections/engineKeys.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
-/** The engines that `backend` or `backends` name. Each is opened once, and again when its credentials change. */
 import type { EngineLogin } from "./credentials.ts"
 import type { EngineKind, OpenOptions } from "./EngineKind.ts"
 import type { Engines } from "./Engines.ts"

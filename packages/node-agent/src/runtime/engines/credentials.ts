@@ -1,10 +1,10 @@
+/** The credentials and TLS files of an engine, as its driver takes them. */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Redacted, type Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { plainLines, readArmoured } from "../../config/files/readArmoured.ts"
 import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
-/** The credentials and TLS files of an engine, as its driver takes them. */
 import type { FileSet } from "../credentials/FilesInUse.ts"
 
 /** Holds the last usable texts of the files, so that no connection is opened with a half-written pair. */

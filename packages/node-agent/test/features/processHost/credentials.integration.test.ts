@@ -1,9 +1,9 @@
+/** Groups with TLS and credentials. */
 import { readFileSync, writeFileSync } from "node:fs"
 
 import { selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
-/** Groups with TLS and credentials. */
 import { makeCa } from "../../support/certificates.ts"
 import { backupOf, etcd, failureOf, forTest, holds, machine, rqlite, until } from "./machine.ts"
 

@@ -1,7 +1,7 @@
+/** Checks the file of rqlite's `-auth`. A replica that may not join only logs "unauthorized", and its group never grows. */
 import { listed } from "@coterie/election/rules"
 import { Option, Redacted, Schema } from "effect"
 
-/** Checks the file of rqlite's `-auth`. A replica that may not join only logs "unauthorized", and its group never grows. */
 import type { Login } from "../../../config/sections/engineKeys.ts"
 
 const Users = Schema.fromJsonString(

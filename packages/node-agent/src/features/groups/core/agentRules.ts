@@ -1,6 +1,6 @@
+/** These rules find faults of the agents beside an engine. The shared rules find the engine's own faults. */
 import { listed, type Rule, rule } from "@coterie/election/rules"
 
-/** These rules find faults of the agents beside an engine. The shared rules find the engine's own faults. */
 import { tlsRemedy } from "../../../core/explainTls.ts"
 import { noLeaderRule } from "../../../runtime/election/core/leaderless.ts"
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"

@@ -100,6 +100,7 @@ export const sign = async (ca: Ca, holder: Holder, key: KeyObject, period: Perio
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(
+        // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- these are bit flags
         key.asymmetricKeyType === "rsa" ? digitalSignature | keyEncipherment : digitalSignature,
         true
       ),

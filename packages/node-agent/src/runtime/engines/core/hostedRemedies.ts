@@ -1,7 +1,7 @@
+/** On a platform, an operator neither starts a replica nor edits its data, so these remedies name the commands that do. */
 import type { EngineReading, Finding } from "@coterie/election"
 import { shellLine } from "@coterie/election/rules"
 
-/** On a platform, an operator neither starts a replica nor edits its data, so these remedies name the commands that do. */
 import { tlsRemedy } from "../../../core/explainTls.ts"
 import { driverIdOf } from "./leadership.ts"
 

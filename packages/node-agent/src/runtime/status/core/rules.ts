@@ -1,6 +1,6 @@
+/** The problems that every agent can have, whatever its features. */
 import { listed, rule, type RuleInfo, shellLine } from "@coterie/election/rules"
 
-/** The problems that every agent can have, whatever its features. */
 import { credentialRules } from "../../credentials/core/rules.ts"
 import { noLeaderRule } from "../../election/core/leaderless.ts"
 import { lagMillisMax, type LivenessCheck } from "../../health/core/liveness.ts"

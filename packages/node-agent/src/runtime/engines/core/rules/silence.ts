@@ -1,7 +1,7 @@
+/** Members that do not respond properly: one finding for each, with the remedy that fits its cause. */
 import type { EngineMember, Finding, MemberSilence, ReplicaGroup, SilenceCause } from "@coterie/election"
 import { rule } from "@coterie/election/rules"
 
-/** Members that do not respond properly: one finding for each, with the remedy that fits its cause. */
 import { tlsRemedy } from "../../../../core/explainTls.ts"
 import { namesOf } from "../agentsBeside.ts"
 import { hostedStart } from "../hostedRemedies.ts"
