@@ -143,7 +143,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, { action, decided, isRepairing, plan }] = yield* decide(dispatches.state()).pipe(
+    const [took, { action, decided, isRepairing, plan }] = yield* decide(dispatches.beginSweep()).pipe(
       Effect.flatMap((outcome) => stillWanted(outcome, options)),
       Effect.catchCause(skipAfterDefect),
       Effect.timed,

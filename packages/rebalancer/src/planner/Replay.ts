@@ -54,6 +54,14 @@ const ReplayText = Schema.fromJsonString(
     prefersRuns: Schema.optionalKey(Schema.Boolean),
     without: Schema.optionalKey(Schema.Array(Schema.Literals(["adds", "drops", "balancing"]))),
     movesAtOnce: Schema.optionalKey(Schema.Int),
+    backoff: Schema.optionalKey(
+      Schema.Struct({
+        nodes: Schema.Array(Schema.String),
+        shards: Schema.Array(
+          Schema.Struct({ shard: Schema.Int, targets: Schema.optionalKey(Schema.Array(Schema.String)) })
+        )
+      })
+    ),
     failed: Schema.optionalKey(Schema.Array(Schema.Int))
   })
 )

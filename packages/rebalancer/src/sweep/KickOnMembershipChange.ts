@@ -6,7 +6,10 @@ import { Effect, Layer, Stream } from "effect"
 import { Rebalancer } from "../Rebalancer.ts"
 import { shouldKick } from "./core/liveness.ts"
 
-/** Kicks the rebalancer when a member joins, returns, dies or leaves, until the scope closes. A suspicion causes no kick. */
+/**
+ * Kicks the rebalancer when a member joins, returns, dies or leaves, until the scope closes. A suspicion causes no kick. It also kicks at the
+ * start if a member is already dead or has left, as a former leader may be.
+ */
 export const layerKickOnMembershipChange: Layer.Layer<never, never, Membership | Rebalancer> =
   Layer.effectDiscard(
     Effect.gen(function* () {
@@ -24,6 +27,8 @@ export const layerKickOnMembershipChange: Layer.Layer<never, never, Membership |
         keepRunning("rebalancer"),
         Effect.forkScoped({ startImmediately: true })
       )
+      if ((yield* membership.members).some(({ state }) => state === "dead" || state === "left"))
+        yield* rebalancer.kick
     })
   )
 

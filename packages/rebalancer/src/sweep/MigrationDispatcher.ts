@@ -32,12 +32,14 @@ export const ReplicaChange = Schema.Struct({
 /** A decision to add a replica on a node, or to drop the one that is there. */
 export type ReplicaChange = typeof ReplicaChange.Type
 
-/** The move was not carried out. The next sweep plans again. */
+/** The move was not carried out. The next sweep plans again, and backs off if the failure repeats. */
 export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("DispatchFailed", {
   move: PlannedMove,
   detail: Schema.String,
   /** Nothing went wrong: the move was no longer wanted when its turn came. */
-  isWithdrawn: Schema.optionalKey(Schema.Boolean)
+  isWithdrawn: Schema.optionalKey(Schema.Boolean),
+  /** The dispatcher paces its own retries, so the loop does not back off from this move. */
+  hasOwnBackoff: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message(): string {
     const { group, name, source, target } = this.move

@@ -1,12 +1,12 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
-import { fewOf } from "@coterie/election/rules"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
 import type { Planner } from "../Planner.ts"
-import { hasNodeToEmpty, listUndone, withDrains } from "../planner/core/backlog.ts"
+import { hasNodeToEmpty, withDrains } from "../planner/core/backlog.ts"
 import type { DecidedPlan } from "../planner/core/explain.ts"
 import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+import { failuresIn } from "./core/failures.ts"
 import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
 import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
 import type { DispatchState } from "./dispatchMoves.ts"
@@ -26,6 +26,7 @@ import {
   type SweepOutcome,
   unplannable
 } from "./sweepSteps.ts"
+import { warnOfObstacles } from "./warnOfObstacles.ts"
 
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner
@@ -57,10 +58,11 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   const movesAtOnce = roomUnder(Math.min(options.maxMovesTotal, options.maxMovesPending))
   // `Dispatches` refuses and counts the steps beyond `maxMovesPending`, but it knows only its own.
   const room = foreign > 0 ? movesAtOnce : roomUnder(options.maxMovesTotal)
+  const drained = withDrains(read.success, overrides.drained)
   const snapshot: ClusterSnapshot = {
-    ...withDrains(read.success, overrides.drained),
+    ...drained,
+    ...failuresIn(earlier.failures, drained),
     pending,
-    failed: renumber(earlier.failed, read.success).map(({ shard }) => shard),
     movesAtOnce,
     without: [...(read.success.without ?? []), ...earlier.unsupported]
   }
@@ -78,7 +80,7 @@ const planSteps = Effect.fnUntraced(function* (
   }: { readonly isPaused: boolean; readonly room: number; readonly running: ReadonlyArray<Step> },
   options: RebalancerOptions
 ): Effect.fn.Return<SweepOutcome, never, Placement | Planner> {
-  const undone = yield* warnOfUndone(snapshot)
+  const obstacles = yield* warnOfObstacles(snapshot)
   const busy = yield* findPressure(snapshot, options.backpressureCpu)
   const isHeld = isPaused || busy !== undefined
   const decided = yield* runPlanner(
@@ -90,7 +92,7 @@ const planSteps = Effect.fnUntraced(function* (
   yield* Effect.yieldNow
   yield* reportPlan(decided)
   const ready = readySteps(decided.snapshot, decided.plan, running)
-  if (ready.length === 0) return { ...skip(reasonToWait(decided, running, undone)), decided }
+  if (ready.length === 0) return { ...skip(reasonToWait(decided, running, obstacles)), decided }
   yield* Effect.yieldNow
   const allowed = isHeld ? onlyEmptying(ready, snapshot) : ready
   if (allowed.length > 0) return { ...limit(allowed, decided, room, options), decided }
@@ -106,16 +108,18 @@ const nothingToMove = (detail: string): SkipReason => ({
 
 const waiting = nothingToMove("the sweep is waiting for the moves in progress")
 
-/** A cluster is not balanced while steps are running, or have been left undone. */
+/** A cluster is not balanced while steps are running, or while there are obstacles. */
 const reasonToWait = (
   { plan: { rest }, snapshot: { pending = [] } }: DecidedPlan,
   running: ReadonlyArray<Step>,
-  undone: string | undefined
+  obstacles: ReadonlyArray<string>
 ): SkipReason => {
   if (rest !== undefined && rest._tag !== "balanced" && rest._tag !== "idle")
-    return undone === undefined ? rest : nothingToMove(`${explainSkip(rest)}; ${undone}`)
+    return obstacles.length === 0
+      ? rest
+      : nothingToMove([...new Set([explainSkip(rest), ...obstacles])].join("; "))
   if (running.length + pending.length > 0) return waiting
-  if (undone !== undefined) return nothingToMove(undone)
+  if (obstacles.length > 0) return nothingToMove(obstacles.join("; "))
   return rest ?? nothingToMove("the plan has no step that the dispatcher can take")
 }
 
@@ -138,17 +142,6 @@ const limit = (
   const isRepairing = maxMovesTotal === Infinity && repairs > (isCut ? 0 : steps.length)
   return { action: dispatching(steps), isRepairing }
 }
-
-/** Warns of the replicas that the dispatcher cannot add or drop, and returns that sentence. */
-const warnOfUndone = Effect.fnUntraced(function* (snapshot: ClusterSnapshot) {
-  const undone = listUndone(snapshot)
-  if (undone.length === 0) return undefined
-  const detail = `the dispatcher cannot ${fewOf(undone)}`
-  yield* Effect.logWarning(
-    "Some shards have too few or too many replicas; give the MigrationDispatcher addReplica and dropReplica, or change them yourself"
-  ).pipe(Effect.annotateLogs({ detail, shards: undone.length }), logSeldom("replicas left undone"))
-  return detail
-})
 
 const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {
   if (threshold === Infinity) return undefined

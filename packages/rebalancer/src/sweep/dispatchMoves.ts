@@ -2,6 +2,14 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberSet, type Scope } from "effect"
 
+import {
+  type Failures,
+  noFailures,
+  noteDeferral,
+  noteFailure,
+  noteSuccess,
+  noteSweep
+} from "./core/failures.ts"
 import { noteMoves, type RecentMoves } from "./core/recentMoves.ts"
 import { isChange, isMove, type Step } from "./core/steps.ts"
 import { type DispatchFailed, MigrationDispatcher } from "./MigrationDispatcher.ts"
@@ -11,8 +19,7 @@ import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from 
 export interface DispatchState {
   /** Steps that were started and have not ended. */
   readonly running: ReadonlyArray<Step>
-  /** The last step of each shard, if it failed; the oldest first. */
-  readonly failed: ReadonlyArray<Step>
+  readonly failures: Failures
   readonly unsupported: ReadonlyArray<"adds" | "drops">
 }
 
@@ -22,7 +29,8 @@ export interface Dispatches {
   readonly start: (steps: ReadonlyArray<Step>, onCompleted: Effect.Effect<unknown>) => Effect.Effect<void>
   /** Interrupts the steps that have not ended, and waits for that. */
   readonly interrupt: Effect.Effect<void>
-  readonly state: () => DispatchState
+  /** Call it once for each sweep, because backoffs are counted in sweeps. */
+  readonly beginSweep: () => DispatchState
 }
 
 /** One call of the dispatcher. It fails as a whole, or returns the moves that failed. */
@@ -31,9 +39,6 @@ interface Call {
   readonly run: () => Effect.Effect<ReadonlyArray<DispatchFailed>, Error>
 }
 
-/** Deleted shards never succeed, so only this many failures are remembered. */
-const failuresMax = 10_000
-
 /** Keeps at most `maxPending` steps in progress at a time; interrupts them when the scope ends. */
 export const makeDispatches = Effect.fnUntraced(function* (
   maxPending: number
@@ -41,7 +46,7 @@ export const makeDispatches = Effect.fnUntraced(function* (
   const dispatcher = yield* MigrationDispatcher
   const fibers = yield* FiberSet.make()
   const pending = new Set<Step>()
-  const failed = new Map<number | string, Step>()
+  const failures = noFailures()
   const recent: RecentMoves = new Map()
   const track = (change: "add" | "delete", steps: ReadonlyArray<Step>) =>
     Effect.suspend(() => {
@@ -51,13 +56,13 @@ export const makeDispatches = Effect.fnUntraced(function* (
 
   /** Returns whether every step succeeded. */
   const follow = Effect.fnUntraced(function* (call: Call) {
+    const startedIn = failures.sweep
     const unfinished = yield* attempt(call)
-    if (failed.size > failuresMax) failed.clear()
-    for (const step of call.steps) {
-      failed.delete(step.name ?? step.shard)
-      if (unfinished.has(step.shard)) failed.set(step.name ?? step.shard, step)
-    }
     const completed = call.steps.filter(({ shard }) => !unfinished.has(shard))
+    for (const step of call.steps)
+      if (unfinished.get(step.shard) === "failed") noteFailure(failures, step, startedIn)
+      else if (unfinished.has(step.shard)) noteDeferral(failures, step)
+    for (const step of completed) noteSuccess(failures, step)
     const moved = completed.filter(isMove).map(({ shard }) => shard)
     yield* countRepeatedMoves(noteMoves(recent, moved, yield* monotonicMillis))
     yield* countMoves("completed", completed)
@@ -86,32 +91,47 @@ export const makeDispatches = Effect.fnUntraced(function* (
   return {
     start,
     interrupt: FiberSet.clear(fibers),
-    state: () => ({ running: [...pending], failed: [...failed.values()], unsupported })
+    beginSweep: () => {
+      noteSweep(failures)
+      return { running: [...pending], failures, unsupported }
+    }
   }
 })
+
+const isDeferral = ({ hasOwnBackoff, isWithdrawn }: DispatchFailed): boolean =>
+  isWithdrawn === true || hasOwnBackoff === true
 
 const callsFor = (
   dispatcher: MigrationDispatcher["Service"],
   steps: ReadonlyArray<Step>
 ): ReadonlyArray<Call> => {
-  const take = (step: Step) =>
+  const take = (step: Step): ReturnType<Call["run"]> =>
     isMove(step)
-      ? dispatcher.dispatch(step)
-      : (dispatcher[`${step.kind}Replica`]?.(step) ?? Effect.die(`${step.kind}Replica returned no Effect`))
-  const alone = (step: Step): Call => ({ steps: [step], run: () => Effect.as(take(step), []) })
+      ? Effect.catchIf(Effect.as(dispatcher.dispatch(step), []), isDeferral, (failure) =>
+          Effect.succeed([failure])
+        )
+      : Effect.as(
+          dispatcher[`${step.kind}Replica`]?.(step) ?? Effect.die(`${step.kind}Replica returned no Effect`),
+          []
+        )
+  const alone = (step: Step): Call => ({ steps: [step], run: () => take(step) })
   const [moves, dispatchAll] = [steps.filter(isMove), dispatcher.dispatchAll?.bind(dispatcher)]
   return dispatchAll === undefined || moves.length === 0
     ? steps.map(alone)
     : [...steps.filter(isChange).map(alone), { steps: moves, run: () => dispatchAll(moves) }]
 }
 
-/** Makes the call, reports its failures, and returns their shards. */
-const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlySet<number>> =>
+/** Makes the call, reports the steps that did not finish, and returns their outcomes by shard. */
+const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlyMap<number, "deferred" | "failed">> =>
   Effect.suspend(run).pipe(
     Effect.tap(reportFailures),
-    Effect.map((failures): ReadonlyArray<Step> => failures.map(({ move }) => move)),
-    Effect.catchCause((cause) => Effect.as(report(steps, "failed", cause), steps)),
-    Effect.map((failed) => new Set(failed.map(({ shard }) => shard)))
+    Effect.map(
+      (failures) =>
+        new Map(failures.map((one) => [one.move.shard, isDeferral(one) ? "deferred" : "failed"] as const))
+    ),
+    Effect.catchCause((cause) =>
+      Effect.as(report(steps, "failed", cause), new Map(steps.map(({ shard }) => [shard, "failed"] as const)))
+    )
   )
 
 /** Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same reason. */

@@ -20,6 +20,7 @@ import {
   checkLastPlan,
   checkWave,
   demand,
+  hasPlainHome,
   isLeaving,
   replicasAfter
 } from "./followPlans.ts"
@@ -28,6 +29,8 @@ const intervalMillis = 10_000
 /** Longer than a shard rests after a move. */
 const quietSweeps = 13
 const sweepsMax = 600
+/** A shard may have to wait out a backoff for each failing node before it tries a working one. */
+const stalledSweepsMax = 120
 
 /** A sweep yields between its phases. */
 const settle = Effect.repeat(Effect.yieldNow, { times: 12 })
@@ -52,6 +55,16 @@ export const anyScenario = fc.record({
     }),
     { maxLength: 20, size: "max" }
   ),
+  /** Every step to these nodes, and of these shards, fails until all else is placed. */
+  failing: fc.option(
+    fc.record({
+      nodes: fc.array(fc.nat(7), { maxLength: 2 }),
+      shards: fc.array(fc.nat(13), { maxLength: 3 })
+    }),
+    { nil: undefined, freq: 2 }
+  ),
+  /** After a move, a shard's loads start at zero, and take this many readings to catch up. */
+  lagReadings: fc.constantFrom(0, 0, 3, 12),
   /** One for each interval. */
   events: fc.array(
     fc.record({
@@ -64,12 +77,17 @@ export const anyScenario = fc.record({
 
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
-const makeWorld = (input, settings, { fates, methods, options, readMillis }) => {
+const makeWorld = (input, settings, { failing, fates, lagReadings = 0, methods, options, readMillis }) => {
   const world = {
     cluster: copyOf({ pending: [], ...input }),
     running: new Set(),
     broken: [],
     steps: 0,
+    successes: 0,
+    failingNodes: failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? [],
+    failingShards: failing?.shards.map((shard) => shard % input.shards.length) ?? [],
+    /** Readings since its move, by shard. */
+    lags: new Map(),
     isPaused: false,
     isReadBad: false
   }
@@ -110,8 +128,12 @@ const makeWorld = (input, settings, { fates, methods, options, readMillis }) => 
       running.add(step)
       const { end, millis } = fates[world.steps++] ?? { end: "done", millis: 100 }
       yield* Effect.sleep(millis)
-      if (end === "done") return finish(step)
-      return yield* end === "fails" ? Effect.fail(failure) : Effect.die(failure)
+      if (end === "throws") return yield* Effect.die(failure)
+      if (end === "fails" || world.failingNodes.includes(step.to) || world.failingShards.includes(step.shard))
+        return yield* Effect.fail(failure)
+      world.successes++
+      if (step.kind !== "drop") world.lags.set(step.shard, 0)
+      return finish(step)
     }).pipe(Effect.ensuring(Effect.sync(() => running.delete(step))))
 
   const dispatch = (move) => {
@@ -129,10 +151,17 @@ const makeWorld = (input, settings, { fates, methods, options, readMillis }) => 
         { concurrency: "unbounded" }
       ).pipe(Effect.map((failures) => failures.flat()))
   }
+  const reported = (shard, index) => {
+    const readings = world.lags.get(index) ?? lagReadings
+    if (readings >= lagReadings) return shard
+    world.lags.set(index, readings + 1)
+    const lagging = (loads) => loads?.map((load) => (load * readings) / lagReadings)
+    return { ...shard, load: lagging(shard.load), followerLoad: lagging(shard.followerLoad) }
+  }
   // The reading knows nothing of operators' drains, and is out of date when it arrives.
   const read = Effect.sync(() => {
     demand(!world.isReadBad, () => "a metric is missing")
-    return makeSnapshot({ ...cluster, nodes: input.nodes })
+    return makeSnapshot({ ...cluster, nodes: input.nodes, shards: cluster.shards.map(reported) })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
   const layer = Layer.provide(
     Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }),
@@ -167,7 +196,22 @@ const checkEnd = (cluster, settings, { methods, options }, { reason }) => {
   else checkLastPlan(cluster, { ...plan, rest: reason })
 }
 
-/** Two nodes take turns at leading. After the last event, the loop runs until it rests. */
+/** A shard that needs a repair which no failing node or shard stands in the way of; -1 for none. */
+const findPlaceable = ({ cluster, failingNodes, failingShards }, { methods }) => {
+  const nodes = cluster.nodes.map((node) =>
+    failingNodes.includes(node.id) ? { ...node, condition: "suspect" } : node
+  )
+  return cluster.shards.findIndex(({ replicas, wanted = Math.max(1, replicas.length) }, shard) => {
+    if (failingShards.includes(shard)) return false
+    if (replicas.length > wanted) return methods.includes("dropReplica")
+    const needsHome =
+      replicas.some((id) => isLeaving(cluster, id)) ||
+      (replicas.length < wanted && methods.includes("addReplica"))
+    return needsHome && hasPlainHome({ ...cluster, nodes }, shard)
+  })
+}
+
+/** Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it runs until it rests. */
 export const followLoop = (input, settings, scenario) =>
   Effect.gen(function* () {
     const world = makeWorld(input, settings, scenario)
@@ -188,6 +232,8 @@ export const followLoop = (input, settings, scenario) =>
       if (kind === "new leader") {
         yield* Fiber.interrupt(loop)
         demand(world.running.size === 0, () => "a former leader's step is still running")
+        // A new leader cannot know the loads from before a move.
+        world.lags.clear()
         ;[leader, standby] = [standby, leader]
         loop = yield* Effect.forkChild(leader.run())
       }
@@ -205,11 +251,22 @@ export const followLoop = (input, settings, scenario) =>
     }
     cluster.pending.forEach(world.finish)
     cluster.pending = []
+    for (let stalled = 0, sweeps = 0; findPlaceable(world, scenario) >= 0; sweeps++) {
+      demand(
+        stalled < stalledSweepsMax && sweeps < sweepsMax,
+        () => `shard ${findPlaceable(world, scenario)} could be placed, but is not`
+      )
+      const { successes } = world
+      yield* wait
+      stalled = world.successes === successes && world.steps > scenario.fates.length ? stalled + 1 : 0
+    }
+    world.failingNodes = world.failingShards = []
     for (let quiet = 0, sweeps = 0; quiet < quietSweeps; sweeps++) {
       demand(sweeps < sweepsMax, () => `${sweepsMax} sweeps have not come to an end`)
       const { steps } = world
       yield* wait
-      quiet = world.steps === steps && world.running.size === 0 ? quiet + 1 : 0
+      const isBackingOff = (yield* leader.lastDecided)?.snapshot.backoff !== undefined
+      quiet = world.steps === steps && world.running.size === 0 && !isBackingOff ? quiet + 1 : 0
     }
     demand(loop.pollUnsafe() === undefined, () => "the loop has ended")
     const { action } = (yield* leader.recent).at(-1)

@@ -121,7 +121,7 @@ export const carryOutMove = (cluster, move) => {
 }
 
 /** Whether an active node has room for any replica of the shard, in a zone of its own, and no tenant has a say. */
-const hasPlainHome = (cluster, shard) => {
+export const hasPlainHome = (cluster, shard) => {
   const { followerLoad, load, replicas } = cluster.shards[shard]
   const fits = ({ id, limit = [] }) =>
     limit.every((most, d) => peakOn(cluster, [], id, d) + Math.max(load[d], followerLoad?.[d] ?? 0) <= most)

@@ -9,7 +9,7 @@ import examples from "./testdata/counterexamples.json" with { type: "json" }
 const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 100)
 
 it(
-  "the loop keeps every limit under faults, and ends where the planner would",
+  "the loop keeps every limit under faults, places what it can, and ends where the planner would",
   { timeout: 1_800_000 + 1000 * numRuns },
   () =>
     fc.assert(

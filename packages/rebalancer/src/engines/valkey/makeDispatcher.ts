@@ -112,6 +112,13 @@ const moveAll = Effect.fnUntraced(function* (
   return moves.flatMap((move) => {
     const stays = bySlot.get(move.shard)
     if (stays === undefined) return []
-    return [new DispatchFailed({ move, detail: stays.reason, isWithdrawn: stays.kind === "withdrawn" })]
+    return [
+      new DispatchFailed({
+        move,
+        detail: stays.reason,
+        isWithdrawn: stays.kind === "withdrawn",
+        hasOwnBackoff: true
+      })
+    ]
   })
 })

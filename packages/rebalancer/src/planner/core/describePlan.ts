@@ -8,7 +8,7 @@ import type { Schedule } from "./schedule.ts"
 import { sayHotNode } from "./sentences.ts"
 import type { PlannerSettings } from "./settings.ts"
 import { type ClusterSnapshot, nameOf } from "./snapshot.ts"
-import { sayUnmet } from "./unmet.ts"
+import { sayUnmet, sayUnreadable } from "./unmet.ts"
 
 /** A search that has ended. */
 export interface Findings {
@@ -82,7 +82,8 @@ export const describeRest = (
   const { initialLoad, layout, snapshot } = findings
   const { remaining = 0, stranded = [] } = left ?? {}
   const achieved = achievementOf(findings, initialLoad, false)
-  const unmet = remaining > 0 ? waiting : left && sayUnmet(layout, snapshot, stranded)
+  const unreadable = layout.unreadable.includes(1) ? sayUnreadable(snapshot) : undefined
+  const unmet = remaining > 0 ? waiting : ((left && sayUnmet(layout, snapshot, stranded)) ?? unreadable)
   return {
     id: planId(achieved.balance),
     moves: [],

@@ -1,4 +1,5 @@
 /** This phase runs first. If a shard has more copies than it wants, the phase drops the extra ones. */
+import { waitingShards } from "./backoff.ts"
 import { dropCopy, fullness, type Layout, missingCopies, startFromHere } from "./layout.ts"
 import type { ShardDrop } from "./plan.ts"
 import { companions, repairPenalty } from "./rules.ts"
@@ -11,17 +12,17 @@ export interface Trimmed {
   readonly layout: Layout
 }
 
-/** Drops the surplus copies of all shards that are not moving. Balancing then leaves alone the shards that are being trimmed or repaired. */
+/** Drops the surplus copies of all shards that are not moving or waiting. Balancing then leaves alone the shards that are being trimmed or repaired. */
 export const dropSurplus = (snapshot: ClusterSnapshot, layout: Layout): Trimmed => {
   const { closing, copies, home, rules } = layout
   if (rules.wanted === undefined) return { drops: undefined, layout }
-  const moving = new Set(snapshot.pending?.map(({ shard }) => shard))
+  const busy = new Set([...(snapshot.pending ?? []).map(({ shard }) => shard), ...waitingShards(snapshot)])
   const resting = rules.resting.slice()
   const drops: Array<ShardDrop> = []
   for (const [shard, wanted] of rules.wanted.entries()) {
     const isLeaving = home.subarray(shard * copies, (shard + 1) * copies).some((node) => closing[node] === 1)
     if (isLeaving || missingCopies(layout, shard) !== 0) resting[shard] = 1
-    while (!moving.has(shard) && missingCopies(layout, shard) < 0) {
+    while (!busy.has(shard) && missingCopies(layout, shard) < 0) {
       const node = dropOne(snapshot, layout, shard)
       drops.push({ shard, ...nameOf(snapshot, shard), node: snapshot.nodes[node]!.id, wanted })
     }

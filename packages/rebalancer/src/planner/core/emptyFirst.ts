@@ -1,4 +1,5 @@
 /** Every planner empties dead, removed and draining nodes before it moves anything else, and gives those nodes nothing. */
+import { avoidedIn } from "./backoff.ts"
 import { dropCopy, handLead, type Layout, makeLayout, place } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { Plan, ShardMove } from "./plan.ts"
@@ -14,7 +15,10 @@ import { findUnsettled } from "./unsettled.ts"
  */
 export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, most = Infinity): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
-  const allowed = plan.moves.filter(({ to }) => accepts(condition.get(to) ?? "removed"))
+  const avoids = avoidedIn(snapshot)
+  const allowed = plan.moves.filter(
+    ({ shard, to }) => accepts(condition.get(to) ?? "removed") && avoids?.(shard, to) !== true
+  )
   const missing =
     most > 0 && hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan

@@ -1,4 +1,5 @@
 /** Fills nearly empty nodes, such as one that has just joined, with one shard at a time from the fullest nodes. */
+import { isWorthCopying } from "./copyCost.ts"
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
 import { mayBalance } from "./rules.ts"
 import type { Search } from "./search.ts"
@@ -49,7 +50,8 @@ const bestGift = (search: Search, donor: number, node: number): number => {
     if (
       !isFair ||
       fullnessWith(layout, node, row, 1) >= fullness(layout, donor) ||
-      !mayBalance(layout, row, node)
+      !mayBalance(layout, row, node) ||
+      !isWorthCopying(layout, row, node)
     )
       continue
     largest = size

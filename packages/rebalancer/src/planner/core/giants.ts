@@ -24,7 +24,7 @@ export const spreadGiants = (search: Search): void => {
 }
 
 const findGiants = (layout: Layout): ReadonlyArray<number> => {
-  const { copies, dimensions, home, lead, nodes, open, perShare } = layout
+  const { copies, dimensions, follow, home, lead, nodes, open, perShare } = layout
   // What is small on the smallest node is small everywhere: most shards need no closer look.
   const smallest = new Float64Array(dimensions).fill(Infinity)
   for (let node = 0; node < nodes; node++) {
@@ -35,7 +35,7 @@ const findGiants = (layout: Layout): ReadonlyArray<number> => {
   const found: Array<number> = []
   for (let index = 0; index < lead.length; index++) {
     const d = index % dimensions
-    if (lead[index]! < smallest[d]!) continue
+    if (lead[index]! < smallest[d]! && follow[index]! < smallest[d]!) continue
     const shard = (index - d) / dimensions
     for (let row = shard * copies; row < (shard + 1) * copies; row++) {
       if (home[row]! >= 0 && open[home[row]!] === 1) found.push(row)

@@ -4,6 +4,7 @@
  * A copy is identified by its row, `shard * copies + k`, and the copy with k = 0 leads. Loads are compared as ratios: 1 is a node's fair share of the
  * load that can be spread, given its capacity.
  */
+import { takersIn } from "./backoff.ts"
 import type { Layout } from "./layoutModel.ts"
 import { afterPending } from "./pending.ts"
 import { makeRules } from "./rules.ts"
@@ -37,9 +38,7 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
     perShare: new Float64Array(nodes.length * dimensions.length),
     shareOfAll: new Float64Array(dimensions.length),
     leastPerShare: new Float64Array(dimensions.length),
-    open: Uint8Array.from(nodes, ({ condition }, n) =>
-      condition === "active" && unreadable[n] === 0 ? 1 : 0
-    ),
+    open: Uint8Array.from(takersIn(snapshot), (takes, n) => (takes && unreadable[n] === 0 ? 1 : 0)),
     unreadable,
     closing: Uint8Array.from(nodes, ({ condition }) => (mustBeEmptied(condition) ? 1 : 0)),
     held: new Int32Array(nodes.length),

@@ -60,6 +60,8 @@ export interface Rules {
   readonly limits: Float64Array | undefined
   /** D: whether the dimension is an amount. A node above its limit of an amount takes no shard, not even an empty one. */
   readonly isAmount?: ReadonlyArray<boolean>
+  /** Whether the shard may neither move to the node nor be led from there. Undefined without a backoff. */
+  readonly avoids?: ((shard: number, node: number) => boolean) | undefined
   /** Undefined without tenants. */
   readonly tenants: Tenants | undefined
   /** The caller's `PenaltyOf`. `from` is -1 for a copy that is added, and `to` for one that is dropped. */

@@ -2,6 +2,7 @@
  * This phase is a local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of the fuller of the two nodes. Each
  * step improves a pair, so the search terminates. If a node has no such step, the search tries the next node.
  */
+import { gainNeeded, isWorthCopying } from "./copyCost.ts"
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
 import { mayBalance } from "./rules.ts"
 import { candidates, findRoomy, randomBelow, type Search } from "./search.ts"
@@ -111,7 +112,8 @@ const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step)
       fullnessWith(layout, layout.home[row]!, row, -1),
       fullnessWith(layout, partner, row, 1)
     )
-    if (peak < best.peak && mayBalance(layout, row, partner)) best = { row, to: partner, back: -1, peak }
+    if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
+      best = { row, to: partner, back: -1, peak }
   }
   search.effort -= 2 * own.length * layout.dimensions
   return best
@@ -132,6 +134,7 @@ const tryExchanges = (search: Search, own: Int32Array, partner: number, found: S
       const peak = peakAfterExchange(layout, row, back)
       if (
         peak < best.peak &&
+        fullness(layout, layout.home[row]!) - peak >= gainNeeded(layout, row) + gainNeeded(layout, back) &&
         mayBalance(layout, row, partner) &&
         mayBalance(layout, back, layout.home[row]!)
       ) {

@@ -1,4 +1,5 @@
 /** These hard constraints say where a copy may be placed. Balancing never violates them. */
+import { avoidedIn, takersIn, waitingShards } from "./backoff.ts"
 import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import { wasOn } from "./penalty.ts"
 import { afterPending, countCopies } from "./pending.ts"
@@ -13,17 +14,23 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
   const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
   const depth = shards.copies === 1 ? 0 : Math.max(0, ...nodes.map(({ domains = [] }) => domains.length))
   const hasLimits = nodes.some(({ limit }) => limit !== undefined)
+  const avoids = avoidedIn(snapshot)
   return {
-    levels: Array.from({ length: depth }, (_, level) => domainLevel(nodes, level, shards.copies)),
+    levels: Array.from({ length: depth }, (_, level) => domainLevel(snapshot, level)),
     wanted: reachableCounts(snapshot),
     leavesOrphans: snapshot.without?.includes("adds") === true,
     onlyEmpties: snapshot.without?.includes("balancing") === true,
     pins: new Map(pins.map(({ node, shard }) => [shard, indexes.get(node) ?? -1])),
-    resting: restingShards(shards.count, [...resting, ...[...pins, ...pending].map(({ shard }) => shard)]),
+    resting: restingShards(shards.count, [
+      ...resting,
+      ...waitingShards(snapshot),
+      ...[...pins, ...pending].map(({ shard }) => shard)
+    ]),
     limits: hasLimits
       ? Float64Array.from(nodes.flatMap(({ limit }) => dimensions.map((_, d) => limit?.[d] ?? Infinity)))
       : undefined,
     isAmount: dimensions.map((dimension) => snapshot.amounts?.includes(dimension) === true),
+    avoids: avoids && ((shard, node) => avoids(shard, nodes[node]!.id)),
     tenants: makeTenants(snapshot)
   }
 }
@@ -45,7 +52,8 @@ const restingShards = (count: number, resting: ReadonlyArray<number>): Uint8Arra
   return flags
 }
 
-const domainLevel = (nodes: ClusterSnapshot["nodes"], level: number, copies: number): DomainLevel => {
+const domainLevel = (snapshot: ClusterSnapshot, level: number): DomainLevel => {
+  const [{ nodes }, { copies }, takers] = [snapshot, snapshot.shards, takersIn(snapshot)]
   const indexes = new Map<string, number>()
   const domainOf = Int32Array.from(nodes, ({ domains = [], id }) => {
     // Two racks may have one name in different zones.
@@ -54,7 +62,7 @@ const domainLevel = (nodes: ClusterSnapshot["nodes"], level: number, copies: num
     indexes.set(name, index)
     return index
   })
-  const usable = domainOf.filter((_, node) => nodes[node]?.condition === "active")
+  const usable = domainOf.filter((_, node) => takers[node])
   const sizes = Array.from(Map.groupBy(usable, (domain) => domain).values(), ({ length }) => length)
   return {
     domainOf,
@@ -120,7 +128,7 @@ export const repairPenalty = (layout: Layout, row: number, to: number): number =
 export const mayLead = (layout: Layout, row: number): boolean => {
   const { copies, dimensions, follow, home, lead, load, open, rules } = layout
   const [from, to] = [home[row - (row % copies)]!, home[row]!]
-  if (open[to] !== 1) return false
+  if (open[to] !== 1 || isAvoided(layout, row, to)) return false
   const first = Math.floor(row / copies) * dimensions
   for (let d = 0; rules.limits !== undefined && d < dimensions; d++) {
     const extra = lead[first + d]! - follow[first + d]!
@@ -139,8 +147,11 @@ export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =
 export const mayHold = (layout: Layout, row: number, node: number): boolean =>
   obeysRules(layout, row, node) && repairPenalty(layout, row, node) < Infinity
 
+const isAvoided = ({ copies, rules }: Layout, row: number, node: number): boolean =>
+  rules.avoids !== undefined && rules.avoids(Math.floor(row / copies), node)
+
 const obeysRules = (layout: Layout, row: number, node: number): boolean => {
-  if (layout.open[node] === 0 || layout.home[row] === node) return false
+  if (layout.open[node] === 0 || layout.home[row] === node || isAvoided(layout, row, node)) return false
   const { levels, limits } = layout.rules
   if (limits !== undefined && exceeds(layout, limits, row, node)) return false
   if (!tenantAllows(layout, row, node)) return false

@@ -2,6 +2,7 @@
  * This phase does most of the balancing. Every node above the goal sheds a few large copies that fit its surplus, and each copy goes where it does the
  * least harm, largest first. A few rounds settle a million shards, and `relieve` handles the rest.
  */
+import { isWorthCopying } from "./copyCost.ts"
 import { firstLoadOf, fullness, type Layout, loadsOf, place } from "./layout.ts"
 import { largestFirst, makeRanking } from "./ranking.ts"
 import { makeReadAhead, type ReadAhead } from "./readAhead.ts"
@@ -170,7 +171,12 @@ const resettle = (search: Search, released: Released, readAhead: ReadAhead): voi
     const row = rows[order[turn]!]!
     const from = released.from[order[turn]!]!
     search.layout.home[row] = -1
-    const home = bestHome(search, row, shedSamples, (layout, _, node) => mayBalance(layout, row, node, from))
+    const home = bestHome(
+      search,
+      row,
+      shedSamples,
+      (layout, _, node) => mayBalance(layout, row, node, from) && isWorthCopying(layout, row, node, from)
+    )
     place(search.layout, row, home < 0 ? from : home)
   }
 }

@@ -42,7 +42,7 @@ export interface ShardColumns {
   /** The same for every other copy. Default: as much as the leading one. */
   readonly followerLoad?: Float64Array
   /**
-   * How much data a copy of each shard has, in any unit. Of two moves that relieve a node equally, the planner prefers the smaller.
+   * How much data a copy of each shard has, in any unit. The more data a move for balance copies, the more it must gain.
    * Default: all the same.
    */
   readonly size?: Float64Array
@@ -81,6 +81,14 @@ export interface PendingMove {
   readonly to: string
 }
 
+/** The nodes and shards whose steps keep failing. */
+export interface Backoff {
+  /** These nodes get nothing, and balancing leaves them out. */
+  readonly nodes: ReadonlyArray<string>
+  /** Each of these shards avoids its `targets`. Without `targets`, it takes no step at all. */
+  readonly shards: ReadonlyArray<{ readonly shard: number; readonly targets?: ReadonlyArray<string> }>
+}
+
 /** A snapshot holds all input of a plan. */
 export interface ClusterSnapshot {
   /** The kinds of load, such as `["cpu", "bytes", "keys"]`. Each kind is balanced separately. */
@@ -105,6 +113,8 @@ export interface ClusterSnapshot {
   readonly without?: ReadonlyArray<"adds" | "drops" | "balancing">
   /** Shards whose last move failed, the oldest failure first. Equally urgent moves of other shards go first. The loop sets it. */
   readonly failed?: ReadonlyArray<number>
+  /** The nodes and shards to plan around, because their steps keep failing. The loop sets it. */
+  readonly backoff?: Backoff
   /** The caller starts at most this many moves of the first wave, and then plans again. If that cuts the plan short, those moves are an improvement by themselves. The loop sets it. */
   readonly movesAtOnce?: number
 }

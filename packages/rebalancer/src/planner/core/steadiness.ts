@@ -66,33 +66,66 @@ export interface SteadyLoads {
   readonly doubt: Float64Array
 }
 
-/** Takes one more reading in. `layout` holds it; `ids` names its nodes. */
-export const takeReading = (memory: Steadiness, layout: Layout, ids: ReadonlyArray<string>): SteadyLoads => {
-  const sums = sumByLeader(memory, layout)
+/** The copies `first ..< end` of each shard, and their S x D loads. */
+interface Role {
+  readonly first: number
+  readonly end: number
+  readonly loads: Float64Array
+}
+
+/** Takes one more reading in. `layout` holds it; `ids` names its nodes. `carried` is N x D: what these copies cost each node in this reading. */
+export const takeReading = (
+  memory: Steadiness,
+  layout: Layout,
+  ids: ReadonlyArray<string>,
+  of: "leaders" | "followers" = "leaders"
+): SteadyLoads & { readonly carried: Float64Array } => {
+  const role: Role =
+    of === "leaders"
+      ? { first: 0, end: 1, loads: layout.lead }
+      : { first: 1, end: layout.copies, loads: layout.follow }
+  const sums = sumByNode(memory, layout, role)
   forgetEndedLoads(memory, sums)
   followCommonChange(memory, sums)
   const jumped = findJumps(memory, sums, ids)
-  const { average, readings } = memory
-  const { copies, dimensions, home, lead, shards, unreadable } = layout
-  const scatter = new Float64Array(sums.read.length)
+  const scatter = updateAverages(memory, layout, role, jumped)
+  return { load: memory.average, doubt: doubtOf(memory, sums, jumped, scatter), carried: sums.read }
+}
+
+/** Returns the `scatter` of `doubtOf`. */
+const updateAverages = (
+  { average, readings }: Steadiness,
+  { copies, dimensions, home, nodes, shards, unreadable }: Layout,
+  { end, first, loads }: Role,
+  jumped: Uint8Array
+): Float64Array => {
+  const scatter = new Float64Array(nodes * dimensions)
+  const isOnAny = (marked: Uint8Array, shard: number): boolean => {
+    for (let row = shard * copies + first; row < shard * copies + end; row++)
+      if (home[row]! >= 0 && marked[home[row]!] === 1) return true
+    return false
+  }
+  const addScatter = (shard: number, d: number, off: number): void => {
+    for (let row = shard * copies + first; row < shard * copies + end; row++)
+      if (home[row]! >= 0) scatter[home[row]! * dimensions + d]! += off * off
+  }
   for (let shard = 0; shard < shards; shard++) {
-    const node = home[shard * copies]!
-    if (node >= 0 && unreadable[node] === 1) continue
-    const starts = readings[shard] === 0 || (node >= 0 && jumped[node] === 1)
+    if (isOnAny(unreadable, shard)) continue
+    const starts = readings[shard] === 0 || isOnAny(jumped, shard)
     // Two readings agreed on the jump.
     readings[shard] = starts ? (readings[shard] === 0 ? 1 : 2) : Math.min(window, readings[shard]! + 1)
     const weight = starts ? 1 : 1 / readings[shard]!
     for (let d = 0; d < dimensions; d++) {
       const index = shard * dimensions + d
-      const off = lead[index]! - average[index]!
+      const off = loads[index]! - average[index]!
       average[index]! += weight * off
-      if (node >= 0 && !starts) scatter[node * dimensions + d]! += off * off
+      if (!starts) addScatter(shard, d, off)
     }
   }
-  return { load: average, doubt: doubtOf(memory, sums, jumped, scatter) }
+  return scatter
 }
 
-/** Sums over the shards that each node leads. */
+/** Sums over the shards that each node leads, or follows. */
 interface NodeSums {
   readonly dimensions: number
   /** N x D: by this reading, and by the averages before it. */
@@ -104,8 +137,12 @@ interface NodeSums {
   readonly readings: Float64Array
 }
 
-const sumByLeader = ({ average, readings }: Steadiness, layout: Layout): NodeSums => {
-  const { copies, dimensions, home, lead, nodes, unreadable } = layout
+const sumByNode = (
+  { average, readings }: Steadiness,
+  layout: Layout,
+  { end, first, loads }: Role
+): NodeSums => {
+  const { copies, dimensions, home, nodes, unreadable } = layout
   const sums: NodeSums = {
     dimensions,
     read: new Float64Array(nodes * dimensions),
@@ -114,17 +151,18 @@ const sumByLeader = ({ average, readings }: Steadiness, layout: Layout): NodeSum
     unread: new Float64Array(nodes),
     readings: new Float64Array(nodes)
   }
-  for (let shard = 0; shard < layout.shards; shard++) {
-    const node = home[shard * copies]!
-    if (node < 0) continue
-    sums.shards[node]! += 1
-    sums.readings[node]! += readings[shard]!
-    if (readings[shard] === 0 || unreadable[node] === 1) sums.unread[node]! += 1
-    for (let d = 0; d < dimensions; d++) {
-      sums.read[node * dimensions + d]! += lead[shard * dimensions + d]!
-      sums.expected[node * dimensions + d]! += average[shard * dimensions + d]!
+  for (let shard = 0; shard < layout.shards; shard++)
+    for (let copy = first; copy < end; copy++) {
+      const node = home[shard * copies + copy]!
+      if (node < 0) continue
+      sums.shards[node]! += 1
+      sums.readings[node]! += readings[shard]!
+      if (readings[shard] === 0 || unreadable[node] === 1) sums.unread[node]! += 1
+      for (let d = 0; d < dimensions; d++) {
+        sums.read[node * dimensions + d]! += loads[shard * dimensions + d]!
+        sums.expected[node * dimensions + d]! += average[shard * dimensions + d]!
+      }
     }
-  }
   return sums
 }
 

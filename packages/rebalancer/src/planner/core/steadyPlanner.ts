@@ -1,13 +1,14 @@
 /** This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently moved shards alone. */
+import { findMoved, type Owners, renumberOwners } from "./arrivals.ts"
+import { beginHistory, believeLoads, type LoadHistories, renumberHistory } from "./believedLoads.ts"
 import { lowerBounds } from "./bounds.ts"
 import { newNodes } from "./growByRuns.ts"
 import { findHotNodes } from "./hotNodes.ts"
-import { isReadable, type Layout, makeLayout } from "./layout.ts"
+import { type Layout, makeLayout } from "./layout.ts"
 import type { ExplainedPlan, HotNode } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
 import { type PlannerSettings, withDefaults } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
-import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "./steadiness.ts"
 import { hasSameObstacles, isMuchWorse, type Stuck, stuckIn } from "./stuck.ts"
 import { unease } from "./trigger.ts"
 
@@ -21,14 +22,12 @@ const roundsToFinish = 48
 const cautionToFinish = 0.3
 
 /** What a planner keeps from one round to the next. It is plain data, so it can be sent to a thread. */
-export interface Memory {
-  readonly steadiness: Steadiness
-  /** Leader of each shard in the last round, as an index into `ids`. */
-  leaders: Int32Array
-  ids: ReadonlyArray<string>
+export interface Memory extends LoadHistories {
+  /** Where the copies were in the last round. */
+  owners: Owners
   /** What is remembered about a shard id holds only while the id means the same shard. */
   readonly names: ReadonlyArray<string> | undefined
-  /** Shards that came to their node lately, with the round in which they did. */
+  /** Shards whose leader or one of whose copies has moved lately, with the round of that move. */
   readonly arrivals: Map<number, number>
   lastArrival: number
   round: number
@@ -69,17 +68,11 @@ export const planRound = (
   const ids = snapshot.nodes.map(({ id }) => id)
   const reading = makeLayout(snapshot)
   const memory = (before && carryOver(before, snapshot)) ?? beginMemory(reading, ids, snapshot.shards.names)
-  const { steadiness } = memory
   memory.round += 1
-  noteArrivals(memory, reading, { ids, rest: settings.rest })
-  const { doubt, load } = takeReading(steadiness, reading, ids)
-
-  const resting = [...(snapshot.resting ?? []), ...memory.arrivals.keys()]
-  const layout = makeLayout({
-    ...snapshot,
-    resting,
-    shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
-  })
+  noteArrivals(memory, snapshot, ownersIn(reading, ids), settings.rest)
+  const arrived = [...memory.arrivals.keys()]
+  const { doubt, shards } = believeLoads(memory, snapshot, reading, arrived)
+  const layout = makeLayout({ ...snapshot, resting: [...(snapshot.resting ?? []), ...arrived], shards })
   // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
   const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
   const caution = takers.length > 0 ? 1 : cautionOf(memory)
@@ -157,22 +150,18 @@ const nameHotShards = (
 }
 
 /** One slow command stays in a shard's average for many rounds. The shard is blamed only while the latest reading shows its load too. */
-const doubtSpike = (hot: HotNode, { dimensions, shards }: ClusterSnapshot, averaged: Layout): HotNode => {
+const doubtSpike = (
+  hot: HotNode,
+  { dimensions, nodes, shards }: ClusterSnapshot,
+  averaged: Layout
+): HotNode => {
   if (hot.reason._tag !== "oneShard") return hot
   const index = hot.reason.shard * dimensions.length + dimensions.indexOf(hot.dimension)
-  return shards.load[index]! < averaged.lead[index]! / 2 ? { ...hot, reason: { _tag: "uncertain" } } : hot
-}
-
-/** The averages, but the latest reading of amounts. A load that cannot be read now is not planned with. */
-const loadsToPlanWith = (
-  averages: Float64Array,
-  { amounts = [], dimensions, shards: { load: reading } }: ClusterSnapshot
-): Float64Array => {
-  if (amounts.length === 0 && reading.every(isReadable)) return averages
-  const isAmount = dimensions.map((dimension) => amounts.includes(dimension))
-  return reading.map((load, index) =>
-    isAmount[index % dimensions.length]! || !isReadable(load) ? load : averages[index]!
-  )
+  const leads = nodes[averaged.home[hot.reason.shard * averaged.copies]!]?.id === hot.node
+  const [latest, average] = leads
+    ? [shards.load, averaged.lead]
+    : [shards.followerLoad ?? shards.load, averaged.follow]
+  return latest[index]! < average[index]! / 2 ? { ...hot, reason: { _tag: "uncertain" } } : hot
 }
 
 /** The part of the usual doubt that counts. */
@@ -183,17 +172,17 @@ const cautionOf = ({ isUnfinished, lastBalance, round }: Memory): number =>
 const isStillStuck = ({ lastArrival, round, stuck }: Memory, now: Stuck): boolean =>
   stuck !== undefined && !isMuchWorse(stuck, now) && lastArrival !== round
 
-/** Stands in `leaders` for a shard that did not exist in the last round. */
-const newShard = -2
-
 /** The memory by this snapshot's shard ids. Undefined if the shards cannot be recognized. */
 const carryOver = (
   memory: Memory,
   { dimensions, shards: { count, names } }: ClusterSnapshot
 ): Memory | undefined => {
-  const { arrivals, leaders, steadiness } = memory
+  const { arrivals, followers, owners, steadiness } = memory
   if (steadiness.observed.length !== dimensions.length) return undefined
-  if (leaders.length === count && (names?.every((name, shard) => name === memory.names?.[shard]) ?? true))
+  if (
+    steadiness.readings.length === count &&
+    (names?.every((name, shard) => name === memory.names?.[shard]) ?? true)
+  )
     return memory
   if (names === undefined || memory.names === undefined) return undefined
   const ids = new Map(memory.names.map((name, shard) => [name, shard]))
@@ -201,8 +190,9 @@ const carryOver = (
   return {
     ...memory,
     names,
-    steadiness: renumberReadings(steadiness, oldIds),
-    leaders: Int32Array.from(oldIds, (old) => leaders[old] ?? newShard),
+    steadiness: renumberHistory(steadiness, oldIds),
+    followers: followers && renumberHistory(followers, oldIds),
+    owners: renumberOwners(owners, oldIds),
     arrivals: new Map(
       oldIds.flatMap((old, shard) => (arrivals.has(old) ? [[shard, arrivals.get(old)!]] : []))
     ),
@@ -211,9 +201,8 @@ const carryOver = (
 }
 
 const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["names"]): Memory => ({
-  steadiness: makeSteadiness(layout.shards, layout.dimensions),
-  leaders: leadersOf(layout),
-  ids,
+  steadiness: beginHistory(layout),
+  owners: ownersIn(layout, ids),
   names,
   arrivals: new Map(),
   lastArrival: 0,
@@ -223,25 +212,17 @@ const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["
   stuck: undefined
 })
 
-const leadersOf = ({ copies, home, shards }: Layout): Int32Array =>
-  Int32Array.from({ length: shards }, (_, shard) => home[shard * copies]!)
+const ownersIn = ({ copies, home }: Layout, ids: ReadonlyArray<string>): Owners => ({ copies, home, ids })
 
-/** Notes whose leader changed since the last round, and forgets arrivals that have rested. */
+/** Notes the shards that have moved since the last round, and forgets those that have rested. */
 const noteArrivals = (
   memory: Memory,
-  layout: Layout,
-  { ids, rest }: { readonly ids: ReadonlyArray<string>; readonly rest: number }
+  { pending = [] }: ClusterSnapshot,
+  owners: Owners,
+  rest: number
 ): void => {
-  const leaders = leadersOf(layout)
-  const isSameList = ids.length === memory.ids.length && ids.every((id, index) => id === memory.ids[index])
-  const [oldIds, newIds] = [new Set(memory.ids), new Set(ids)]
-  // Redis names no shards, so a node's id there changes when a replica joins it. Its shards have not moved.
-  const isSameNode = (before = "", now = ""): boolean =>
-    before === now || (oldIds.has(before) && !newIds.has(before) && newIds.has(now) && !oldIds.has(now))
-  for (let shard = 0; shard < leaders.length; shard++) {
-    const [before, now] = [memory.leaders[shard]!, leaders[shard]!]
-    const stayed = isSameList ? before === now : isSameNode(memory.ids[before], ids[now])
-    if (stayed || before === newShard) continue
+  // A shard's rest begins when its move ends, however long that takes.
+  for (const shard of [...findMoved(memory.owners, owners), ...pending.map((move) => move.shard)]) {
     memory.arrivals.set(shard, memory.round)
     memory.lastArrival = memory.round
   }
@@ -251,6 +232,5 @@ const noteArrivals = (
     // The searches so far could not move this shard.
     if (rest > 0) memory.stuck = undefined
   }
-  memory.leaders = leaders
-  memory.ids = ids
+  memory.owners = owners
 }

@@ -3,7 +3,7 @@ import type { ClusterSnapshot } from "./snapshot.ts"
 
 /** The cluster in which a search was in vain. */
 export interface Stuck {
-  /** The nodes, pins, resting shards and tenants. */
+  /** The nodes, backoff, pins, resting shards and tenants. */
   readonly constraints: string
   /** By node. They are compared with a tolerance, because a limit may come from a reading. */
   readonly limits: ReadonlyArray<ReadonlyArray<number>>
@@ -15,7 +15,7 @@ export interface Stuck {
 const tolerance = 0.03
 
 export const stuckIn = (
-  { nodes, pins = [], resting = [], tenants = [] }: ClusterSnapshot,
+  { backoff, nodes, pins = [], resting = [], tenants = [] }: ClusterSnapshot,
   unease: number
 ): Stuck => ({
   constraints: JSON.stringify([
@@ -26,6 +26,7 @@ export const stuckIn = (
       capacity,
       domains
     ]),
+    backoff,
     pins,
     resting,
     tenants.map(({ shards, ...needs }) => [needs, shards.length])

@@ -1,5 +1,5 @@
 /** Finds the constraints that a placement does not meet. */
-import { type Layout, missingCopies } from "./layout.ts"
+import { isReadable, type Layout, missingCopies } from "./layout.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { isCrowded } from "./rules.ts"
 import { type ClusterSnapshot, nameOf } from "./snapshot.ts"
@@ -38,6 +38,17 @@ export const countMisplaced = (layout: Layout): number => {
 /** The first load above its limit, as an index into `load`; -1 for none. */
 export const findOverLimit = ({ load, rules }: Layout): number =>
   rules.limits?.findIndex((limit, index) => load[index]! > limit) ?? -1
+
+/** Names the first load that cannot be read. Undefined if all can. */
+export const sayUnreadable = ({ dimensions, shards }: ClusterSnapshot): string | undefined => {
+  for (const column of ["load", "followerLoad"] as const) {
+    const index = shards[column]?.findIndex((load) => !isReadable(load)) ?? -1
+    if (index < 0) continue
+    const [shard, dimension] = [Math.floor(index / dimensions.length), dimensions[index % dimensions.length]]
+    return `the ${column} of shard ${shards.names?.[shard] ?? shard} is ${shards[column]![index]} in ${dimension}, so balancing skips its nodes`
+  }
+  return undefined
+}
 
 /** Says what keeps a cluster without moves from being balanced, apart from hot nodes. Undefined if nothing does. */
 export const sayUnmet = (

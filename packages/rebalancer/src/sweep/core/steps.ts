@@ -1,4 +1,5 @@
 /** Turns a plan into the steps that may start now, and tells the next plan about the steps in progress. */
+import { waitingShards } from "../../planner/core/backoff.ts"
 import type { Plan } from "../../planner/core/plan.ts"
 import { type ClusterSnapshot, mustBeEmptied, nameOf, type PendingMove } from "../../planner/core/snapshot.ts"
 import type { PlannedMove } from "./plannedMove.ts"
@@ -70,7 +71,7 @@ export const readySteps = (
   const dropping = [...drops, ...running.filter(({ kind }) => kind === "drop")]
   const isWaiting = waitsForDrops(snapshot, new Set(dropping.map(({ shard }) => shard)))
   const moves = firstWave(snapshot, plan, isWaiting)
-  const busy = new Set([...pending, ...running].map(({ shard }) => shard))
+  const busy = new Set([...[...pending, ...running].map(({ shard }) => shard), ...waitingShards(snapshot)])
   const firstKinds = new Map<number, Step["kind"]>()
   return inTurn(drops, moves, snapshot).filter((step) => {
     const { kind, shard } = step

@@ -62,8 +62,13 @@ const stranded = rule({
     seen: "The last plan of the agents' leader lists them.",
     remedy: "Add a node, or undrain one."
   },
+  // During a backoff, `shards.moveFailed` names the cause.
   detect: (facts: ShardFacts) =>
-    describeStranded(explained(facts)?.stranded ?? []).map((text) => ({ members: [], text })),
+    describeStranded(
+      facts.last?.snapshot.backoff !== undefined && facts.failedMoves.length > 0
+        ? []
+        : (explained(facts)?.stranded ?? [])
+    ).map((text) => ({ members: [], text })),
   summary: ({ text }) => text
 })
 
@@ -73,7 +78,8 @@ const moveFailed = rule({
   page: {
     meaning: "A planned move failed, and the shard is still on its old node.",
     seen: "Your `MigrationDispatcher` failed or threw. The finding ends when the shard has moved, or the plan no longer moves it.",
-    remedy: "Fix the error that the finding names. With `rebalancer.mode: act`, the next sweep tries again."
+    remedy:
+      "Fix the error that the finding names. With `rebalancer.mode: act`, the leader tries again within 32 sweeps."
   },
   detect: ({ failedMoves }: ShardFacts) =>
     describeFailures(failedMoves).map((text) => ({ members: [], text })),

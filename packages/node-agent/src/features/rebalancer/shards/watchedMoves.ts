@@ -1,6 +1,6 @@
 /** The user's dispatcher, with the moves under way counted and the failed ones remembered. */
 import { monotonicMillis } from "@coterie/membership"
-import { DispatchFailed, MigrationDispatcher, type Plan, type PlannedMove } from "@coterie/rebalancer"
+import { DispatchFailed, MigrationDispatcher, type DecidedPlan, type PlannedMove } from "@coterie/rebalancer"
 import { Effect, Latch } from "effect"
 
 /** Moves that were dispatched together and have not ended. */
@@ -71,10 +71,11 @@ export const watchedMoves = Effect.gen(function* () {
     },
     /** Open while no move is under way. */
     idle,
-    /** Forgets the failures of shards that the plan no longer moves. */
-    notePlan: ({ moves }: Plan): void => {
-      const planned = new Set(moves.map(({ shard }) => shard))
-      for (const shard of failed.keys()) if (!planned.has(shard)) failed.delete(shard)
+    /** Forgets the failures of shards that the plan no longer moves, unless the loop is only backing off from them. */
+    notePlan: ({ plan, snapshot: { backoff } }: DecidedPlan): void => {
+      const wanted = new Set([...plan.moves, ...(backoff?.shards ?? [])].map(({ shard }) => shard))
+      for (const [shard, { move }] of failed)
+        if (!wanted.has(shard) && backoff?.nodes.includes(move.target) !== true) failed.delete(shard)
     },
     facts: Effect.map(monotonicMillis, (now) => ({
       failedMoves: [...failed.values()],

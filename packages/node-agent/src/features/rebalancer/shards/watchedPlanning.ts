@@ -4,7 +4,6 @@ import {
   type DecidedPlan,
   Placement,
   PlacementUnavailable,
-  type Plan,
   Planner
 } from "@coterie/rebalancer"
 import { withDrains } from "@coterie/rebalancer/backlog"
@@ -20,7 +19,7 @@ const readTimeout = Duration.seconds(8)
 const overridesTimeout = Duration.millis(1500)
 
 /** Wraps the ports of the context. A throw or a hang of the user's `read` becomes `PlacementUnavailable`. */
-export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan) => void) {
+export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (decided: DecidedPlan) => void) {
   const placement = yield* Placement
   const planner = yield* Planner
   const overrides = yield* Overrides
@@ -63,7 +62,7 @@ export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan)
             Effect.sync(() => {
               last = { snapshot, plan }
               failure = undefined
-              onPlan(plan)
+              onPlan(last)
             })
           )
         )

@@ -1,0 +1,129 @@
+/**
+ * Remembers the steps that failed, and decides what the loop backs off from. Time is counted in sweeps.
+ *
+ * One failure does not show whether the shard or the target is at fault. So a shard first avoids only its failed target. A shard that fails at
+ * several targets waits, and so does a target that fails several shards.
+ */
+import { fewOf } from "@coterie/election/rules"
+
+import { accepts, type Backoff, type ClusterSnapshot } from "../../planner/core/snapshot.ts"
+import { renumber, type Step, targetOf } from "./steps.ts"
+
+/** Failures since the last success. */
+interface Streak {
+  readonly count: number
+  readonly lastSweep: number
+  readonly lastStep: Step
+}
+
+/** Changed in place. */
+export interface Failures {
+  sweep: number
+  /** The oldest failure first. `targets` are those that the shard has tried since its last backoff ended. */
+  readonly shards: Map<number | string, Streak & { readonly targets: ReadonlyArray<string> }>
+  readonly targets: Map<string, Streak & { readonly hasSeveralShards: boolean }>
+}
+
+const backoffSweepsMax = 32
+
+/** A deleted shard or node never succeeds, so its failures must expire. */
+const rememberedSweeps = 1000
+
+export const noFailures = (): Failures => ({ sweep: 0, shards: new Map(), targets: new Map() })
+
+const keyOf = ({ name, shard }: Step): number | string => name ?? shard
+
+/** Whether this part of the streak's backoff is still running. A single failure causes none. */
+const isWaiting = ({ count, lastSweep }: Streak, sweep: number, part = 1): boolean =>
+  count > 1 && sweep - lastSweep <= part * Math.min(backoffSweepsMax, 2 ** count)
+
+export const noteSweep = (failures: Failures): void => {
+  failures.sweep += 1
+  const forgetOld = <Key>(streaks: Map<Key, Streak>): void => {
+    for (const [key, { lastSweep }] of streaks)
+      if (failures.sweep - lastSweep > rememberedSweeps) streaks.delete(key)
+  }
+  forgetOld(failures.shards)
+  forgetOld(failures.targets)
+}
+
+export const noteSuccess = ({ shards, targets }: Failures, step: Step): void => {
+  shards.delete(keyOf(step))
+  targets.delete(targetOf(step) ?? "")
+}
+
+/** The step did not finish, but causes no backoff. Its shard only goes to the end of the line. */
+export const noteDeferral = ({ shards, sweep }: Failures, step: Step): void => {
+  const streak = shards.get(keyOf(step)) ?? { count: 0, lastSweep: sweep, lastStep: step, targets: [] }
+  shards.delete(keyOf(step))
+  shards.set(keyOf(step), streak)
+}
+
+/** `startedIn` is the sweep that started the step. */
+export const noteFailure = (failures: Failures, step: Step, startedIn: number): void => {
+  const { shards, sweep } = failures
+  const [before, target] = [shards.get(keyOf(step)), targetOf(step)]
+  const tried = before !== undefined && isWaiting(before, startedIn) ? before.targets : []
+  shards.delete(keyOf(step))
+  shards.set(keyOf(step), {
+    count: (before?.count ?? 0) + 1,
+    lastSweep: sweep,
+    lastStep: step,
+    targets: target === undefined ? [] : [...tried, target]
+  })
+  // A shard that has just failed elsewhere says nothing about this target.
+  if (target !== undefined && targetOf(before?.lastStep ?? step) === target)
+    blameTarget(failures, target, step, startedIn)
+}
+
+const blameTarget = ({ sweep, targets }: Failures, target: string, step: Step, startedIn: number): void => {
+  const { count = 0, hasSeveralShards = false, lastStep = step, lastSweep = -1 } = targets.get(target) ?? {}
+  targets.set(target, {
+    // Steps that ran at the same time count once.
+    count: startedIn > lastSweep ? count + 1 : count,
+    lastSweep: startedIn > lastSweep ? sweep : lastSweep,
+    lastStep: step,
+    hasSeveralShards: hasSeveralShards || keyOf(lastStep) !== keyOf(step)
+  })
+}
+
+/** What the planner must know about the failures, by the snapshot's shard ids. */
+export const failuresIn = (
+  failures: Failures,
+  snapshot: ClusterSnapshot
+): Pick<ClusterSnapshot, "backoff" | "failed"> => {
+  const lastSteps = renumber(
+    Array.from(failures.shards.values(), ({ lastStep }) => lastStep),
+    snapshot
+  )
+  const shards = lastSteps.flatMap((step): Backoff["shards"] => {
+    const [{ shard }, streak] = [step, failures.shards.get(keyOf(step))!]
+    if (!isWaiting(streak, failures.sweep)) return []
+    // The second half of the backoff is for the targets that the shard has not tried.
+    const { targets } = streak
+    return [targets.length !== 1 && isWaiting(streak, failures.sweep, 1 / 2) ? { shard } : { shard, targets }]
+  })
+  const nodes = failingTargets(failures, snapshot)
+  return {
+    failed: lastSteps.map(({ shard }) => shard),
+    ...(nodes.length + shards.length > 0 && { backoff: { nodes, shards } })
+  }
+}
+
+/** If every node fails, the fault is elsewhere, and the shards that can move must still have a target. */
+const failingTargets = ({ sweep, targets }: Failures, { nodes }: ClusterSnapshot): ReadonlyArray<string> => {
+  const active = nodes.flatMap(({ condition, id }) => (accepts(condition) ? [id] : []))
+  const failing = active.filter((id) => {
+    const streak = targets.get(id)
+    return streak !== undefined && streak.hasSeveralShards && isWaiting(streak, sweep)
+  })
+  return failing.length < active.length ? failing : []
+}
+
+/** Says what the loop is backing off from; undefined if there is nothing. */
+export const sayBackoff = ({ backoff, shards: { names } }: ClusterSnapshot): string | undefined =>
+  backoff &&
+  `after repeated failures, the loop is backing off from ${fewOf([
+    ...backoff.nodes.map((node) => `node ${node}`),
+    ...backoff.shards.map(({ shard }) => `shard ${names?.[shard] ?? shard}`)
+  ])}`
