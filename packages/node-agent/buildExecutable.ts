@@ -91,7 +91,6 @@ if (process.platform !== "linux" || !("getAssetKeys" in process.getBuiltinModule
 // npm runs a script in the repository's root, and keeps the caller's folder in INIT_CWD.
 const folder = resolve(process.env["INIT_CWD"] ?? "", process.argv[2] ?? join(root, "executable"))
 fs.mkdirSync(folder, { recursive: true })
-// Inside the package, where the bundled program finds its version.
 fs.mkdirSync(join(root, ".cache"), { recursive: true })
 const files = fs.mkdtempSync(join(root, ".cache/executable-"))
 try {

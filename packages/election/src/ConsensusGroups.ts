@@ -247,6 +247,8 @@ export interface EngineAbilities {
   readonly stepDown?: StepDown | undefined
   readonly rttRows?: ReadRttRows | undefined
   readonly readsAnyReplica?: boolean | undefined
+  /** Under `combineGroups`, it takes the combined ids, but the reading has the engine's own names. */
+  readonly inspect?: ((options: InspectOptions) => Effect.Effect<EngineReading, ConsensusError>) | undefined
 }
 
 /** How an engine is inspected. */

@@ -2,9 +2,9 @@
  * Keeps the leaders of an engine's groups where writes are fast.
  *
  * Only the agent beside a group's leader makes decisions for that group. It requests handovers and nothing else, and cannot change the
- * engine's members.
+ * engine's members. If the driver has `inspect`, it passes over replicas that lag or are damaged.
  */
-import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
+import type { ConsensusError, ConsensusGroups, EngineReading, GroupStatus } from "@coterie/election"
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
@@ -32,6 +32,11 @@ export interface LocalityInputs {
    * attempts. Default: no check.
    */
   readonly checkTransfer?: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
+  /**
+   * A recent inspection of the group with `readsData`, if your program takes one anyway. A replica that it shows as damaged is given no
+   * leadership. Default: the inspection before each transfer also reads the data.
+   */
+  readonly dataReading?: (group: string) => Effect.Effect<EngineReading | undefined>
   /**
    * Names a replica's machine. Replicas on one machine share their probes, which saves most of them if each group has its own ports. Whether a
    * replica responds is still checked for each one. Default: each address is probed.
@@ -114,6 +119,7 @@ export class LeaderLocality extends Context.Service<
     options: LocalityOptionsInput = {},
     {
       checkTransfer = () => Effect.void,
+      dataReading,
       draining = Effect.succeed(new Set()),
       machineOf = () => undefined
     }: LocalityInputs = {}
@@ -123,7 +129,7 @@ export class LeaderLocality extends Context.Service<
       Effect.flatMap(checkLayerOptions("LeaderLocality", LocalityOptions, options), (checked) =>
         Effect.andThen(
           warnOfIneffective(checked),
-          makeReconciler(checked, { checkTransfer, draining, machineOf })
+          makeReconciler(checked, { checkTransfer, dataReading, draining, machineOf })
         )
       )
     )

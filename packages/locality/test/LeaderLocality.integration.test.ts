@@ -1,8 +1,11 @@
+import { join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+
 import { ConsensusGroups } from "@coterie/election"
 import { layerRqlite } from "@coterie/election/engine/rqlite"
 import { HeartbeatMembership } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
-import { type RqliteNode, requireEngine, startRqliteCluster } from "@coterie/tools-engines"
+import { httpAnswer, type RqliteNode, requireEngine, startRqliteCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Schedule } from "effect"
 
@@ -50,14 +53,14 @@ const startThree = Effect.fnUntraced(function* (
   options: LocalityOptionsInput,
   exchange: Exchange = () => Layer.empty
 ) {
-  const { nodes } = yield* startRqliteCluster({ voters: 3 })
+  const { directory, nodes } = yield* startRqliteCluster({ voters: 3 })
   const agents = yield* Effect.forEach(nodes, (node) => startAgent(node, options, exchange(node)))
   const [first, second, third] = agents
   const [, hung] = nodes
   if (first === undefined || second === undefined || third === undefined || hung === undefined) {
     return yield* Effect.die("three nodes were asked for")
   }
-  return { agents, first, second, third, hung }
+  return { agents, directory, nodes, first, second, third, hung }
 })
 
 describe.skipIf(!requireEngine("rqlite", "LeaderLocality").available)("LeaderLocality over rqlite", () => {
@@ -100,11 +103,34 @@ describe.skipIf(!requireEngine("rqlite", "LeaderLocality").available)("LeaderLoc
       })
       const asked = new Set(agents.flatMap(({ requests }) => requests))
       assert.deepStrictEqual([...asked].toSorted(), [
+        "GET /db/query",
+        "GET /debug/vars",
         "GET /nodes",
         "GET /readyz",
         "GET /status",
         "POST /leader"
       ])
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("passes over a replica that responds, but cannot apply its log", () =>
+    Effect.gen(function* () {
+      const { directory, first, nodes } = yield* startThree({})
+      using database = new DatabaseSync(join(directory, "data", "2", "db.sqlite"), { timeout: 10_000 })
+      // While we hold the write lock, node 2 waits for seconds at each entry.
+      database.exec("begin immediate")
+      for (let table = 0; table < 20; table++) {
+        const request = { method: "POST", body: `["create table t${table} (x)"]`, timeoutMillis: 30_000 }
+        yield* Effect.promise(() => httpAnswer(`${nodes[0].url}/db/execute`, request))
+      }
+      const { action } = yield* evaluateDb(first.locality).pipe(
+        Effect.repeat({
+          until: (decision) => outcomeOf(decision) !== undefined,
+          schedule: Schedule.spaced("200 millis")
+        }),
+        Effect.timeout("60 seconds")
+      )
+      assert.deepStrictEqual([action.target, action.outcome._tag], ["3", "moved"])
     }).pipe(Effect.scoped)
   )
 
@@ -150,6 +176,8 @@ describe.skipIf(!requireEngine("rqlite", "LeaderLocality").available)("LeaderLoc
       )
       const asked = new Set(agents.flatMap(({ requests }) => requests))
       assert.deepStrictEqual([...asked].toSorted(), [
+        "GET /db/query",
+        "GET /debug/vars",
         "GET /nodes",
         "GET /readyz",
         "GET /status",

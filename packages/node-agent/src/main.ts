@@ -27,4 +27,4 @@ export const coterie = commandLine(
 )
 
 /** Runs the command line and ends the process. */
-export const main = (): void => runMain(coterie)
+export const main = (): void => runMain(coterie, { savesMemory: true })

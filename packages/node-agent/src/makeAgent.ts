@@ -58,6 +58,6 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
           (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts)
         )
       ),
-    main: (program?: Program) => runMain(commandLine(features, program))
+    main: (program?: Program) => runMain(commandLine(features, program), program)
   }
 }

@@ -1,11 +1,10 @@
-import { createRequire } from "node:module"
+import { Context } from "effect"
 
-import { Context, Schema } from "effect"
+// A static import, so that a bundler includes it.
+import manifest from "../package.json" with { type: "json" }
 
 /** Coterie's version. Agents compare this one with each other. */
-export const version: string = Schema.decodeUnknownSync(Schema.Struct({ version: Schema.String }))(
-  createRequire(import.meta.url)("@coterie/node-agent/package.json")
-).version
+export const version: string = manifest.version
 
 /** The version of the running program. A custom agent may have its own. */
 export const ProgramVersion = Context.Reference<string>("@coterie/node-agent/ProgramVersion", {

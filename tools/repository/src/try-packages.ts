@@ -3,7 +3,7 @@
  *
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
  * - The declarations of every export, without `skipLibCheck`.
- * - `lead` and `runShards` in one file of esbuild, and on Bun.
+ * - `lead` and `runShards` in one file of esbuild, and on Bun; a custom agent in one file too.
  * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
  * - `examples/custom-agent.ts` as a daemon and a command line, installed by pnpm.
  * - The install and start commands of `deploy/Dockerfile`.
@@ -23,7 +23,7 @@ import { examplesOf, pages } from "./pageExamples.ts"
 import { packageFolders as names } from "./release/Packages.ts"
 import { read, root } from "./Sources.ts"
 import { tryApplications } from "./tryApplications.ts"
-import { tryBundles } from "./tryBundles.ts"
+import { tryBundledAgent, tryBundles } from "./tryBundles.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
 import { tryPage, tryShardsPage } from "./tryPage.ts"
@@ -215,6 +215,8 @@ const tryPackages = async (): Promise<void> => {
     dependenciesOf(names, effectRange("node-agent"), files)
   )
   await tryAgents(strict, { custom, withSql })
+  await tryBundledAgent(strict, home, tools.esbuild)
+  console.log("a custom agent: runs from one file of esbuild, without node_modules")
   await tryDockerfile(home)
   console.log("deploy/Dockerfile: the agent and the tenants' example install, answer and stop")
   for (const [range, packages] of Map.groupBy(names, effectRange)) {

@@ -1,9 +1,11 @@
-/** `lead` and `runShards` where users deploy them: bundled into one file, and on Bun. */
+/** `lead`, `runShards` and custom agents where users deploy them: bundled into one file, and on Bun. */
 import assert from "node:assert/strict"
-import { mkdtempSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdtempSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
+import { read } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
+import { withDaemon } from "./withDaemon.ts"
 
 /** No top-level `await`, which CommonJS lacks. The call crosses a socket, with a value that JSON cannot hold. */
 const source = `
@@ -48,4 +50,23 @@ export const tryBundles = (folder: string, home: string, tools: { esbuild: strin
     assert.match(run(process.execPath, [bundle], empty).stdout, expected)
   }
   assert.match(run(tools.bun, ["--no-install", program], mkdtempSync(join(home, "bun-"))).stdout, expected)
+}
+
+/** Bundles the example's agent, with all built-in features, by the manual's command. `folder` has the packages, and the bundle runs without them. */
+export const tryBundledAgent = async (folder: string, home: string, esbuild: string): Promise<void> => {
+  const [recipe = ""] = /(?<=^esbuild )[^`]+/m.exec(read("docs/developers/project-setup.md")) ?? []
+  const agent = read("examples/custom-agent.ts").replace(
+    "[members, greeter]",
+    "[...builtInFeatures, greeter]"
+  )
+  writeFileSync(
+    join(folder, "main.ts"),
+    `import { builtInFeatures } from "@coterie/node-agent/features"\n${agent}`
+  )
+  run("sh", ["-c", `"$0" ${recipe}`, esbuild], folder)
+  const bundle = join(mkdtempSync(join(home, "bundle-")), "main.mjs")
+  copyFileSync(join(folder, "main.mjs"), bundle)
+  await withDaemon([bundle], { COTERIE_GREETER__WORD: "Ahoy" }, (command) => {
+    assert.equal(command("greet", "Ann"), "Ahoy, Ann, from n1, which leads\n")
+  })
 }

@@ -128,7 +128,7 @@ const unsupported = (operation: ConsensusError["operation"], group: string) =>
 const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups => {
   let listed: ReadonlyArray<string> = []
   let failure: { readonly reason: ConsensusError["reason"]; readonly untilMillis: number } | undefined
-  const { confirmed, readable, readsAnyReplica, rttRows, stepDown } = groups
+  const { confirmed, inspect, readable, readsAnyReplica, rttRows, stepDown } = groups
   const outer = (group: string) => `${name}/${group}`
   const inner = (group: string) => group.slice(name.length + 1)
   const call = <A>(
@@ -181,6 +181,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
     rttRows: rttRows && ((group) => call("rttRows", group, rttRows)),
     confirmed: confirmed && ((group) => call("confirmed", group, confirmed)),
     readable: readable && ((group) => call("readable", group, readable)),
+    inspect: inspect && ((options) => inspect({ ...options, groups: options.groups?.map(inner) })),
     readsAnyReplica
   })
 }

@@ -84,10 +84,14 @@ export const StayReason = Schema.TaggedUnion({
   paused: {},
   /** One more lost voter would stop the group, so no voluntary transfer is made. */
   noSpare: { alive: Schema.Int, needed: Schema.Int },
-  /** No other voter may lead. */
+  /** No other voter may lead, or the chosen one may not. */
   noTarget: { detail: Schema.String },
   /** The decision needs these links, but they were measured in too few rounds, or never. */
-  insufficientData: lacking,
+  insufficientData: {
+    ...lacking,
+    /** What the program lacks, if waiting will not help. */
+    detail: Schema.optional(Schema.String)
+  },
   /** The decision needs these links, but they were measured too long ago. */
   staleData: lacking,
   /** No voter is better by enough; `best` is the leader itself when none is better at all. */

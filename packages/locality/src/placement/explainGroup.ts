@@ -141,10 +141,11 @@ const causeOf = Match.typeTags<StayReason, string>()({
   paused: () => "paused, until an operator resumes it",
   noSpare: ({ alive, needed }) => `no voter to spare: ${alive} are reachable; a move needs ${needed}`,
   noTarget: ({ detail }) => detail,
-  insufficientData: ({ links, remainingMillis }) =>
-    remainingMillis === undefined
+  insufficientData: ({ detail, links, remainingMillis }) =>
+    detail ??
+    (remainingMillis === undefined
       ? `not measured: ${listed(links)}`
-      : `waiting for first measurements: ${links.map(({ from, to }) => `${from}-${to}`).join(", ")}, up to ${inWords(remainingMillis)}`,
+      : `waiting for first measurements: ${links.map(({ from, to }) => `${from}-${to}`).join(", ")}, up to ${inWords(remainingMillis)}`),
   staleData: ({ links }) => `measurements are too old: ${listed(links)}`,
   gainTooSmall: ({ best, gainMillis, neededMillis }) =>
     gainMillis > 0

@@ -23,6 +23,8 @@ import { shareRounds } from "../latency/probes/shareRounds.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
 import { callEngine } from "./callEngine.ts"
 import type { PlacementEvent, PlacementQuestion } from "./core/placementState.ts"
+import { findUnfit } from "./core/transfer/unfitVoters.ts"
+import { type DataReading, makeInspectVoters } from "./inspectVoters.ts"
 import { countEngineRowsFailed, loop } from "./localityMetrics.ts"
 import type { HandOverOutcome } from "./PlacementDecision.ts"
 
@@ -33,6 +35,7 @@ export type UndatedEvent = Undated<PlacementEvent>
 export interface Inputs {
   readonly draining: Effect.Effect<ReadonlySet<string>>
   readonly checkTransfer: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
+  readonly dataReading?: DataReading | undefined
   readonly machineOf: (replica: ProbeTarget) => string | undefined
 }
 
@@ -40,6 +43,7 @@ export interface Inputs {
 interface Sources extends Inputs {
   readonly groups: ConsensusGroups["Service"]
   readonly roundTo: ReturnType<typeof shareRounds>
+  readonly inspectVoters: ReturnType<typeof makeInspectVoters>
   readonly exchange: RowExchange
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
@@ -51,9 +55,11 @@ interface Sources extends Inputs {
 /** Answers questions with the engine and the probe of the context; an answer never fails. */
 export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions, inputs: Inputs) {
   const probe = yield* RttProbe
+  const groups = yield* ConsensusGroups
   const sources: Sources = {
     ...inputs,
-    groups: yield* ConsensusGroups,
+    groups,
+    inspectVoters: makeInspectVoters(groups, options, inputs.dataReading),
     roundTo: shareRounds((target) => measureRound(probe, target, options), inputs.machineOf),
     exchange: yield* RowExchange,
     probing: yield* Semaphore.make(options.probeConcurrency),
@@ -185,11 +191,15 @@ const measure = (
     )
   )
 
-const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effect.Effect<UndatedEvent> =>
+const confirm = (
+  sources: Sources,
+  { group, isEvacuation = false, target }: Question<"Confirm">
+): Effect.Effect<UndatedEvent> =>
   Effect.gen(function* () {
     yield* callEngine("transfer", sources.options.evaluationTimeout, () =>
       sources.checkTransfer(group, target)
     )
+    const inspections = yield* sources.inspectVoters(group, isEvacuation)
     const probing = callEngine("probe", sources.options.evaluationTimeout, () =>
       sources.groups.probe(group, target)
     )
@@ -202,7 +212,17 @@ const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effe
     const status = yield* statusOf(sources, group)
     const heard = yield* sources.exchange.heard
     const draining = yield* sources.draining
-    return { _tag: "Confirmed", group, status, silence, reachability, heard, draining } satisfies UndatedEvent
+    const unfit = findUnfit(inspections, status)
+    return {
+      _tag: "Confirmed",
+      group,
+      status,
+      silence,
+      reachability,
+      heard,
+      draining,
+      unfit
+    } satisfies UndatedEvent
   }).pipe(Effect.catch((reason) => Effect.succeed({ _tag: "NotConfirmed", group, reason } as const)))
 
 const transfer = Effect.fn("LeaderLocality.transfer")(function* (

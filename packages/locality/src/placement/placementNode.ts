@@ -7,7 +7,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } from "effect"
 
-import { RowExchange } from "../latency/exchange/RowExchange.ts"
+import { noExchange, RowExchange } from "../latency/exchange/RowExchange.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
 import {
   type PlacementEffect,
@@ -56,7 +56,10 @@ export const makePlacementNode = Effect.fnUntraced(function* (
         state = next[0]
         for (const effect of next[1]) {
           if (effect._tag === "Publish") yield* exchange.publish(effect.report)
-          else if (effect._tag === "Decide") yield* reports.decide(effect.decision)
+          else if (effect._tag === "Decide")
+            yield* reports.decide(
+              exchange === noExchange ? nameMissingExchange(effect.decision) : effect.decision
+            )
           else if (effect._tag === "EndPass") yield* reports.endPass(effect)
           else questions.push(effect)
         }
@@ -95,6 +98,18 @@ export const makePlacementNode = Effect.fnUntraced(function* (
     evaluateNow: Effect.flatMap(Effect.forkIn(wake(true), scope), Fiber.join)
   }
 })
+
+/** Only the nodes at its ends can measure a link, and without an exchange their measurements never arrive. */
+const nameMissingExchange = (decision: Omit<PlacementDecision, "at">): Omit<PlacementDecision, "at"> => {
+  const { action, self } = decision
+  if (action._tag !== "Stay" || action.reason._tag !== "insufficientData") return decision
+  const link = action.reason.links.find(
+    ({ from, noAgent, to }) => noAgent === true && from !== self && to !== self
+  )
+  if (link === undefined) return decision
+  const detail = `the round trip ${link.from}-${link.to} cannot arrive without a RowExchange; provide HeartbeatRowExchange.layer beside every replica`
+  return { ...decision, action: { ...action, reason: { ...action.reason, detail } } }
+}
 
 /** Sleeps until that time, or until the latch opens. */
 const sleepUntil = Effect.fnUntraced(function* (atMillis: Effect.Effect<number>, rescheduled: Latch.Latch) {

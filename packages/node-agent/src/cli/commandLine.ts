@@ -13,12 +13,14 @@ import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
 
-/** How `--help`, `version`, `status` and the completions present the program. */
+/** How `--help`, `version`, `status` and the completions present the program, and how it runs. */
 export interface Program {
   readonly name?: string
   readonly description?: string
   /** Default: the version of `@coterie/node-agent`. */
   readonly version?: string
+  /** Sets V8's flags as `coterie` does: the daemon needs less memory, but code that computes can be several times slower. Default false. */
+  readonly savesMemory?: boolean
 }
 
 /** The headings of `--help`, each with the names of its commands. */

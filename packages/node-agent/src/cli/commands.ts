@@ -8,7 +8,7 @@ import { type CliFailure, usageError } from "./exit.ts"
 import { withHelp } from "./help/withHelp.ts"
 import { environment } from "./process/environment.ts"
 import { keepDebuggerClosed } from "./process/keepDebuggerClosed.ts"
-import { keepMemorySmall } from "./process/keepMemorySmall.ts"
+import { saveMemoryIfWanted } from "./process/SavesMemory.ts"
 import { surviveHangUps } from "./process/surviveHangUps.ts"
 
 const fileFlags = {
@@ -34,7 +34,6 @@ const sourcesOf = ({
 
 const loadAgent = () => {
   keepDebuggerClosed()
-  keepMemorySmall()
   surviveHangUps()
   return import("../runtime/runAgent.ts")
 }
@@ -42,8 +41,9 @@ const loadAgent = () => {
 /** `coterie agent` */
 export const agentCommand = (features: ReadonlyArray<Feature>, version: string) =>
   Command.make("agent", fileFlags, (flags) =>
-    Effect.flatMap(Effect.zip(sourcesOf(flags), Effect.promise(loadAgent)), ([sources, { runAgent }]) =>
-      runAgent(features, sources, version)
+    Effect.flatMap(
+      Effect.zip(sourcesOf(flags), Effect.andThen(saveMemoryIfWanted, Effect.promise(loadAgent))),
+      ([sources, { runAgent }]) => runAgent(features, sources, version)
     )
   ).pipe(
     withHelp({

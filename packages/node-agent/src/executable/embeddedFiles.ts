@@ -26,7 +26,6 @@ export const textOf = (name: string): string => Buffer.from(getRawAsset(name)).t
 
 /** The URL of an embedded module. No other is found, so a `node_modules` on the host or in NODE_PATH has no effect. */
 const resolveModule = (specifier: string, parentUrl = folderUrl): string => {
-  if (specifier === "@coterie/node-agent/package.json") return `${folderUrl}package.json`
   // A new thread has no hooks, so its URL carries its source.
   if (specifier === "@coterie/rebalancer/plannerWorker")
     return `data:text/javascript,${encodeURIComponent(textOf("plannerWorker.js"))}`

@@ -47,7 +47,10 @@ const stranded = Metric.gauge("rebalancer_stranded_shards", {
 })
 const frozen = Metric.gauge("rebalancer_frozen_nodes", {
   description:
-    "Nodes that neither give nor take shards, by reason: joining, suspect, failing (moves to it keep failing), or unreadable (a load is not a number)."
+    "Nodes that neither give nor take shards, by reason: joining, suspect, or unreadable (a load is not a number)."
+})
+const backoffs = Metric.gauge("rebalancer_backoffs", {
+  description: "Nodes and shards that the loop plans around because their steps keep failing, by kind."
 })
 const repeated = Metric.counter("rebalancer_repeated_moves_total", {
   description:
@@ -75,10 +78,8 @@ export const reportPlan: (decided: DecidedPlan) => Effect.Effect<void> = Effect.
     const count = nodes.filter((node) => node.condition === condition).length
     yield* Metric.update(Metric.withAttributes(frozen, { reason: condition }), count)
   }
-  yield* Metric.update(
-    Metric.withAttributes(frozen, { reason: "failing" }),
-    snapshot.backoff?.nodes.length ?? 0
-  )
+  for (const kind of ["nodes", "shards"] as const)
+    yield* Metric.update(Metric.withAttributes(backoffs, { kind }), snapshot.backoff?.[kind].length ?? 0)
   if (!("balance" in plan)) return
   yield* Metric.update(Metric.withAttributes(frozen, { reason: "unreadable" }), plan.unreadable.length)
   yield* Metric.update(stranded, plan.stranded.length)

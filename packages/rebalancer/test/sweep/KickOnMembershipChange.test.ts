@@ -14,12 +14,15 @@ import { load } from "../support/loads.ts"
 import { makeMembership } from "../support/membership.ts"
 import { makeWorld } from "../support/world.ts"
 
-const countKicks = Effect.fnUntraced(function* (transitions: ReadonlyArray<readonly [string, MemberState]>) {
+const countKicks = Effect.fnUntraced(function* (
+  transitions: ReadonlyArray<readonly [string, MemberState]>,
+  atFirst = {}
+) {
   let kicks = 0
   const kick = Effect.sync(() => {
     kicks += 1
   })
-  const membership = yield* makeMembership()
+  const membership = yield* makeMembership(atFirst)
   yield* Layer.build(
     layerKickOnMembershipChange.pipe(
       Layer.provide(Layer.mock(Rebalancer, { kick, options: RebalancerOptions.make({}) })),
@@ -55,6 +58,13 @@ describe("the kick hook", () => {
         ["4", "alive"]
       ])
       assert.deepStrictEqual(kicks, [0, 1, 1, 1])
+    })
+  )
+
+  it.effect("kicks at its start only if a member is already gone", () =>
+    Effect.gen(function* () {
+      for (const [state, kicks] of Object.entries({ alive: 0, suspect: 0, dead: 1, left: 1 }))
+        assert.deepStrictEqual(yield* countKicks([["4", "suspect"]], { "1": state }), [kicks])
     })
   )
 

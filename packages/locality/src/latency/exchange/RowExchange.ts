@@ -41,10 +41,11 @@ export interface RowExchange {
   readonly heard: Effect.Effect<ReadonlyArray<HeardReport>>
 }
 
+/** The default, which sends and receives nothing. */
+export const noExchange: RowExchange = { publish: () => Effect.void, heard: Effect.succeed([]) }
+
 /** Shares reports between agents. Without a layer, nothing is sent or received. */
 export const RowExchange: Context.Reference<RowExchange> = Context.Reference(
   "@coterie/locality/RowExchange",
-  {
-    defaultValue: (): RowExchange => ({ publish: () => Effect.void, heard: Effect.succeed([]) })
-  }
+  { defaultValue: () => noExchange }
 )

@@ -6,6 +6,7 @@ import type { PlacementLimits, PlacementState } from "./placementState.ts"
 import { distancesBetween, distancesFrom } from "./policy/quorumDistances.ts"
 import type { QuorumView } from "./policy/QuorumView.ts"
 import { agentCooldownMillis } from "./transfer/attempts.ts"
+import type { UnfitVoters } from "./transfer/unfitVoters.ts"
 
 /** When a measurement counts: for 5 minutes, or three passes when those take longer. */
 export const freshnessAt = (
@@ -23,6 +24,7 @@ export const groupView = (
   const { limits, matrix, stance } = state
   const { electing, leader, self, term, voters } = status
   const rounds = newestRounds(state, status)
+  const unfit = unfitVoters(state, status.group, nowMillis)
   const places = voters.map(placeOf)
   return {
     nowMillis,
@@ -36,7 +38,7 @@ export const groupView = (
         id: voter.id,
         alive: voter.id === self || reachable,
         detail: (reachable ? rounds.get(voter.id)?.detail : detail) ?? "the engine gave no reason",
-        ineligible: isDraining(state, voter) ? "draining" : undefined,
+        ineligible: isDraining(state, voter) ? "draining" : unfit?.get(voter.id)?.obstacle,
         appendMillis: 0,
         penaltyMillis: 0
       }
@@ -60,6 +62,17 @@ export const groupView = (
     assigned: assignment(state, status.group),
     agentRestMillis: agentCooldownMillis(state, nowMillis)
   }
+}
+
+/** A drain cannot wait for an earlier finding to expire, so it goes by its own inspections. */
+const unfitVoters = (
+  { groups, pass, stance }: PlacementState,
+  group: string,
+  nowMillis: number
+): UnfitVoters | undefined => {
+  if (pass?.handOver?.group === group) return pass.handOver.unfit
+  const passedOver = stance === "draining" ? undefined : groups.get(group)?.passedOver
+  return passedOver !== undefined && nowMillis < passedOver.untilMillis ? passedOver.voters : undefined
 }
 
 /** More than any operation costs. */

@@ -18,6 +18,7 @@ import type { MatrixPolicyLimits } from "./policy/matrixPolicy.ts"
 import type { QuorumVerdict } from "./policy/QuorumVerdict.ts"
 import type { QuorumView } from "./policy/QuorumView.ts"
 import { type GuardState, unguarded } from "./transfer/transferGuards.ts"
+import type { UnfitVoters } from "./transfer/unfitVoters.ts"
 
 /** How leadership is placed: the options as numbers. */
 export interface PlacementLimits extends MatrixPolicyLimits {
@@ -42,6 +43,8 @@ export interface GroupState {
   readonly guards: GuardState
   /** What the last look saw; undefined where this node does not lead. */
   readonly view: QuorumView | undefined
+  /** The voters that evaluations leave out for now, because the last inspection has ruled them out. */
+  readonly passedOver?: { readonly voters: UnfitVoters; readonly untilMillis: number } | undefined
   /** Links by place that the last decision lacked. */
   readonly lacking: ReadonlyArray<WantedLink>
   /** When the newest decision was made, by which rule, and since when that rule holds. */
@@ -77,6 +80,8 @@ export interface Wish {
   readonly group: string
   readonly reading: Reading
   readonly reachability?: Reachability
+  /** The voters that the inspections for this transfer have ruled out. */
+  readonly unfit?: UnfitVoters
   readonly sight: Sight
   readonly verdict: Extract<QuorumVerdict, { readonly _tag: "Transfer" }>
 }
@@ -190,6 +195,8 @@ export type PlacementEvent =
       readonly group: string
       readonly status: GroupStatus
       readonly silence: string | undefined
+      /** The voters that may not lead now; default: none. */
+      readonly unfit?: UnfitVoters
       /** Which replicas answer now; default: those that did at the look. */
       readonly reachability?: Reachability
       /** The newest report of each other agent; default: those of the start of the pass. */
@@ -236,8 +243,13 @@ export type PlacementQuestion =
   | { readonly _tag: "ReadRtts"; readonly group: string }
   /** Answered by `Probed`. */
   | { readonly _tag: "Probe"; readonly link: Link; readonly target: ProbeTarget }
-  /** Read the group and who answers again, and probe the target's process: answered by `Confirmed` or `NotConfirmed`. */
-  | { readonly _tag: "Confirm"; readonly group: string; readonly target: string }
+  /** Inspect the group, read it and who answers again, and probe the target's process: answered by `Confirmed` or `NotConfirmed`. */
+  | {
+      readonly _tag: "Confirm"
+      readonly group: string
+      readonly target: string
+      readonly isEvacuation?: boolean
+    }
   /** Answered by `Transferred`. */
   | {
       readonly _tag: "Transfer"

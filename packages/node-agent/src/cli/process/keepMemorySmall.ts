@@ -1,4 +1,4 @@
-/** How the program sets up V8. A program that embeds an agent keeps its own settings. */
+/** How `coterie` sets up V8. A custom agent keeps its own settings, unless it sets `savesMemory`. */
 
 /** Trades peak speed for memory. Call it before the agent's code is loaded: V8 keeps what it took at the start. */
 export const keepMemorySmall = (): void => {

@@ -4,11 +4,12 @@ import { fstatSync, writeFileSync } from "node:fs"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, Exit, Layer, Logger, Stdio } from "effect"
 
-import type { commandLine } from "../commandLine.ts"
+import type { commandLine, Program } from "../commandLine.ts"
 import { exitCode } from "../exit.ts"
 import { runCommandLine } from "../runCommandLine.ts"
 import { StopSignal } from "../StopSignal.ts"
 import { listenForSignals } from "./listenForSignals.ts"
+import { SavesMemory } from "./SavesMemory.ts"
 
 const surroundings = Layer.merge(NodeServices.layer, Layer.succeed(Logger.LogToStderr, true))
 
@@ -45,7 +46,10 @@ const endProcess = (code: number, outputError: NodeJS.ErrnoException | null): ne
 }
 
 /** Runs the command line and ends the process. */
-export const runMain = (root: ReturnType<typeof commandLine>): void => {
+export const runMain = (
+  root: ReturnType<typeof commandLine>,
+  { savesMemory = false }: Program = {}
+): void => {
   let code: number = exitCode.ok
   writeFilesWhole()
   process.stdout.on("error", (error: Error) => endProcess(code, error))
@@ -55,6 +59,7 @@ export const runMain = (root: ReturnType<typeof commandLine>): void => {
     Effect.tap((result) => Effect.sync(() => (code = result))),
     Effect.tap(flushOutput),
     Effect.provide(Layer.merge(surroundings, Layer.succeed(StopSignal, stopSignal))),
+    Effect.provideService(SavesMemory, savesMemory),
     Effect.runFork
   )
   // The event for a failure of the last write would come too late.

@@ -1,5 +1,6 @@
-/** The engine of `--engine`, for commands that read it again and again and move its leaders. */
 import type { ConsensusError, EngineReading } from "@coterie/election"
+/** The engine of `--engine`, for commands that read it again and again and move its leaders. */
+import { driverIdOf, groupName } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cache, Duration, Effect, Scope } from "effect"
 
@@ -9,8 +10,6 @@ import { Timeout } from "../../cli/options.ts"
 import { note } from "../../cli/print/output.ts"
 import { printable } from "../../cli/print/table.ts"
 import type { Feature } from "../../Feature.ts"
-import { driverIdOf } from "../../runtime/engines/core/leadership.ts"
-import { groupName } from "../../runtime/engines/core/survival.ts"
 import { usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { atAnyMember } from "../contact/atAnyMember.ts"

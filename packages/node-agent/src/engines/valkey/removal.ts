@@ -1,5 +1,6 @@
-/** Takes servers out of a Valkey Cluster, one step at a time. */
 import type { EngineReading } from "@coterie/election"
+/** Takes servers out of a Valkey Cluster, one step at a time. */
+import { settled, whyMayNotLead } from "@coterie/election/rules"
 import {
   checkServerRemoval,
   type ClusterServer,
@@ -11,7 +12,6 @@ import { Effect, Result, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
-import { settled, whyMayNotLead } from "../../runtime/engines/core/mayLead.ts"
 import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
 import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import {

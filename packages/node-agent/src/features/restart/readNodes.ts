@@ -1,4 +1,5 @@
 /** The engines' members as a restart needs to know them, with what only the agents know. */
+import { driverIdOf } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Ref } from "effect"
 
@@ -6,7 +7,7 @@ import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
-import { driverIdOf, titleOf } from "../../runtime/engines/core/leadership.ts"
+import { titleOf } from "../../runtime/engines/core/leadership.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"

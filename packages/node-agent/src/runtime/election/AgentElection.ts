@@ -1,4 +1,4 @@
-import type { ClusterLeader, Election, LeaderNote } from "@coterie/election"
+import type { ClusterLeader, Election, LeaderLease, LeaderNote } from "@coterie/election"
 import { Context, type Effect, type Layer, type Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -36,7 +36,7 @@ export class AgentElection extends Context.Service<
       | undefined
     /** Defined if the agents keep their votes and registers on their own disks. */
     readonly stateDisks?: StateDisks | undefined
-    /** Runs the task whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
-    whileLeading(task: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
+    /** Runs the task whenever this agent leads, until the scope closes. The task may require `LeaderLease`. Without an election, every agent runs it, with no fencing token. */
+    whileLeading(task: Effect.Effect<void, never, LeaderLease>): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/node-agent/runtime/election/AgentElection") {}

@@ -1,6 +1,6 @@
-import { answerFollowers, campaign, Election, makeClusterLeader } from "@coterie/election"
+import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { Context, Effect, Layer, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
@@ -26,12 +26,20 @@ export const electionLayer = (
     })
   )
 
+const endlessLease = LeaderLease.of({
+  term: 0,
+  token: undefined,
+  check: Effect.void,
+  remaining: Effect.succeed(Duration.infinity)
+})
+
 const noElection: AgentElection["Service"] = {
   election: undefined,
   clusterLeader: undefined,
   leaderlessMillis: Effect.succeed(0),
   note: undefined,
-  whileLeading: (task) => Effect.asVoid(Effect.forkScoped(task))
+  whileLeading: (task) =>
+    task.pipe(Effect.provideService(LeaderLease, endlessLease), Effect.forkScoped, Effect.asVoid)
 }
 
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {

@@ -21,7 +21,6 @@ export const builtinsOf = (simulated: Process, globals: ReturnType<typeof global
   const http = httpOf(simulated)
   const fs = fsOf(simulated, globals.process.stderr)
   const models: Readonly<Record<string, object>> = {
-    "@coterie/node-agent/package.json": { version: "0.0.0" },
     crypto: globals.crypto,
     dgram: dgramOf(simulated),
     diagnostics_channel: { subscribe: ignore, tracingChannel },

@@ -67,7 +67,9 @@ const assess: Assessment<NearestReason> = (
   const view = { self, leader: self, rowMillis, unreachable, cooldownRemainingMillis: 0, rttThresholdMillis }
   const verdict = nearestPeer(view)
   if (verdict._tag === "Stay") return { _tag: "None", reason: verdict.reason }
-  const { gainMillis, target } = verdict
+  for (const { id, ineligible } of voters)
+    if (ineligible === "excluded" || ineligible === "lagging") rowMillis.delete(id)
+  const { id: target = verdict.target, millis: gainMillis = verdict.gainMillis } = nearestOf(rowMillis) ?? {}
   return targeted
     ? { _tag: "Wish", target, gainMillis }
     : { _tag: "None", reason: { _tag: "noTarget", detail: noChoice } }

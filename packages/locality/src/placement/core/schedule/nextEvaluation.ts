@@ -3,7 +3,7 @@ import type { StayReason } from "../../PlacementDecision.ts"
 import type { GuardLimits, GuardState } from "../transfer/transferGuards.ts"
 
 /** Minimum time between two evaluations of a group, in ms. */
-const pauseMillisMin = 5000
+export const pauseMillisMin = 5000
 /** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. Each evaluation costs requests, so many groups wait longer. */
 const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * groups)
 

@@ -1,7 +1,7 @@
 /**
  * Carries out transfers one at a time: evacuations first, then the largest gain.
  *
- * The order of steps matters. The group is read again, the target's process must answer, and the policy must still want the transfer. Then the
+ * The order of steps matters. The group is read again, the target's process must answer, the target must be fit to lead, and the policy must still want the transfer. Then the
  * attempt is recorded and published, and only then is the engine called. So neither the next pass nor the next leader's agent repeats a call that
  * failed or hung.
  */
@@ -25,6 +25,7 @@ import { hear, isNews, publish } from "../reports.ts"
 import { conclude, staying } from "../schedule/evaluations.ts"
 import { addAttempt, agentCooldownMillis } from "./attempts.ts"
 import { whyNoLonger } from "./ownership.ts"
+import { passOver, successorsFault } from "./passOver.ts"
 import { paybackMillis } from "./payback.ts"
 import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
@@ -38,12 +39,13 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
   const taken = { ...state, pass: { ...pass, wishes, isRanked: true } }
   const verdict = judgeAgain(state, pass, wish, nowMillis)
   if (verdict._tag === "Stay") return conclude(taken, wish, verdict, nowMillis)
-  const handOver = { ...wish, verdict, calledMillis: undefined }
-  return [
-    { ...taken, pass: { ...taken.pass, handOver } },
-    [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target }]
-  ]
+  return confirm(taken, taken.pass, { ...wish, verdict })
 }
+
+const confirm = (state: PlacementState, pass: Pass, wish: Wish): PlacementStep => [
+  { ...state, pass: { ...pass, handOver: { ...wish, calledMillis: undefined } } },
+  [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target, isEvacuation: wish.verdict.evacuation }]
+]
 
 /** The most urgent first, and among equals the oldest. */
 const rank = (newestFirst: List<Wish>): List<Wish> => {
@@ -113,12 +115,29 @@ export const confirmed = (before: PlacementState, event: Happened<"Confirmed">):
     return giveUp(state, pass, reason, nowMillis)
   }
   const { reachability = wish.reachability ?? new Map() } = event
-  const renewed = { ...wish, reading: { ...wish.reading, status }, reachability }
-  const verdict = judgeAgain(state, pass, renewed, nowMillis)
+  // A voter stays ruled out for this transfer, so that each is tried only once.
+  const unfit = new Map([...(wish.unfit ?? []), ...(event.unfit ?? [])])
+  const renewed = { ...wish, reading: { ...wish.reading, status }, reachability, unfit }
+  const inspected = withGroup({ ...state, pass: { ...pass, handOver: renewed } }, group, {
+    passedOver: undefined
+  })
+  return callIfWanted(inspected, pass, renewed, nowMillis)
+}
+
+const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): PlacementStep => {
+  const verdict = judgeAgain(state, pass, wish, nowMillis)
+  const fault = successorsFault(wish)
+  const isRedirected = verdict._tag === "Transfer" && verdict.target !== wish.verdict.target
+  if (fault !== undefined) {
+    if (isRedirected && wish.unfit?.has(verdict.target) !== true)
+      return confirm(state, pass, { ...wish, verdict })
+    const [concluded, effects] = giveUp(state, pass, { _tag: "noTarget", detail: fault.detail }, nowMillis)
+    return [withGroup(concluded, wish.group, passOver(wish, verdict, state.limits, nowMillis)), effects]
+  }
   if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
   // Another target has not been probed.
-  if (verdict.target !== target) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
-  return call(state, pass, { ...renewed, verdict }, nowMillis)
+  if (isRedirected) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
+  return call(state, pass, { ...wish, verdict }, nowMillis)
 }
 
 /** Remembers the attempt, tells the others, and calls the engine. */

@@ -1,10 +1,9 @@
-/** Makes a leader that leaves hand over to a member that may lead. */
 import type { MembersReading, RemovalStep } from "@coterie/election"
+/** Makes a leader that leaves hand over to a member that may lead. */
+import { driverIdOf, settled, whyMayNotLead } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
-import { settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
 

@@ -1,6 +1,6 @@
 /** `coterie leader --engine ADDRESS` works at the engine directly, without an agent. */
 import type { EngineReading } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { driverIdOf, fewOf, groupName } from "@coterie/election/rules"
 import { Effect, References } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -12,9 +12,8 @@ import type { Feature } from "../../../Feature.ts"
 import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
 import { LeaderReport } from "../../../runtime/election/responses.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { driverIdOf, preferredTo } from "../../../runtime/engines/core/leadership.ts"
+import { preferredTo } from "../../../runtime/engines/core/leadership.ts"
 import { whyNoHandover } from "../../../runtime/engines/core/mayLead.ts"
-import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })

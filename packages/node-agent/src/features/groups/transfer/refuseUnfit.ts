@@ -1,11 +1,10 @@
 /** Refuses an operator's transfer if the target may not lead, or if a fact that the transfer depends on could not be read. */
+import { driverIdOf, possibleSuccessors, whyMayNotLead } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
-import { possibleSuccessors, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"

@@ -16,7 +16,8 @@ import { Groups } from "../../groups/Groups.ts"
 import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
-import { checkTargets } from "./checkTargets.ts"
+import { avoidRestarts } from "./avoidRestarts.ts"
+import { makeDataReading } from "./dataReading.ts"
 import { drainedPlaces } from "./drainedPlaces.ts"
 import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
 import { groupsDecidedHere } from "./groupsDecidedHere.ts"
@@ -90,7 +91,7 @@ const buildLocality = Effect.fnUntraced(function* (
     udp: udpEcho(config),
     swim: swimRtt
   }
-  const checked = yield* checkTargets(engine, config.drain.deadline)
+  const checked = yield* avoidRestarts(engine)
   const cause = yield* makeTransferCause
   const decidedHere = groupsDecidedHere(checked.engine, {
     store: (yield* Groups).observer,
@@ -99,6 +100,7 @@ const buildLocality = Effect.fnUntraced(function* (
   })
   const layer = LeaderLocality.layer(optionsOf(config, parts), {
     ...(yield* drainedPlaces(checked.passedOver)),
+    dataReading: yield* makeDataReading(config.drain.deadline),
     checkTransfer: (group, to) => cause({ group, to }),
     // The host alone would not do: behind a proxy, all replicas have the same one.
     machineOf: ({ address, id }) => `${nodeOfReplica(id, new Set()) ?? id} ${hostOf(address)}`
@@ -150,8 +152,8 @@ const watchPasses = (health: Health["Service"], { options }: LeaderLocality["Ser
   health.watchLoop({
     name: "locality",
     interval: options.interval,
-    // The list, the status and the two checks before a transfer may each take the whole timeout.
-    stepTimeout: Duration.sum(Duration.times(options.evaluationTimeout, 4), options.transferTimeout),
+    // The list, the status and the three checks before a transfer may each take the whole timeout.
+    stepTimeout: Duration.sum(Duration.times(options.evaluationTimeout, 5), options.transferTimeout),
     // Each decision counts as a step, because one round may cover many groups.
     counters: ["locality_loop_iterations_total", "locality_decisions_total"]
   })

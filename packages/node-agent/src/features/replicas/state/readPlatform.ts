@@ -1,10 +1,10 @@
-/** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
 import { EngineReading } from "@coterie/election"
+/** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
+import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, flow, Schema } from "effect"
 
 import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
-import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { EngineHealth, type ReadingScope } from "../../../runtime/engines/EngineHealth.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { inspectWithin, readerOf } from "../../../runtime/engines/shareReadings.ts"

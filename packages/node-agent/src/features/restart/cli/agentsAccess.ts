@@ -1,6 +1,6 @@
 /** A restart through the agents. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, groupName } from "@coterie/election/rules"
 import { Duration, Effect, Hash } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -9,7 +9,6 @@ import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
 import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"

@@ -1,6 +1,6 @@
 /** A restart without agents. It stores nothing. */
 import type { EngineReading } from "@coterie/election"
-import { shellLine } from "@coterie/election/rules"
+import { driverIdOf, shellLine } from "@coterie/election/rules"
 import { Effect, Option, String as Text, Struct } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
@@ -9,7 +9,6 @@ import type { Contact } from "../../../direct/contact/Contact.ts"
 import type { EngineFlags } from "../../../direct/contact/flags.ts"
 import { openEngine, urlOfMember } from "../../../direct/survey/openEngine.ts"
 import type { Feature } from "../../../Feature.ts"
-import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"

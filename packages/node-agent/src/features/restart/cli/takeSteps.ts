@@ -1,6 +1,6 @@
 /** Carries out what `nextStep` decides, until the restart is done. */
 import type { Finding } from "@coterie/election"
-import { fewOf, listed, shellLine } from "@coterie/election/rules"
+import { fewOf, groupName, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Duration, Effect, Exit, Fiber, Result } from "effect"
 
@@ -10,7 +10,6 @@ import { printable } from "../../../cli/print/table.ts"
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { findingsOf } from "../../../runtime/engines/core/okToStop.ts"
-import { groupName } from "../../../runtime/engines/core/survival.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { sampleOf } from "../core/checkData.ts"
 import { failureLines, findingLines } from "../core/failureLines.ts"

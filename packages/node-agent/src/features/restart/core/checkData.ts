@@ -1,10 +1,9 @@
 /** Whether the data is back after a turn. */
 import type { ReplicaGroup } from "@coterie/election"
-import { fewOf, findingKey } from "@coterie/election/rules"
+import { fewOf, findingKey, groupName } from "@coterie/election/rules"
 
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
 import type { TurnResult, Sample, View } from "./RestartRequest.ts"
 

@@ -1,11 +1,10 @@
 /** The next step of a restart, from its request and a fresh view. It is the same with and without agents. */
 import type { Finding, ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, groupName, settled, whyMayNotLead } from "@coterie/election/rules"
 
 import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
 import { ranksFirst, titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { lostFollowers, settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
-import { groupName } from "../../../runtime/engines/core/survival.ts"
+import { lostFollowers } from "../../../runtime/engines/core/mayLead.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { checkData } from "./checkData.ts"

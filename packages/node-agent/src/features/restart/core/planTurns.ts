@@ -1,11 +1,11 @@
 /** Plans the remaining turns. Each is planned on the reading that is predicted after the earlier turns and its own handovers. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, groupName, whyMayNotLead } from "@coterie/election/rules"
 
 import { afterHandOvers, titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { lostFollowers, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
+import { lostFollowers } from "../../../runtime/engines/core/mayLead.ts"
 import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
-import { groupName, groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
+import { groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts, waiveUnread } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { turnPlaceOf } from "./commandsFor.ts"

@@ -11,7 +11,6 @@
  */
 import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
-import { createRequire } from "node:module"
 import { dirname, extname, join } from "node:path"
 
 import { Effect, Predicate, type Scope } from "effect"
@@ -35,7 +34,13 @@ export const pgliteFolder = (): string =>
   ["pglite", "../../../program/pglite"]
     .map((copy) => join(import.meta.dirname, copy))
     .find((copy) => existsSync(join(copy, "index.js"))) ??
-  dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
+  // An import of `createRequire` would clash with the usual banner of esbuild.
+  dirname(
+    process
+      .getBuiltinModule("node:module")
+      .createRequire(import.meta.url)
+      .resolve("@electric-sql/pglite")
+  )
 
 /** Starts a process, and kills it when the scope closes. */
 export const spawnEngine = Effect.fnUntraced(function* (

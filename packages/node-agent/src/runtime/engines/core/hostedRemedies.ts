@@ -1,9 +1,8 @@
 /** On a platform, an operator neither starts a replica nor edits its data, so these remedies name the commands that do. */
 import type { EngineReading, Finding } from "@coterie/election"
-import { shellLine } from "@coterie/election/rules"
+import { driverIdOf, shellLine } from "@coterie/election/rules"
 
 import { tlsRemedy } from "../../../core/explainTls.ts"
-import { driverIdOf } from "./leadership.ts"
 
 /** For a replica whose port is closed. `discard` is refused unless its group has a quorum. */
 export const hostedStart = (name: string, { groups }: EngineReading): string => {

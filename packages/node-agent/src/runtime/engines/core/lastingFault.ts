@@ -1,7 +1,7 @@
+import { driverIdOf, possibleSuccessors, settled, whyMayNotLead } from "@coterie/election/rules"
+
 import { isCalled } from "./answerStop.ts"
 import type { NamedReading } from "./chooseReadings.ts"
-import { driverIdOf } from "./leadership.ts"
-import { possibleSuccessors, settled, whyMayNotLead } from "./mayLead.ts"
 
 /** Why the target may not lead the group with this id. The caller has just seen that it responds and keeps up, and the readings are older. */
 export const lastingFault = (

@@ -4,10 +4,6 @@ import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 /** Such as "stream ORDERS". It identifies the group in a reading; sentences use `groupName`. */
 export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
 
-/** The group's name at `ConsensusGroups`, such as "default" or "stream/ORDERS". */
-export const driverIdOf = ({ kind, name }: ReplicaGroup): string =>
-  kind === "group" ? name : `${kind}/${name}`
-
 /** The reading as it would be after these handovers. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
 export const afterHandOvers = (
   reading: EngineReading,

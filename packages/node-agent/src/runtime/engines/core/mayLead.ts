@@ -1,41 +1,8 @@
-/** Whether a replica may lead. Every command and every loop that chooses a leader asks here, with and without agents. */
+/** What a handover needs beyond a successor that may lead. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { possibleSuccessors, whyMayNotLead } from "@coterie/election/rules"
 
-import { groupName } from "./survival.ts"
 import { handoverOf, unreadFacts } from "./unreadFacts.ts"
-
-/** Why the member may not take the group over now, in a sentence that begins with its name; undefined if it may. */
-export const whyMayNotLead = (
-  { findings }: Pick<EngineReading, "findings">,
-  group: ReplicaGroup,
-  member: string
-): string | undefined => {
-  const [copy, title] = [group.copies.find((one) => one.member === member), groupName(group)]
-  const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
-  if (copy !== undefined && fault !== undefined) return `${member} cannot stand in: ${fault.summary}`
-  if (copy?.unfit !== undefined) return `${member} ${copy.unfit.reason}`
-  if (copy?.canLead === false && copy.rank !== undefined)
-    return `${member} cannot be promoted in ${title} now; coterie check says why`
-  if (copy?.canLead !== true) return `${member} has no replica of ${title} that can lead`
-  if (copy.state === "down") return `${member} does not answer`
-  return copy.state === "current" ? undefined : `${member} has not caught up with ${title}`
-}
-
-/** The group as it will be once each replica that runs has caught up, and every wait has ended. What `whyMayNotLead` then says needs an operator. */
-export const settled = (group: ReplicaGroup): ReplicaGroup => ({
-  ...group,
-  copies: group.copies.map((copy) => ({
-    ...copy,
-    state: copy.state === "down" ? "down" : "current",
-    unfit: copy.unfit?.isTemporary === true ? undefined : copy.unfit
-  }))
-})
-
-/** The members among which an engine chooses when it replaces the leader by itself. */
-export const possibleSuccessors = ({ copies, leader }: ReplicaGroup): ReadonlyArray<string> =>
-  copies.flatMap(({ canLead, member, state }) =>
-    canLead && state !== "down" && member !== leader ? [member] : []
-  )
 
 /** The members that would not follow the next primary, the present one included. */
 export const lostFollowers = (

@@ -8,10 +8,9 @@
  * the stop depends, even for the `excused` groups.
  */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
-import { applyRules, resolve } from "@coterie/election/rules"
+import { applyRules, possibleSuccessors, resolve, whyMayNotLead } from "@coterie/election/rules"
 
 import { groupOfFinding } from "./groupOfFinding.ts"
-import { possibleSuccessors, whyMayNotLead } from "./mayLead.ts"
 import { groupRules } from "./rules/groups.ts"
 import { outOfReach } from "./rules/reading.ts"
 import { sharedFacts } from "./sharedFacts.ts"

@@ -1,8 +1,7 @@
 /** What a replica group needs in order to work, and what becomes of an engine's groups when some members stop. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { fewOf, quorumSize } from "@coterie/election/rules"
+import { fewOf, groupName, quorumSize } from "@coterie/election/rules"
 
-import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { advertisedHost } from "./hosts.ts"
 
 /** What the loss of some members would do. */
@@ -84,10 +83,6 @@ export const failureDomains = ({ members }: Pick<EngineReading, "members">): Rea
 
 /** An engine may list its groups in another order each time, and a sentence must stay the same. */
 const byName = (a: string, b: string): number => a.length - b.length || Number(a > b) - Number(a < b)
-
-/** A group in a sentence, such as "the cluster" or "stream A". */
-export const groupName = ({ kind, name }: ReplicaGroup): string =>
-  kind === "group" ? groupPhrase(name) : `${kind} ${name}`
 
 /** Such as "the cluster", "streams A, B and C", or "group meta and stream A". */
 export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string => {

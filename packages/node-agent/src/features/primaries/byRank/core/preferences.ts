@@ -1,8 +1,7 @@
 /** Where the primary should be, in a group whose engine chooses the successor by rank. */
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { listed } from "@coterie/election/rules"
+import { listed, whyMayNotLead } from "@coterie/election/rules"
 
-import { whyMayNotLead } from "../../../../runtime/engines/core/mayLead.ts"
 import type { PendingFailover, PrimaryGroup } from "../../../../runtime/engines/EnginePrimaries.ts"
 import type { LeaderChange } from "../../../groups/history/LeaderChange.ts"
 

@@ -1,9 +1,8 @@
 /** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
 import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { driverIdOf, fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
-import { driverIdOf } from "../../../../runtime/engines/core/leadership.ts"
 import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import { type GroupReport, votersKnownTo } from "./ClusterState.ts"

@@ -1,0 +1,69 @@
+/** Inspects a group right before a transfer. */
+import { abilitiesFor, type ConsensusGroups, type EngineReading } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Duration, Effect } from "effect"
+
+import type { LocalityOptions } from "../LocalityOptions.ts"
+import { callEngine, type EngineError } from "./callEngine.ts"
+import { groupIn, type Inspections } from "./core/transfer/unfitVoters.ts"
+
+/** See `LocalityInputs`. */
+export type DataReading = (group: string) => Effect.Effect<EngineReading | undefined>
+
+/**
+ * NATS inspects all groups at once, so one inspection for each transfer would have a quadratic cost. A reading of more than `groups` groups is
+ * therefore used again for `times` as long as it took.
+ */
+const sharing = { groups: 20, times: 4 }
+
+/** Returns a function that inspects a group. It fails if the transfer must wait. */
+export const makeInspectVoters = (
+  groups: ConsensusGroups["Service"],
+  { evaluationTimeout, transferTimeout }: LocalityOptions,
+  dataReading: DataReading | undefined
+): ((group: string, isEvacuation: boolean) => Effect.Effect<Inspections, EngineError>) => {
+  let shared:
+    | { readonly source: unknown; readonly reading: EngineReading; readonly untilMillis: number }
+    | undefined
+
+  const inspectNow = Effect.fnUntraced(function* (group: string) {
+    const [engine, startMillis] = [abilitiesFor(groups, group), yield* monotonicMillis]
+    if (engine.inspect === undefined) return undefined
+    if (
+      shared?.source === engine.inspect &&
+      startMillis < shared.untilMillis &&
+      groupIn(shared.reading, group)
+    )
+      return shared.reading
+    const reading = yield* engine.inspect({
+      groups: [group],
+      readsData: dataReading === undefined,
+      timeout: Duration.divideUnsafe(evaluationTimeout, 3)
+    })
+    const endMillis = yield* monotonicMillis
+    const untilMillis = endMillis + sharing.times * (endMillis - startMillis)
+    if (reading.groups.length > sharing.groups) shared = { source: engine.inspect, reading, untilMillis }
+    return reading
+  })
+
+  return (group, isEvacuation) => {
+    const goOnIfAllowed = Effect.catch((error: EngineError) =>
+      // A node that stops without a handover causes an election, which any replica may win.
+      isEvacuation || error.kind === "Unsupported" || error.kind === "Unauthorized"
+        ? Effect.logWarning("transferring leadership without an inspection", {
+            group,
+            detail: error.detail
+          }).pipe(logSeldom("no inspection"), Effect.as(undefined))
+        : Effect.fail(error)
+    )
+    return Effect.all({
+      earlier: goOnIfAllowed(
+        callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)
+      ),
+      fresh: goOnIfAllowed(
+        callEngine("inspect", Duration.divideUnsafe(evaluationTimeout, 2), () => inspectNow(group))
+      )
+    })
+  }
+}

@@ -1,0 +1,41 @@
+/** The input `dataReading` of `LeaderLocality`. The agent's readings also cover the members that only other agents can reach. */
+import { driverIdOf } from "@coterie/election/rules"
+import { Membership } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { Duration, Effect, Exit } from "effect"
+
+import { Health } from "../../../Health.ts"
+import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+
+const placementKeepsMillis = 60_000
+
+/** Both a reading and a drain take longer with more groups, so a fixed pace would make the cost quadratic. */
+const drainKeepsMillis = (engines: ReadonlyArray<NamedReading>): number => {
+  const groups = engines.reduce((sum, { reading }) => sum + reading.groups.length, 0)
+  return Math.min(placementKeepsMillis, Math.max(10_000, 100 * groups))
+}
+
+/** The reading of `check` compares the replicas' data, so many transfers share one. */
+export const makeDataReading = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
+  const [{ drainState }, health] = [yield* Health, yield* EngineHealth]
+  const thorough = health.about({ nodes: [(yield* Membership).self], isThorough: true })
+  // A node that stops without a handover costs an election, in which any replica may win.
+  const inTime: Effect.Effect<ReadonlyArray<NamedReading>> = Effect.timeoutOrElse(thorough, {
+    duration: Duration.divideUnsafe(stopDeadline, 5),
+    orElse: () => health.latest
+  })
+  const forDrain = yield* makeSteadyCache(inTime, (exit) =>
+    drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : [])
+  )
+  const forPlacement = yield* makeSteadyCache(thorough, placementKeepsMillis)
+  const readings = Effect.flatMap(
+    drainState,
+    ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get
+  )
+  return (group: string) =>
+    Effect.map(readings, (engines) => engines.find((engine) => hasGroup(engine, group))?.reading)
+})
+
+const hasGroup = ({ name, reading }: NamedReading, id: string): boolean =>
+  reading.groups.some((group) => [driverIdOf(group), `${name}/${driverIdOf(group)}`].includes(id))
