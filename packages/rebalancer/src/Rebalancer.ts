@@ -30,6 +30,7 @@ import { type DispatchState, makeDispatches } from "./sweep/dispatchMoves.ts"
 import type { MigrationDispatcher } from "./sweep/MigrationDispatcher.ts"
 import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
+import { makeRepeatKick } from "./sweep/repeatKick.ts"
 import { runSweepLoop } from "./sweep/runSweepLoop.ts"
 import { stillWanted } from "./sweep/stillWanted.ts"
 import {
@@ -135,6 +136,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
   const sweeping = yield* Semaphore.make(1)
   const running = yield* Semaphore.make(1)
   const kicked = yield* Latch.make(false)
+  const repeatKick = yield* makeRepeatKick(kicked)
   let sweeps = 0
   let lastPlan: LoadPlan | undefined
   let lastDecided: DecidedPlan | undefined
@@ -143,7 +145,9 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, { action, decided, isRepairing, plan }] = yield* decide(dispatches.beginSweep()).pipe(
+    const [took, { action, decided, isPremature, isRepairing, plan }] = yield* decide(
+      dispatches.beginSweep()
+    ).pipe(
       Effect.flatMap((outcome) => stillWanted(outcome, options)),
       Effect.catchCause(skipAfterDefect),
       Effect.timed,
@@ -154,6 +158,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
         [...(action.changes ?? []), ...action.moves],
         isRepairing === true ? Effect.delay(kicked.open, followUpAfter) : Effect.void
       )
+    yield* repeatKick(trigger, isPremature === true)
     yield* loopMetrics.completed(took)
     sweeps += 1
     lastPlan = plan ?? lastPlan

@@ -1,6 +1,8 @@
 /** What the loop learns from failed steps and from its readings. */
+import { LeaderLease } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
 
 import {
   DispatchFailed,
@@ -21,7 +23,13 @@ const nodesOf = (active: string, dead = "") =>
 /** `reported` gets a shard and the number of sweeps since its move. */
 const loopOver = Effect.fnUntraced(function* (
   cluster,
-  { failure = {}, fails = (_) => false, options = {}, reported = (shard, _) => shard } = {}
+  {
+    failure = {},
+    fails = (_) => false,
+    electing = () => undefined,
+    options = {},
+    reported = (shard, _) => shard
+  } = {}
 ) {
   const seen = { sweeps: 0, moves: 0, failures: 0, log: [] }
   const movedIn = new Map()
@@ -49,12 +57,16 @@ const loopOver = Effect.fnUntraced(function* (
       Layer.succeed(Placement, { read }),
       Layer.succeed(MigrationDispatcher, { dispatch }),
       Planner.layer(),
-      ElectionGate.layerAlwaysReady,
+      Layer.succeed(ElectionGate, { anyGroupElecting: Effect.sync(electing) }),
       Logger.layer([Logger.make(({ message }) => seen.log.push(String(message)))])
     ])
   )
   return {
     seen,
+    kickAndRun: Effect.provide(
+      Rebalancer.use((loop) => Effect.andThen(loop.kick, loop.run())),
+      services
+    ),
     countOn: (node) => cluster.shards.filter(({ replicas }) => replicas.includes(node)).length,
     /** Returns why the last sweep moved nothing. */
     sweep: (count: number) =>
@@ -70,6 +82,27 @@ const withDeadNode = (active: string) => ({
   nodes: nodesOf(active, "a"),
   shards: [...many(10, "a"), ...many(10, "b"), ...many(10, "c")]
 })
+
+it.effect("a kick during an election is repeated before the interval is over", () =>
+  Effect.gen(function* () {
+    const elections = [
+      { group: "g", detail: "" },
+      { group: "h", detail: "" }
+    ]
+    const { countOn, kickAndRun } = yield* loopOver(withDeadNode("bc"), { electing: () => elections.pop() })
+    yield* Effect.forkChild(kickAndRun)
+    yield* Effect.repeat(TestClock.adjust("200 millis"), { times: 50 })
+    assert.strictEqual(countOn("a"), 0)
+  })
+)
+
+it.effect("a sweep starts no move once its lease has expired", () =>
+  Effect.gen(function* () {
+    const { seen, sweep } = yield* loopOver(withDeadNode("bc"))
+    const reason = yield* Effect.provideService(sweep(1), LeaderLease, { check: Effect.fail("expired") })
+    assert.deepStrictEqual([reason?.detail, seen.moves], ["this node no longer leads", 0])
+  })
+)
 
 describe("after failures, the loop", () => {
   it.effect("plans around a target, says so, and uses it again once it works", () =>

@@ -40,7 +40,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   earlier: DispatchState
 ): Effect.fn.Return<SweepOutcome, never, PlacementInputs> {
   const electing = yield* checkGate(options)
-  if (electing !== undefined) return skip(electing)
+  if (electing !== undefined) return { ...skip(electing), isPremature: true }
 
   const read = yield* Effect.result(readPlacement(options))
   if (read._tag === "Failure") {
@@ -49,7 +49,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
     return skip({ _tag: "metricsUnavailable", detail })
   }
   const overrides = yield* readOverrides(options)
-  if (overrides === undefined) return overridesUnreadable
+  if (overrides === undefined) return { ...overridesUnreadable, isPremature: true }
   const running = renumber(earlier.running, read.success)
   const pending = pendingWith(read.success, running)
   // Such as the moves that a former leader has started.

@@ -1,4 +1,5 @@
-/** How sweeps obey operators' drains and pauses. */
+/** How sweeps obey operators' drains and pauses, and the end of their leadership. */
+import { LeaderLease } from "@coterie/election"
 import { Effect, Option } from "effect"
 
 import { nothingDecided } from "../overrides/core/decided.ts"
@@ -29,7 +30,12 @@ export const overridesUnreadable: SweepOutcome = skip({
   detail: "the drains and pauses cannot be read"
 })
 
-/** Planning takes time, so this reads the overrides again right before the steps start. */
+/** A process that was suspended gets here before its work is interrupted. */
+const hasLostLease: Effect.Effect<boolean> = Effect.flatMap(Effect.serviceOption(LeaderLease), (lease) =>
+  Option.isNone(lease) ? Effect.succeed(false) : Effect.isFailure(lease.value.check)
+)
+
+/** Planning takes time, so this checks the lease and the overrides again right before the steps start. */
 export const stillWanted = Effect.fnUntraced(function* (
   outcome: SweepOutcome,
   options: RebalancerOptions
@@ -38,6 +44,8 @@ export const stillWanted = Effect.fnUntraced(function* (
   if (action._tag === "Skipped" || decided === undefined) return outcome
   const overrides = yield* readOverrides(options)
   if (overrides === undefined) return { ...outcome, ...overridesUnreadable }
+  if (yield* hasLostLease)
+    return { ...outcome, ...skip({ _tag: "nothingToMove", detail: "this node no longer leads" }) }
   const { drained, paused } = overrides
   const snapshot = withDrains(decided.snapshot, drained)
   const hasNewDrain = snapshot.nodes.some((node, index) => node !== decided.snapshot.nodes[index])

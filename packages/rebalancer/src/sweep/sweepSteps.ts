@@ -21,6 +21,8 @@ export interface SweepOutcome {
   readonly decided?: DecidedPlan
   /** Whether further repairs may be waiting for these steps to end. */
   readonly isRepairing?: boolean
+  /** Whether the sweep met an obstacle that usually ends within seconds. */
+  readonly isPremature?: boolean
 }
 
 /**

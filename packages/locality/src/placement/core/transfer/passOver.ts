@@ -8,13 +8,10 @@ import { pauseMillisMin } from "../schedule/nextEvaluation.ts"
 const passOverMillis = 60_000
 
 /** Why the next leader may not lead. An engine that chooses for itself may take any voter that responds, which only a drain may risk. */
-export const successorsFault = ({
-  reachability,
-  unfit,
-  verdict: { evacuation, target, untargeted = false }
-}: Wish) =>
+export const successorsFault = ({ reachability, unfit, verdict: { evacuation, target, untargeted } }: Wish) =>
   [...(unfit ?? [])].find(
-    ([id]) => id === target || (untargeted && !evacuation && reachability?.get(id)?.reachable === true)
+    ([id]) =>
+      id === target || (untargeted === true && !evacuation && reachability?.get(id)?.reachable === true)
   )?.[1]
 
 /** What to remember about the group. `instead` is the policy's verdict without the unfit voters. */
