@@ -1,5 +1,5 @@
-import type { ConsensusError, EngineReading } from "@coterie/election"
 /** The engine of `--engine`, for commands that read it again and again and move its leaders. */
+import type { ConsensusError, EngineReading } from "@coterie/election"
 import { driverIdOf, groupName } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cache, Duration, Effect, Scope } from "effect"

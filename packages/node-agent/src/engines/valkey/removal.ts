@@ -1,5 +1,5 @@
-import type { EngineReading } from "@coterie/election"
 /** Takes servers out of a Valkey Cluster, one step at a time. */
+import type { EngineReading } from "@coterie/election"
 import { settled, whyMayNotLead } from "@coterie/election/rules"
 import {
   checkServerRemoval,

@@ -1,5 +1,6 @@
 /** Turns a snapshot's readings into the loads to plan with. The loads of leaders and of followers are each averaged by the same rules. */
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
+import type { Plan } from "./plan.ts"
 import { renumberRestarts, replaceRestarted, type Restarts } from "./restartedLoads.ts"
 import type { ClusterSnapshot, ShardColumns } from "./snapshot.ts"
 import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "./steadiness.ts"
@@ -55,6 +56,13 @@ export const believeLoads = (
       return followed === 0 ? doubt : (doubt * led + following.doubt[index]! * followed) / (led + followed)
     })
   }
+}
+
+/** The shards whose loads are catching up, as a field of a plan. */
+export const catchingUpIn = ({ followers, steadiness }: LoadHistories): Pick<Plan, "catchingUp"> => {
+  const indexes = [...steadiness.restarts.keys(), ...(followers?.restarts.keys() ?? [])]
+  const shards = new Set(indexes.map((index) => Math.floor(index / steadiness.observed.length)))
+  return shards.size === 0 ? {} : { catchingUp: [...shards] }
 }
 
 /** The averages, but the latest reading of amounts and of shards without an average. A load that cannot be read now is not planned with. */

@@ -23,10 +23,11 @@ export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, m
     most > 0 && hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan
   const moves = [...missing, ...allowed]
-  const { drops } = plan
+  const { catchingUp, drops } = plan
   const isEmpty = moves.length + (drops?.length ?? 0) === 0
   return {
     moves,
+    ...(catchingUp && { catchingUp }),
     ...(drops && { drops }),
     rest: isEmpty ? (plan.rest ?? { _tag: "noEligibleTarget" }) : undefined
   }

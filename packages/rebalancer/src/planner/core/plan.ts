@@ -94,6 +94,8 @@ export interface Plan {
   readonly moves: ReadonlyArray<ShardMove>
   /** Surplus copies. The moves assume that these are gone. Absent unless the snapshot says how many copies its shards should have. */
   readonly drops?: ReadonlyArray<ShardDrop>
+  /** Shards whose load in the snapshot is too low, because it has started again after a move. Absent if there are none. */
+  readonly catchingUp?: ReadonlyArray<number>
   /** Why nothing moves; undefined when a copy moves or is dropped. */
   readonly rest: NoPlanReason | undefined
 }

@@ -1,6 +1,12 @@
 /** This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently moved shards alone. */
 import { findMoved, type Owners, renumberOwners } from "./arrivals.ts"
-import { beginHistory, believeLoads, type LoadHistories, renumberHistory } from "./believedLoads.ts"
+import {
+  beginHistory,
+  believeLoads,
+  catchingUpIn,
+  type LoadHistories,
+  renumberHistory
+} from "./believedLoads.ts"
 import { lowerBounds } from "./bounds.ts"
 import { newNodes } from "./growByRuns.ts"
 import { findHotNodes } from "./hotNodes.ts"
@@ -96,7 +102,7 @@ export const planRound = (
   const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
   const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
   return {
-    plan: { ...plan, hot: named.map((node) => doubtSpike(node, snapshot, layout)) },
+    plan: { ...plan, ...catchingUpIn(memory), hot: named.map((node) => doubtSpike(node, snapshot, layout)) },
     memory,
     isExhausted
   }

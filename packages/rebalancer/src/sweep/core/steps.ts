@@ -69,7 +69,7 @@ export const readySteps = (
     Object.assign({ kind: "drop" as const, shard, node }, nameOf(snapshot, shard))
   )
   const dropping = [...drops, ...running.filter(({ kind }) => kind === "drop")]
-  const isWaiting = waitsForDrops(snapshot, new Set(dropping.map(({ shard }) => shard)))
+  const isWaiting = waitsForDrops(snapshot, new Set(dropping.map(({ shard }) => shard)), plan.catchingUp)
   const moves = firstWave(snapshot, plan, isWaiting)
   const busy = new Set([...[...pending, ...running].map(({ shard }) => shard), ...waitingShards(snapshot)])
   const firstKinds = new Map<number, Step["kind"]>()

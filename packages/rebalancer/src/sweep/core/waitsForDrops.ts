@@ -6,7 +6,8 @@ import type { ClusterSnapshot, PendingMove } from "../../planner/core/snapshot.t
 /** Returns whether a move must wait for the shards in `dropping`. It counts the moves that it has let through as started. */
 export const waitsForDrops = (
   snapshot: ClusterSnapshot,
-  dropping: ReadonlySet<number>
+  dropping: ReadonlySet<number>,
+  catchingUp: ReadonlyArray<number> = []
 ): ((move: PendingMove) => boolean) => {
   if (dropping.size === 0) return () => false
   const { nodes, shards, tenants = [] } = snapshot
@@ -23,10 +24,24 @@ export const waitsForDrops = (
     if (holders.size > 0) for (const shard of tenant.shards) contested.set(shard, holders)
   }
   const reserve = nodes.some(({ limit }) => limit !== undefined)
-    ? makeReserve(snapshot, dropping, holdersOf([...dropping]))
+    ? makeReserve(withUnknownLoads(snapshot, catchingUp), dropping, holdersOf([...dropping]))
     : () => true
   return (move) =>
     dropping.has(move.shard) || contested.get(move.shard)?.has(move.to) === true || !reserve(move)
+}
+
+/** Above any limit, but still a load that can be read and added up. */
+const unknownLoad = 1e100
+
+/** A load that is catching up says nothing about the room that its shard takes. */
+const withUnknownLoads = (snapshot: ClusterSnapshot, unknown: ReadonlyArray<number>): ClusterSnapshot => {
+  if (unknown.length === 0) return snapshot
+  const { dimensions, shards } = snapshot
+  const [load, followerLoad] = [shards.load.slice(), (shards.followerLoad ?? shards.load).slice()]
+  for (const column of [load, followerLoad])
+    for (const shard of unknown)
+      column.fill(unknownLoad, shard * dimensions.length, (shard + 1) * dimensions.length)
+  return { ...snapshot, shards: { ...shards, followerLoad, load } }
 }
 
 /** Returns a function that reserves a move's room on the `uncertain` nodes, if they have it whichever copies stay and lead. */

@@ -1,5 +1,5 @@
-import type { MembersReading, RemovalStep } from "@coterie/election"
 /** Makes a leader that leaves hand over to a member that may lead. */
+import type { MembersReading, RemovalStep } from "@coterie/election"
 import { driverIdOf, settled, whyMayNotLead } from "@coterie/election/rules"
 import { Effect } from "effect"
 

@@ -1,8 +1,8 @@
-import type { EngineReading, InspectOptions } from "@coterie/election"
 /**
  * The background inspection of this node's groups. Each group takes a dozen requests. Dozens of groups at once would block the agent until
  * its lease expires, and would all time out, so that the next inspection has to repeat them.
  */
+import type { EngineReading, InspectOptions } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Array as Arr, Duration, Effect, Fiber, Result, Semaphore } from "effect"

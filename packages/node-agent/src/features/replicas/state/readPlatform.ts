@@ -1,5 +1,5 @@
-import { EngineReading } from "@coterie/election"
 /** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
+import { EngineReading } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, flow, Schema } from "effect"

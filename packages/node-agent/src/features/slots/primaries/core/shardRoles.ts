@@ -1,5 +1,5 @@
-import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 /** Who leads each shard, and which replicas could take over now without making clients wait. */
+import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 import { whyMayNotLead } from "@coterie/election/rules"
 import type { ClusterFacts } from "@coterie/rebalancer/engine/valkey"
 
