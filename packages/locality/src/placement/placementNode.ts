@@ -39,7 +39,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const rescheduled = yield* Latch.make()
   const random = yield* Random.next
   let state = startPlacement(placementLimits(options), { nowMillis: yield* monotonicMillis, random })
-  const reports = makeReports(log)
+  const reports = makeReports(log, exchange)
 
   /** Ends when everything that follows from the event is done, the answers to questions included. */
   const apply = (event: UndatedEvent): Effect.Effect<void> =>
@@ -56,10 +56,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
         state = next[0]
         for (const effect of next[1]) {
           if (effect._tag === "Publish") yield* exchange.publish(effect.report)
-          else if (effect._tag === "Decide")
-            yield* reports.decide(
-              exchange === noExchange ? nameMissingExchange(effect.decision) : effect.decision
-            )
+          else if (effect._tag === "Decide") yield* reports.decide(effect.decision)
           else if (effect._tag === "EndPass") yield* reports.endPass(effect)
           else questions.push(effect)
         }
@@ -119,7 +116,7 @@ const sleepUntil = Effect.fnUntraced(function* (atMillis: Effect.Effect<number>,
 })
 
 /** Reports what the core decides, and keeps the decisions of the newest pass. */
-const makeReports = (log: DecisionLog) => {
+const makeReports = (log: DecisionLog, exchange: RowExchange) => {
   const decisions = new Map<string, PlacementDecision>()
   return {
     decisions,
@@ -127,7 +124,8 @@ const makeReports = (log: DecisionLog) => {
       decisions.clear()
     },
     decide: Effect.fnUntraced(function* (undated: Omit<PlacementDecision, "at">) {
-      const decision = { ...undated, at: DateTime.formatIso(yield* DateTime.now) }
+      const named = exchange === noExchange ? nameMissingExchange(undated) : undated
+      const decision = { ...named, at: DateTime.formatIso(yield* DateTime.now) }
       decisions.set(decision.group, decision)
       yield* log.record(decision)
     }),
