@@ -43,6 +43,16 @@ export interface Jobs {
 /**
  * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is invalid. Without
  * `options.signal`, SIGTERM and SIGINT call `stop()`, and then end the process unless it has listeners of its own for them.
+ *
+ * @example
+ * ```ts
+ * import { openJobs } from "@coterie/election/jobs"
+ *
+ * const jobs = await openJobs({ store: "sqlite:coterie.db", name: "shop" })
+ * // Call this from your scheduler, in every process.
+ * await jobs.runOnce({ name: "report", period: "1h" }, () => console.log("reporting"))
+ * await jobs.stop()
+ * ```
  */
 export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   if (!Predicate.isObject(options)) throw refusal("openJobs", "", "the argument must be { store, name }")

@@ -34,6 +34,15 @@ export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.t
  *   `options.signal`, SIGTERM and SIGINT cause a stop and then end the process as usual, unless it has its own listeners for them.
  * - If the store does not respond, `lead` logs a warning and waits. The promise rejects if an option is invalid, a file cannot be opened,
  *   or `runShards` uses the same name in the same store.
+ *
+ * @example
+ * ```ts
+ * import { lead } from "@coterie/election/lead"
+ *
+ * await lead({ store: "sqlite:coterie.db" }, async ({ signal, token }) => {
+ *   await fetch(`http://localhost:8080/report?token=${token}`, { method: "POST", signal })
+ * })
+ * ```
  */
 export const lead = <A>(
   options: LeadOptions,

@@ -114,7 +114,23 @@ export class LeaderLocality extends Context.Service<
     forgetAttempts(group: string): Effect.Effect<void>
   }
 >()("@coterie/locality/LeaderLocality") {
-  /** Runs the reconciler until its scope closes. An invalid option is a defect (`OptionInvalid`). */
+  /**
+   * Runs the reconciler until its scope closes. An invalid option is a defect (`OptionInvalid`).
+   *
+   * @example
+   * ```ts
+   * import type { ConsensusGroups } from "@coterie/election"
+   * import { EngineProbe, HeartbeatRowExchange, LeaderLocality } from "@coterie/locality"
+   * import { Layer } from "effect"
+   *
+   * // The exchange of round trips also needs a membership layer.
+   * export const placeLeaders = (driver: Layer.Layer<ConsensusGroups>) =>
+   *   LeaderLocality.layer({ policy: "quorumLatency", mode: "act" }).pipe(
+   *     Layer.provide([EngineProbe.layer, HeartbeatRowExchange.layer]),
+   *     Layer.provide(driver)
+   *   )
+   * ```
+   */
   static readonly layer = (
     options: LocalityOptionsInput = {},
     {

@@ -52,6 +52,19 @@ export interface OpenReads extends AsyncDisposable {
 /**
  * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for an invalid option. It does not wait for the store: until the first
  * round has ended, bounded reads are strong.
+ *
+ * @example
+ * ```ts
+ * import { openReads } from "@coterie/locality"
+ *
+ * const reads = await openReads({ store: "rqlite:http://127.0.0.1:4001" })
+ * const { servedBy, value } = await reads.run("bounded_staleness:2", async ({ level, signal, url }) => {
+ *   const response = await fetch(`${url}/db/query?level=${level}&q=SELECT+1`, { signal })
+ *   return response.text()
+ * })
+ * console.log(value, servedBy)
+ * await reads.close()
+ * ```
  */
 export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promise<OpenReads> => {
   checkLogger("reads", logger)

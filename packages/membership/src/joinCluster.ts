@@ -48,6 +48,15 @@ export interface Cluster {
  * Joins a cluster, and resolves once a seed has let this member in or all seeds have failed to. In the second case this member is alone, and
  * keeps trying. Rejects with `MemberRefused` if every seed refuses it for good, or if a live member has its id. Also rejects if an option is invalid or the port
  * cannot be opened.
+ *
+ * @example
+ * ```ts
+ * import { joinCluster } from "@coterie/membership/joinCluster"
+ *
+ * // Between machines, give `keys` instead of `plaintext`.
+ * const cluster = await joinCluster({ cluster: "cache", self: "a", port: 7946, seeds: ["127.0.0.1:7946"], plaintext: true })
+ * for await (const { kind, member } of cluster.changes()) console.log(member.id, kind)
+ * ```
  */
 export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster> => {
   const { layer, seeds } = await readOptions(options)

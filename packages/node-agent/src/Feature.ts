@@ -97,7 +97,22 @@ export interface TypedFeature<
 // oxlint-disable-next-line typescript/no-generated-empty-object-type -- a table without entries
 type NoEntries = Record<never, never>
 
-/** Declares a feature. Its functions get the configuration with its own keys typed. */
+/**
+ * Declares a feature. Its functions get the configuration with its own keys typed.
+ *
+ * @example
+ * ```ts
+ * import { AgentElection, defineFeature } from "@coterie/node-agent/compose"
+ * import { Effect, Layer } from "effect"
+ *
+ * const report = Effect.log("reporting").pipe(Effect.delay("1 hour"), Effect.forever)
+ *
+ * export const reports = defineFeature({
+ *   name: "reports",
+ *   layer: () => Layer.effectDiscard(AgentElection.use((election) => election.whileLeading(report)))
+ * })
+ * ```
+ */
 export const defineFeature = <
   Keys extends Sections = NoEntries,
   Kinds extends Readonly<Record<string, EngineKind>> = NoEntries,

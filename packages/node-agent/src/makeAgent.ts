@@ -40,6 +40,15 @@ type Unmet<List, Provided = Runtime> = List extends readonly [infer First, ...in
 /**
  * Makes an agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error.
  * Throws if two features claim the same name, key, kind of engine or election strategy.
+ *
+ * @example
+ * ```ts
+ * import { makeAgent } from "@coterie/node-agent/compose"
+ * import { drain } from "@coterie/node-agent/features/drain"
+ * import { groups } from "@coterie/node-agent/features/groups"
+ *
+ * makeAgent([drain, groups]).main()
+ * ```
  */
 export function makeAgent<const List extends ReadonlyArray<Feature>>(
   features: List & ([Unmet<List>] extends [never] ? unknown : { readonly missingService: Unmet<List> })

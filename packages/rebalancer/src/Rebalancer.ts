@@ -87,6 +87,19 @@ export class Rebalancer extends Context.Service<
    * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle until you call `run`
    * or `sweepOnce`. `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` default to `Infinity` here. `weights` and
    * `imbalanceThresholdPercent` apply only to `nodedbCompat`, and cause a warning.
+   *
+   * @example
+   * ```ts
+   * import { ElectionGate, type MigrationDispatcher, type Placement, Planner, Rebalancer } from "@coterie/rebalancer"
+   * import { Effect, Layer } from "effect"
+   *
+   * export const rebalance = (cluster: Layer.Layer<MigrationDispatcher | Placement>) => {
+   *   const layer = Rebalancer.layerPlacement({ interval: "10s" }).pipe(
+   *     Layer.provide([cluster, Planner.layer(), ElectionGate.layerAlwaysReady])
+   *   )
+   *   return Rebalancer.use((loop) => loop.run()).pipe(Effect.provide(layer))
+   * }
+   * ```
    */
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}

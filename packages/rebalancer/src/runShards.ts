@@ -10,7 +10,7 @@ import { layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"
-import { promiseCalls, type PromiseCalls } from "./shards/calls/promiseApi.ts"
+import { type PromiseCalls, promiseCalls } from "./shards/calls/promiseApi.ts"
 import type { ShardTypes } from "./shards/calls/QuestionTypes.ts"
 import { ClusterShards } from "./shards/clusterShards.ts"
 import { RunOptions } from "./shards/run/bootstrap.ts"
@@ -97,6 +97,23 @@ const quietTime = "2 seconds"
  *
  * The type arguments are, in order: what handlers receive, return and throw; what callers pass if `schema` transforms it; the state of a
  * shard; and what its `read` receives and returns. The option `types` names the first three, and lets the rest be inferred.
+ *
+ * @example
+ * ```ts
+ * import { runShards } from "@coterie/rebalancer/runShards"
+ *
+ * const greeter = await runShards<string, string>({
+ *   name: "greeter",
+ *   shards: 32,
+ *   store: "sqlite:coterie.db",
+ *   run: (shard, { answer }) => {
+ *     answer(({ question }) => `hello ${question}, from shard ${shard}`)
+ *   }
+ * })
+ * await greeter.ready()
+ * console.log(await greeter.call("acme", "Ada"))
+ * await greeter.stop()
+ * ```
  */
 export const runShards = async <
   Question = Schema.Json,

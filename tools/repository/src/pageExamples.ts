@@ -18,3 +18,14 @@ export const examplesOf = (page: string): ReadonlyArray<PageExample> =>
     name: `${page} ${index + 1}`,
     source: match[1] ?? ""
   }))
+
+/** The programs that editors show, from the packages' `@example` tags. They need servers or arguments, so they are only compiled. */
+export const editorExamples = (): ReadonlyArray<PageExample> =>
+  repositoryFiles()
+    .filter((path) => /^packages\/[^/]+\/src\/\w+\.ts$/.test(path))
+    .flatMap((name) =>
+      [...read(name).matchAll(/@example\n +\* ```ts\n([^]*?)^ +\* ```/gm)].map(([, lines = ""]) => ({
+        name,
+        source: lines.replaceAll(/^ +\* ?/gm, "")
+      }))
+    )

@@ -19,7 +19,7 @@ import { promisify } from "node:util"
 import { checkDeclarations } from "./checkDeclarations.ts"
 import { checkPacked } from "./checkPacked.ts"
 import { installWithPnpm, pnpmVersion } from "./installWithPnpm.ts"
-import { examplesOf, pages } from "./pageExamples.ts"
+import { editorExamples, examplesOf, pages } from "./pageExamples.ts"
 import { packageFolders as names } from "./release/Packages.ts"
 import { read, root } from "./Sources.ts"
 import { tryApplications } from "./tryApplications.ts"
@@ -199,11 +199,11 @@ const tryPackages = async (): Promise<void> => {
     `import { makeAgent } from "@coterie/node-agent/compose"
      import { builtInFeatures } from "@coterie/node-agent/features"
      makeAgent(builtInFeatures).main()`,
-    ...shown.map(({ source }) => source)
+    ...[...shown, ...editorExamples()].map(({ source }) => source)
   ])
   await runPages(
     supported,
-    programs,
+    programs.slice(0, shown.length),
     shown.map(({ name }) => name)
   )
   console.log(

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import { examplesOf, pages } from "../src/pageExamples.ts"
+import { editorExamples, examplesOf, pages } from "../src/pageExamples.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
 const examples = pages().flatMap(examplesOf)
@@ -17,4 +17,13 @@ describe("the pages' programs", () => {
     for (const { name, source } of [...examples, ...files.map((name) => ({ name, source: read(name) }))])
       assert.notMatch(source, /[ (]\?\d/, name)
   })
+})
+
+it("each main entry point shows an example in the editor", () => {
+  const shown = editorExamples()
+    .map(({ source }) => source)
+    .join("")
+  const names =
+    "lead openJobs joinCluster runShards openReads makeAgent defineFeature LeaderLocality.layer Rebalancer.layerPlacement"
+  for (const name of names.split(" ")) assert.match(shown, new RegExp(`\\b${name}[(<]`))
 })
