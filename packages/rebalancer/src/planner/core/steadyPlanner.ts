@@ -31,6 +31,9 @@ const cautionToFinish = 0.3
 export interface Memory extends LoadHistories {
   /** Where the copies were in the last round. */
   owners: Owners
+  /** Leader of each shard in the last round, as an index into `ids`. Only programs that call `planRound` read these two. */
+  leaders: Int32Array
+  ids: ReadonlyArray<string>
   /** What is remembered about a shard id holds only while the id means the same shard. */
   readonly names: ReadonlyArray<string> | undefined
   /** Shards whose leader or one of whose copies has moved lately, with the round of that move. */
@@ -209,6 +212,8 @@ const carryOver = (
 const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["names"]): Memory => ({
   steadiness: beginHistory(layout),
   owners: ownersIn(layout, ids),
+  leaders: leadersOf(layout),
+  ids,
   names,
   arrivals: new Map(),
   lastArrival: 0,
@@ -217,6 +222,9 @@ const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["
   isUnfinished: false,
   stuck: undefined
 })
+
+const leadersOf = ({ copies, home }: Pick<Layout, "copies" | "home">): Int32Array =>
+  copies === 1 ? home : home.filter((_, row) => row % copies === 0)
 
 const ownersIn = ({ copies, home }: Layout, ids: ReadonlyArray<string>): Owners => ({ copies, home, ids })
 
@@ -238,5 +246,5 @@ const noteArrivals = (
     // The searches so far could not move this shard.
     if (rest > 0) memory.stuck = undefined
   }
-  memory.owners = owners
+  Object.assign(memory, { owners, leaders: leadersOf(owners), ids: owners.ids })
 }
