@@ -8,7 +8,12 @@ export {
 } from "./engines/diagnosis/core/differences.ts"
 export { formatBytes } from "./engines/diagnosis/core/formatBytes.ts"
 export { driverIdOf, groupName } from "./engines/diagnosis/core/groupNames.ts"
-export { possibleSuccessors, settled, whyMayNotLead } from "./engines/diagnosis/core/mayLead.ts"
+export {
+  possibleSuccessors,
+  settled,
+  whyMayNotLead,
+  whyPassedOver
+} from "./engines/diagnosis/core/mayLead.ts"
 export { fewOf, listed, plural } from "./engines/diagnosis/core/names.ts"
 export { findingKey, resolve, type Resolved, type ResolveOptions } from "./engines/diagnosis/core/resolve.ts"
 export {

@@ -5,7 +5,7 @@
 import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 
-import { assessGroup, isSound, type AssessedGroup } from "./AssessedGroup.ts"
+import { type AssessedGroup, assessGroup, isSound } from "./AssessedGroup.ts"
 import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
 import { removeVoter, withoutSoundMajority } from "./removeVoter.ts"
@@ -62,7 +62,10 @@ const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, reading, voters }) =
   if (facts.distrusted?.includes(voter.name) !== true) return removal
   // It may still be running: it may lead, or be part of the majority that has confirmed the reading.
   const others = voters.filter((other) => other !== voter)
-  const [heir, ...more] = others.filter(isSound)
+  const isAvoided = (name: string) => facts.mayNotLead?.some((one) => one.name === name) === true
+  const [heir, ...more] = others
+    .filter(isSound)
+    .toSorted((one, other) => Number(isAvoided(one.name)) - Number(isAvoided(other.name)))
   if (heir === undefined || 2 * (more.length + 1) <= others.length)
     return withoutSoundMajority(voter, others) ?? waitFor("the other voters to catch up")
   return reading.leader === voter.id

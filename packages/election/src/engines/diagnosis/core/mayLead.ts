@@ -34,3 +34,21 @@ export const possibleSuccessors = ({ copies, leader }: ReplicaGroup): ReadonlyAr
   copies.flatMap(({ canLead, member, state }) =>
     canLead && state !== "down" && member !== leader ? [member] : []
   )
+
+/** Why an automatic handover avoids the member, however well it keeps up: it has a lasting fault, or is a last resort beside a voter that fits. */
+export const whyPassedOver = (
+  reading: Pick<EngineReading, "findings">,
+  group: ReplicaGroup,
+  member: string
+): string | undefined => {
+  const successors = possibleSuccessors(group)
+  if (!successors.includes(member)) return undefined
+  const lastResortOf = (name: string) => group.copies.find((one) => one.member === name)?.lastResort
+  const fits = (name: string) =>
+    lastResortOf(name) === undefined && whyMayNotLead(reading, group, name) === undefined
+  const isAvoided = lastResortOf(member) !== undefined && successors.some(fits)
+  return (
+    whyMayNotLead(reading, settled(group), member) ??
+    (isAvoided ? `${member} ${lastResortOf(member)}` : undefined)
+  )
+}

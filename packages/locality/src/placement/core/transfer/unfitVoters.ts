@@ -1,6 +1,6 @@
 /** The voters that an inspection rules out as leaders. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { driverIdOf, possibleSuccessors, settled, whyMayNotLead } from "@coterie/election/rules"
+import { driverIdOf, whyMayNotLead, whyPassedOver } from "@coterie/election/rules"
 
 import type { GroupStatus } from "../engineReading.ts"
 
@@ -50,9 +50,7 @@ const faultsOf = (reading: EngineReading, groupId: string, voter: string) => {
   // In many networks, a node can inspect only its own replica.
   const isHidden = copy.state === "unknown" && member?.silence !== undefined
   return {
-    lasting: possibleSuccessors(group).includes(copy.member)
-      ? whyMayNotLead(reading, settled(group), copy.member)
-      : undefined,
+    lasting: whyPassedOver(reading, group, copy.member),
     present: isHidden ? undefined : whyMayNotLead(reading, group, copy.member)
   }
 }

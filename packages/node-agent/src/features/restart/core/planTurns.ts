@@ -1,6 +1,6 @@
 /** Plans the remaining turns. Each is planned on the reading that is predicted after the earlier turns and its own handovers. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { fewOf, groupName, whyMayNotLead } from "@coterie/election/rules"
+import { fewOf, groupName, whyMayNotLead, whyPassedOver } from "@coterie/election/rules"
 
 import { afterHandOvers, titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { lostFollowers } from "../../../runtime/engines/core/mayLead.ts"
@@ -170,6 +170,7 @@ const chooseMoves = (
     const others = votersOf(group)
       .map(({ member }) => member)
       .filter((member) => member !== group.leader)
+    const isPassedOver = (member: string) => whyPassedOver(reading, group, member) !== undefined
     // A successor that has restarted already keeps the group until the end.
     const [to] = others
       .filter(
@@ -179,6 +180,7 @@ const chooseMoves = (
           whyMayNotLead(reading, group, member) === undefined
       )
       .toSorted((a, b) => Number(left.includes(a)) - Number(left.includes(b)) || loadOf(a) - loadOf(b))
+      .toSorted((a, b) => Number(isPassedOver(a)) - Number(isPassedOver(b)))
     const neighbour = chooser === "engine" ? others.find((member) => members.includes(member)) : undefined
     if (neighbour !== undefined)
       stuck.push(

@@ -1,4 +1,4 @@
-import { driverIdOf, possibleSuccessors, settled, whyMayNotLead } from "@coterie/election/rules"
+import { driverIdOf, whyPassedOver } from "@coterie/election/rules"
 
 import { isCalled } from "./answerStop.ts"
 import type { NamedReading } from "./chooseReadings.ts"
@@ -12,6 +12,5 @@ export const lastingFault = (
   engines.flatMap(({ name, reading }) => {
     const group = reading.groups.find((one) => [driverIdOf(one), `${name}/${driverIdOf(one)}`].includes(id))
     const member = reading.members.find((one) => isCalled(one, target))?.name ?? target
-    const isJudged = group !== undefined && possibleSuccessors(group).includes(member)
-    return (isJudged ? whyMayNotLead(reading, settled(group), member) : undefined) ?? []
+    return (group && whyPassedOver(reading, group, member)) ?? []
   })[0]

@@ -1,6 +1,8 @@
+import { whyPassedOver } from "@coterie/election/rules"
 import { assert, it } from "@effect/vitest"
 
 import { portAction } from "../../../../../src/features/replicas/health/core/portAction.ts"
+import { withHealth } from "../../../../../src/features/replicas/health/core/withHealth.ts"
 import {
   isolationMillis,
   isUsable,
@@ -46,3 +48,18 @@ it("ports stay open without requireLeader, and when a majority is damaged", () =
 
 it("isolation takes 10 s, and at least three election timeouts", () =>
   assert.deepStrictEqual([undefined, 1000, 5000].map(isolationMillis), [10_000, 10_000, 15_000]))
+
+it.each([
+  ["damaged", "damaged", false],
+  ["unstable", "healthy", false],
+  ["unstable", "damaged", true],
+  ["unknown", "healthy", true],
+  ["healthy", "healthy", true]
+])("a voter that is %s, beside one that is %s, gets a handover: %s", (b, c, expected) => {
+  const copies = ["a", "b", "c"].map((member) => ({ member, canLead: true, state: "current" }))
+  const groups = [{ kind: "group", name: "g", leader: "a", copies }]
+  const reading = withHealth({ groups, findings: [] }, ({ name }) => ({
+    state: { a: "healthy", b, c }[name]
+  }))
+  assert.strictEqual(whyPassedOver(reading, reading.groups[0], "b") === undefined, expected)
+})
