@@ -15,7 +15,7 @@ const shouldDefer = ({ group, name, record }: ReportedReplica, marks: Marks): bo
 
 /** Fails with a sentence if the file must go. A check that cannot run never stops all backups of a group. */
 export const approveBackup = Effect.fnUntraced(function* (
-  { engine, inspector, marks }: InspectingNode,
+  { engine, host, inspector, marks }: InspectingNode,
   replica: ReportedReplica,
   { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string }
 ) {
@@ -29,6 +29,9 @@ export const approveBackup = Effect.fnUntraced(function* (
   const verdict = reading
     ? judgeData(inspector.withHealth(reading), replica, marks.current())
     : ({ _tag: "Unknown" } as const)
+  const disk = yield* Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
+  // A disk that has just been full gets its mark only after two polls.
+  if (verdict._tag === "Unknown" && (disk?.timesFull ?? 0) > 0) yield* Effect.sleep("3 seconds")
   if (verdict._tag === "Unknown" && shouldDefer(replica, marks.current()))
     return yield* Effect.fail(
       "the replica's disk was full, and no comparison has shown yet that it lost no write"

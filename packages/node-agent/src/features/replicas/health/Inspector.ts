@@ -65,7 +65,12 @@ export const makeInspector = Effect.fnUntraced(function* (
       if (suspects.length === 0) return first
       // The witnesses' disks may have been full too, and their agents need a moment to notice.
       yield* Effect.delay(atNodesOf(first, marks.learnFrom), "3 seconds")
-      const second = yield* read(group)
+      // Under steady writes, most comparisons find no pause.
+      const second = yield* Effect.repeat(read(group), {
+        while: (reading) =>
+          suspects.every((one) => judgeData(reading, one, marks.current())._tag === "Unknown"),
+        times: 5
+      })
       for (const one of provenIn(second, group)) if (suspects.some(isSame(one))) yield* mark(one, second)
       return second
     }),
