@@ -1,15 +1,16 @@
 /**
- * A voter keeps responding, although it is damaged or cut off. It must lose its clients, leave no backup, and be replaced without a command.
- * Signs that prove nothing must cost no replica its port or its seat.
+ * A voter keeps responding, although it is damaged or cut off. It must lose its clients, leave no backup, and be replaced.
+ * Signs that prove nothing must cost no replica its port, and set no mark.
  */
 import type { EngineReading, Finding } from "@coterie/election"
-import type { ReplicaHost } from "@coterie/rebalancer"
+import type { Decision, ReplicaHost } from "@coterie/rebalancer"
 
 import type { Surroundings } from "../../entries/platform.ts"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import type { Replica } from "../replicas/Cluster.ts"
 import type { Group } from "../replicas/Group.ts"
+import { ask } from "../replicas/OnCall.ts"
 import type { Platform } from "../replicas/Platform.ts"
 import { untilHealed } from "./Breakdowns.ts"
 import { Ports } from "./Ports.ts"
@@ -42,6 +43,8 @@ const backupEveryMillis = 8000
 /** Enough for a backup and its inspections, or for a poll and 10 s without a leader. */
 const noticeMillis = 25_000
 
+const marksOf = ({ name }: Host): string => `/state/app/${name}/marks.json`
+
 /** At most one ailment in a run. */
 export class Ailments {
   readonly #world: World
@@ -65,12 +68,17 @@ export class Ailments {
     const victim = random.pick(group.rightful.voters)
     const { voters } = group.rightful
     this.#world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)
+    // A quick rebuild would close the port too, and hide a mark that has no effect.
+    if (kind !== "cut")
+      await this.#decide({ _tag: "pause", untilMillis: victim.host.wallMillis() + 86_400_000 })
     this.#victim = victim
     this.#signs = signsOf[kind]
     if (kind === "droppedWrites" || kind === "droppedCommits") this.#wereFull.add(victim.host)
     if (kind === "allDisksFull") for (const host of hosts) this.#wereFull.add(host)
     if (kind === "allDisksFull" || kind === "bareDifference")
       return this.#throughout(noticeMillis, "falseAlarm", () => {
+        if (hosts.some((host) => host.disk.files.get(marksOf(host))?.text.includes('"damaged"') === true))
+          return `after ${kind}, a replica is marked as damaged`
         const shut = voters.find((voter) => !this.#ports.serves(voter))
         return shut && `after ${kind}, ${shut.name} has lost its clients`
       })
@@ -117,9 +125,16 @@ export class Ailments {
       this.#signs = []
       this.#wereFull.clear()
       this.#platform.powerOff(host, random.between(500, 3000))
-      host.disk.replace(`/state/app/${host.name}/marks.json`, undefined)
+      host.disk.replace(marksOf(host), undefined)
     }
     await this.#throughout(10_000, "damagedServes", () => this.#service(victim))
+    await this.#decide({ _tag: "resume" })
+  }
+
+  async #decide(decision: Decision): Promise<void> {
+    const { random, timeline } = this.#world
+    while ((await ask(random.pick(this.#platform.agents), ({ decide }) => decide(decision))) !== true)
+      await timeline.sleep(1000)
   }
 
   #service(victim: Replica): string | undefined {
