@@ -3,22 +3,29 @@ import { Effect, Result } from "effect"
 
 import { isCorruptEverywhere, judgeData } from "../health/core/judgeData.ts"
 import { type InspectingNode, isOverruled } from "../health/Inspector.ts"
-import { markOf, type Marks } from "../model/core/marks.ts"
+import { markOf } from "../model/core/marks.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 
 /** Its disk was full, so it may have dropped writes, and a voter without that doubt can take the group's backups. */
-const shouldDefer = ({ group, name, record }: ReportedReplica, marks: Marks): boolean => {
+const shouldDefer = Effect.fnUntraced(function* (
+  { host, marks }: InspectingNode,
+  { group, name, record }: ReportedReplica
+) {
+  const disk = yield* Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
+  // A disk that has just been full gets its mark only after two polls.
+  if ((disk?.timesFull ?? 0) > 0) yield* Effect.sleep("3 seconds")
   const isDoubted = (voter: string) =>
-    (["diskFull", "damaged"] as const).some((kind) => markOf(marks, { group, name: voter }, kind))
+    (["diskFull", "damaged"] as const).some((kind) => markOf(marks.current(), { group, name: voter }, kind))
   return isDoubted(name) && record?.identity?.voters.every(isDoubted) === false
-}
+})
 
 /** Fails with a sentence if the file must go. A check that cannot run never stops all backups of a group. */
 export const approveBackup = Effect.fnUntraced(function* (
-  { engine, host, inspector, marks }: InspectingNode,
+  node: InspectingNode,
   replica: ReportedReplica,
   { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string }
 ) {
+  const { engine, inspector, marks } = node
   const result = yield* Effect.result(inspector.inspect(replica.group))
   const reading = Result.getOrUndefined(result)
   if (damage !== undefined && !(reading && isCorruptEverywhere(reading)))
@@ -29,10 +36,7 @@ export const approveBackup = Effect.fnUntraced(function* (
   const verdict = reading
     ? judgeData(inspector.withHealth(reading), replica, marks.current())
     : ({ _tag: "Unknown" } as const)
-  const disk = yield* Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
-  // A disk that has just been full gets its mark only after two polls.
-  if (verdict._tag === "Unknown" && (disk?.timesFull ?? 0) > 0) yield* Effect.sleep("3 seconds")
-  if (verdict._tag === "Unknown" && shouldDefer(replica, marks.current()))
+  if (verdict._tag === "Unknown" && (yield* shouldDefer(node, replica)))
     return yield* Effect.fail(
       "the replica's disk was full, and no comparison has shown yet that it lost no write"
     )
