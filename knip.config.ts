@@ -79,7 +79,7 @@ export default {
         "src/valkey/agent.ts"
       ],
       ignoreDependencies: ["redlock"],
-      ignoreBinaries: ["fallocate", "ip", "mount", "ss"],
+      ignoreBinaries: ["fallocate", "ip", "mount", "ss", "unshare"],
       project: ["**/*.ts"]
     }
   }
