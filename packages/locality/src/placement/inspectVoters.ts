@@ -17,6 +17,9 @@ export type DataReading = (group: string) => Effect.Effect<EngineReading | undef
  */
 const sharing = { groups: 20, times: 4 }
 
+/** A drain has a deadline, so it does not wait once for each group for an inspection that hangs. */
+const skipMillis = 30_000
+
 /** Returns a function that inspects a group. It fails if the transfer must wait. */
 export const makeInspectVoters = (
   groups: ConsensusGroups["Service"],
@@ -47,6 +50,15 @@ export const makeInspectVoters = (
     return reading
   })
 
+  let timedOutAt = -Infinity
+  const inspectInTime = Effect.fnUntraced(function* (group: string, isEvacuation: boolean) {
+    const now = yield* monotonicMillis
+    if (isEvacuation && now - timedOutAt < skipMillis) return undefined
+    return yield* callEngine("inspect", Duration.divideUnsafe(evaluationTimeout, 2), () =>
+      inspectNow(group)
+    ).pipe(Effect.tapError(({ kind }) => Effect.sync(() => kind === "TimedOut" && (timedOutAt = now))))
+  })
+
   return (group, isEvacuation) => {
     const goOnIfAllowed = Effect.catch((error: EngineError) =>
       // A node that stops without a handover causes an election, which any replica may win.
@@ -61,9 +73,7 @@ export const makeInspectVoters = (
       earlier: goOnIfAllowed(
         callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)
       ),
-      fresh: goOnIfAllowed(
-        callEngine("inspect", Duration.divideUnsafe(evaluationTimeout, 2), () => inspectNow(group))
-      )
+      fresh: goOnIfAllowed(inspectInTime(group, isEvacuation))
     })
   }
 }

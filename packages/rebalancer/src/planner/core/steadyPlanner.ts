@@ -78,9 +78,9 @@ export const planRound = (
   const reading = makeLayout(snapshot)
   const memory = (before && carryOver(before, snapshot)) ?? beginMemory(reading, ids, snapshot.shards.names)
   memory.round += 1
-  noteArrivals(memory, snapshot, ownersIn(reading, ids), settings.rest)
+  const moved = noteArrivals(memory, snapshot, ownersIn(reading, ids), settings.rest)
   const arrived = [...memory.arrivals.keys()]
-  const { doubt, shards } = believeLoads(memory, snapshot, reading, arrived)
+  const { doubt, shards } = believeLoads(memory, snapshot, reading, [...moved, ...arrived])
   const layout = makeLayout({ ...snapshot, resting: [...(snapshot.resting ?? []), ...arrived], shards })
   // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
   const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
@@ -228,15 +228,16 @@ const leadersOf = ({ copies, home }: Pick<Layout, "copies" | "home">): Int32Arra
 
 const ownersIn = ({ copies, home }: Layout, ids: ReadonlyArray<string>): Owners => ({ copies, home, ids })
 
-/** Notes the shards that have moved since the last round, and forgets those that have rested. */
+/** Notes the shards that have moved since the last round, and forgets those that have rested. Returns the former. */
 const noteArrivals = (
   memory: Memory,
   { pending = [] }: ClusterSnapshot,
   owners: Owners,
   rest: number
-): void => {
+): ReadonlyArray<number> => {
   // A shard's rest begins when its move ends, however long that takes.
-  for (const shard of [...findMoved(memory.owners, owners), ...pending.map((move) => move.shard)]) {
+  const moved = [...findMoved(memory.owners, owners), ...pending.map((move) => move.shard)]
+  for (const shard of moved) {
     memory.arrivals.set(shard, memory.round)
     memory.lastArrival = memory.round
   }
@@ -247,4 +248,5 @@ const noteArrivals = (
     if (rest > 0) memory.stuck = undefined
   }
   Object.assign(memory, { owners, leaders: leadersOf(owners), ids: owners.ids })
+  return moved
 }

@@ -18,8 +18,9 @@ try {
   parentPort.postMessage(error.message)
 }`
 
-/** Other complaints prove nothing: our SQLite may lack an extension of the tenant, or the syntax of its schema. */
-const brokenPages = /^(\*\*\* in database|database disk image is malformed|file is not a database)/
+/** Other complaints prove nothing: an unused page does no harm, and our SQLite may lack an extension of the tenant, or the syntax of its schema. */
+const brokenPages =
+  /^(\*\*\* in database(?![^]*never used)|database disk image is malformed|file is not a database)/
 
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */
 export const checkPages = Effect.fnUntraced(function* (file: string) {

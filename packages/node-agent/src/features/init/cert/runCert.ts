@@ -132,7 +132,9 @@ const renewed = Effect.fnUntraced(function* (
     return yield* usage(`${path} is a CA, which is never overwritten; coterie cert ca creates another`)
   if ((yield* textOf(path)).includes("PRIVATE KEY"))
     return yield* usage(`${path} also holds a key; move that to a file of its own`)
-  const holder = withHosts(holderOf(old), yield* checkHosts(hosts))
+  const added = yield* checkHosts(hosts)
+  // A name would let a client pose as a machine.
+  const holder = withHosts(holderOf(old), old.subjectAltName === undefined ? [] : added)
   if (!replacesKey) return [{ path, text: yield* certify(ca, holder, old.publicKey, days) }]
   const [key, keyPath] = [newKey(), path.replace(/(\.\w+)?$/, ".key")]
   if ((yield* textOf(keyPath)) === (yield* textOf(join(folder, "ca.key"))))

@@ -66,7 +66,12 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
           ])
         )
       )
-    return { ...change, sentences: [...change.sentences, ...describeName(name, group), ...content] }
+    const doubts =
+      file.isSuspect === true ? ["warning: the backup is suspect, because its replica was found damaged"] : []
+    return {
+      ...change,
+      sentences: [...change.sentences, ...describeName(name, group), ...content, ...doubts]
+    }
   })
   return { create, fromFile, fromListed }
 })

@@ -1,9 +1,11 @@
 /** Decides whether a backup that has just been written may appear. The inspection comes after it, so it covers all that the file holds. */
+import type { EngineReading } from "@coterie/election"
 import { Effect, Result } from "effect"
 
 import { isCorruptEverywhere, judgeData } from "../health/core/judgeData.ts"
 import { type InspectingNode, isOverruled } from "../health/Inspector.ts"
 import { markOf } from "../model/core/marks.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 
 /** Its disk was full, so it may have dropped writes, and a voter without that doubt can take the group's backups. */
@@ -19,16 +21,28 @@ const shouldDefer = Effect.fnUntraced(function* (
   return isDoubted(name) && record?.identity?.voters.every(isDoubted) === false
 })
 
+/** Replicas copy each other's pages, and an inspection checks only small files. So another node must have a backup without the fault. */
+const isOwnFault = Effect.fnUntraced(function* (
+  { group, node, spec }: ReportedReplica,
+  reading: EngineReading | undefined,
+  backupsOf: NodeCalls["backupsOf"]
+) {
+  if (reading !== undefined && isCorruptEverywhere(reading)) return false
+  const { backups } = yield* backupsOf(group)
+  return backups.some((one) => one.id === spec?.id && one.node !== node && one.isChecked === true)
+})
+
 /** Fails with a sentence if the file must go. A check that cannot run never stops all backups of a group. */
 export const approveBackup = Effect.fnUntraced(function* (
   node: InspectingNode,
   replica: ReportedReplica,
-  { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string }
+  { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string },
+  { backupsOf }: NodeCalls
 ) {
   const { engine, inspector, marks } = node
   const result = yield* Effect.result(inspector.inspect(replica.group))
   const reading = Result.getOrUndefined(result)
-  if (damage !== undefined && !(reading && isCorruptEverywhere(reading)))
+  if (damage !== undefined && (yield* isOwnFault(replica, reading, backupsOf)))
     yield* inspector.mark({ ...replica, reason: damage }, reading)
   const reason = damage ?? markOf(marks.current(), replica)?.reason
   if (reason !== undefined) return yield* Effect.fail(`the replica is damaged: ${reason}`)

@@ -24,7 +24,8 @@ export const pruneBackups = Effect.fnUntraced(function* (
     // The others measure their ages later, so no two nodes can each take the other's file for the newer one.
     const now = yield* Clock.currentTimeMillis
     const latest = [...latestById(files, now).values()]
-    const expired = latest.filter(({ expiresAt }) => mayAsk && expiresAt < now)
+    const doubtful = files.filter(({ isMisdated, isSuspect }) => isMisdated === true || isSuspect === true)
+    const expired = [...latest, ...doubtful].filter(({ expiresAt }) => mayAsk && expiresAt < now)
     const all = expired.length === 0 ? [] : (yield* Effect.andThen(askForEnds, backupsOf(undefined))).backups
     const byId = Map.groupBy(all, ({ id }) => id)
     yield* backups.prune({

@@ -14,7 +14,7 @@ export const serveBackups = Effect.fnUntraced(function* (
   calls: NodeCalls,
   reports: LastReports
 ) {
-  const taker = yield* serveBackupTaker(node, reports)
+  const taker = yield* serveBackupTaker(node, calls, reports)
   const { backups } = node.host
   if (backups !== undefined) {
     yield* scheduleBackups(node, backups, taker, calls.reportBackups)

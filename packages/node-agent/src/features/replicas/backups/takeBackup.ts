@@ -11,6 +11,7 @@ import { describeHealth, healthOf, isUsable } from "../model/core/replicaHealth.
 import { messageOf } from "../model/errors.ts"
 import { asListed } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { approveBackup } from "./approveBackup.ts"
@@ -20,6 +21,7 @@ export type BackupTaker = Effect.Success<ReturnType<typeof serveBackupTaker>>
 /** Serves until the scope closes. */
 export const serveBackupTaker = Effect.fnUntraced(function* (
   node: InspectingNode,
+  calls: NodeCalls,
   { reportOf }: LastReports
 ) {
   const [{ self }, { required }] = [yield* Membership, yield* Overrides]
@@ -44,7 +46,7 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
     const health = healthOf(replica, node.marks.current())
     if (!isUsable(health)) return yield* Effect.fail(describeHealth("the replica", health))
     yield* catchUp(node, replica.group)
-    const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft)))
+    const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft, calls)))
     yield* Effect.logInfo("took a backup", { event: "replicas.backup", group: file.group, backup: file.name })
     return asListed(file, self, yield* Clock.currentTimeMillis)
   }, turn.withPermits(1))

@@ -6,6 +6,7 @@ import { Effect, Schedule, Schema } from "effect"
 
 import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { causesIn } from "../findings/core/causes.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"
@@ -49,7 +50,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
   latest: () => ActiveRound | string,
   maySettle: Effect.Effect<void, MutationRefused>
 ) {
-  const services = yield* Effect.context<EventLog | Membership>()
+  const services = yield* Effect.context<EngineHealth | EventLog | Membership>()
   const calls = yield* PeerCalls
   const { election } = yield* AgentElection
   const round = Effect.flatMap(monotonicMillis, (now) => {
@@ -74,7 +75,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
         ? here(request)
         : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? withAdvice(error, call) : error))
   })
-  const changing = <A, E>(change: Effect.Effect<A, E, EventLog | Membership>) =>
+  const changing = <A, E>(change: Effect.Effect<A, E, EngineHealth | EventLog | Membership>) =>
     Effect.provideContext(change, services)
   return {
     overview: yield* serve(overviewCall, (last) => Effect.succeed(overviewOf(last))),

@@ -14,6 +14,7 @@ import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { judgeData } from "./core/judgeData.ts"
 import { withHealth } from "./core/withHealth.ts"
+
 /** Compares the data of a local group's replicas, and marks those that are proven damaged. It needs no coordinator. */
 
 export type Inspector = Effect.Success<ReturnType<typeof makeInspector>>
@@ -90,7 +91,7 @@ export const isOverruled = (marks: Marks, replica: Named, reading: EngineReading
   return known?.isSet === false && known.runId === runIdOf(replica, reading)
 }
 
-const runIdOf = ({ name }: Named, reading: EngineReading | undefined) =>
+export const runIdOf = ({ name }: Named, reading: EngineReading | undefined) =>
   reading?.members.find((one) => one.name === name)?.runId
 
 const makeMarker = Effect.fnUntraced(function* ({ marks }: LocalNode) {

@@ -228,6 +228,8 @@ export const ListedBackup = Schema.Struct({
   isSuspect: Schema.optional(Schema.Boolean),
   /** Its node's clock was ahead, so it may be much older than `ageMs`. */
   isMisdated: Schema.optional(Schema.Boolean),
+  /** Its pages have passed their check. */
+  isChecked: Schema.optional(Schema.Boolean),
   /** Why one of its checks could not run. */
   unchecked: Text
 })

@@ -47,6 +47,7 @@ export const asListed = (file: LocalBackup, node: string, now: number): ListedBa
   ...Struct.pick(file, ["name", "id", "sizeBytes", "isCopied", "isSuspect", "unchecked"]),
   node,
   ageMs: Math.max(0, now - file.takenAt),
+  ...(file.replica !== undefined && file.unchecked === undefined && { isChecked: true }),
   ...(isMisdated(file, now) && { isMisdated: true })
 })
 

@@ -1,6 +1,8 @@
 /** An operator declares that a marked replica's data is right. */
 import { Effect } from "effect"
 
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { runIdOf } from "../health/Inspector.ts"
 import type { ClearRequest } from "../model/coordinatorCalls.ts"
 import { markOf } from "../model/core/marks.ts"
 import { noSuchGroup, refuse } from "../model/errors.ts"
@@ -23,7 +25,15 @@ export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { t
   const sentences = [`${name} gets clients and backups again, although ${mark.reason}`]
   const change = { group, id: idOf(status), replica: name, isDone: dryRun !== true, sentences }
   if (dryRun === true) return change
-  yield* marks.change({ ...mark, kind: "damaged", isSet: false })
+  // The replica may have restarted since it was marked.
+  const [engine] = yield* (yield* EngineHealth).about({ groups: [group] })
+  yield* marks.change({
+    ...mark,
+    kind: "damaged",
+    isSet: false,
+    runId: runIdOf(mark, engine?.reading) ?? mark.runId
+  })
+  yield* marks.change({ group, name, kind: "diskFull", isSet: false })
   yield* announce(`${group}: ${by} cleared the mark of ${name}`)
   return (yield* marks.share)
     ? change

@@ -169,3 +169,13 @@ it.effect("the registry keeps the fields of a later release", () =>
     assert.deepStrictEqual(JSON.parse(text), page(5))
   }).pipe(Effect.provideService(AgentElection, {}))
 )
+
+it.effect("a broken page that all copies share marks none of them", () =>
+  Effect.gen(function* () {
+    const { backups, open, says } = yield* platform
+    for (const store of Object.values(backups))
+      Object.assign(store, { files: [], draft: { damage: "a page is broken" } })
+    assert.notInclude(yield* says("status", /n3 takes no backups of acme/), "replicas.damaged")
+    assert.strictEqual(open(), "n1 n2 n3")
+  }).pipe(quickly)
+)

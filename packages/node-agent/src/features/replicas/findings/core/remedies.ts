@@ -79,8 +79,8 @@ export const rebuildAdvice = (group: GroupStatus): string | undefined => {
 
 /** For a voter that is down on a healthy node. */
 export const restartAdvice = (group: GroupStatus, name: string): string => {
-  const { isHung, node = "" } = group.replicas.find((one) => one.name === name) ?? {}
+  const { isHung } = group.replicas.find((one) => one.name === name) ?? {}
   return isHung === undefined
     ? `restart it, or rebuild it with ${discardLine(group, name)}`
-    : `the agents restart it if it keeps hanging; to do that now, run ${shellLine(["coterie", "restart", node])}`
+    : `the agents restart it if it keeps hanging; to do that now, run ${shellLine(["coterie", "restart", name])}`
 }

@@ -36,9 +36,13 @@ export const withHealth = (
   const isExplained = ({ evidence, members }: Finding) =>
     evidence !== undefined &&
     (areMarked(members) || (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)))
-  const unstable = new Set(all.filter(({ health }) => health.state === "unstable").map(({ name }) => name))
-  const ranked = (copy: ReplicaCopy) =>
-    unstable.has(copy.member) ? { ...copy, lastResort: "keeps exiting" } : copy
+  const states = new Map(all.map(({ health, name }) => [name, health.state]))
+  const ranked = (copy: ReplicaCopy): ReplicaCopy => {
+    const state = states.get(copy.member)
+    // The reading itself shows a replica that is down or isolated, but one on a hung disk may still respond.
+    if (state === "hung") return { ...copy, unfit: { reason: "hangs" } }
+    return state === "unstable" ? { ...copy, lastResort: "keeps exiting" } : copy
+  }
   return {
     ...reading,
     groups: reading.groups.map((group) => ({ ...group, copies: group.copies.map(ranked) })),

@@ -4,7 +4,7 @@ import { keyOf, type Named } from "./membershipRecord.ts"
 
 export type MarkKind = "damaged" | "diskFull"
 
-/** By `markKey`, oldest first. */
+/** By `markKey`. The first ones are forgotten first. */
 export type Marks = ReadonlyMap<string, Mark>
 
 export const markKey = (replica: Named, kind: string): string => `${keyOf(replica)} ${kind}`
@@ -35,5 +35,9 @@ export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
     merged.delete(key)
     merged.set(key, { ...known.get(key), ...mark })
   }
-  return new Map([...merged].slice(-marksMax))
+  return new Map(
+    [...merged]
+      .toSorted(([, one], [, other]) => Number(one.kind === "damaged") - Number(other.kind === "damaged"))
+      .slice(-marksMax)
+  )
 }

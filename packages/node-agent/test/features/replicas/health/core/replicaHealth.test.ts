@@ -51,6 +51,7 @@ it("isolation takes 10 s, and at least three election timeouts", () =>
 
 it.each([
   ["damaged", "damaged", false],
+  ["hung", "healthy", false],
   ["unstable", "healthy", false],
   ["unstable", "damaged", true],
   ["unknown", "healthy", true],
