@@ -27,7 +27,7 @@ export interface DispatchState {
 export interface Dispatches {
   /** Starts steps; one beyond the limit is refused and counted. `onCompleted` runs once all that were started have succeeded. */
   readonly start: (steps: ReadonlyArray<Step>, onCompleted: Effect.Effect<unknown>) => Effect.Effect<void>
-  /** Interrupts the steps that have not ended, and waits for that. */
+  /** Interrupts the steps that have not ended, waits for that, and forgets all failures. */
   readonly interrupt: Effect.Effect<void>
   /** Call it once for each sweep, because backoffs are counted in sweeps. */
   readonly beginSweep: () => DispatchState
@@ -46,7 +46,7 @@ export const makeDispatches = Effect.fnUntraced(function* (
   const dispatcher = yield* MigrationDispatcher
   const fibers = yield* FiberSet.make()
   const pending = new Set<Step>()
-  const failures = noFailures()
+  let failures = noFailures()
   const recent: RecentMoves = new Map()
   const track = (change: "add" | "delete", steps: ReadonlyArray<Step>) =>
     Effect.suspend(() => {
@@ -90,7 +90,9 @@ export const makeDispatches = Effect.fnUntraced(function* (
   ]
   return {
     start,
-    interrupt: FiberSet.clear(fibers),
+    interrupt: Effect.map(FiberSet.clear(fibers), () => {
+      failures = noFailures()
+    }),
     beginSweep: () => {
       noteSweep(failures)
       return { running: [...pending], failures, unsupported }

@@ -26,12 +26,12 @@ export const electionLayer = (
     })
   )
 
-const endlessLease = LeaderLease.of({
+const endlessLease: LeaderLease["Service"] = {
   term: 0,
   token: undefined,
   check: Effect.void,
   remaining: Effect.succeed(Duration.infinity)
-})
+}
 
 const noElection: AgentElection["Service"] = {
   election: undefined,

@@ -82,7 +82,7 @@ export interface PendingMove {
 }
 
 /** The nodes and shards whose steps keep failing. */
-export interface Backoff {
+interface Backoff {
   /** These nodes get nothing, and balancing leaves them out. */
   readonly nodes: ReadonlyArray<string>
   /** Each of these shards avoids its `targets`. Without `targets`, it takes no step at all. */

@@ -6,7 +6,7 @@
  */
 import { fewOf } from "@coterie/election/rules"
 
-import { accepts, type Backoff, type ClusterSnapshot } from "../../planner/core/snapshot.ts"
+import { accepts, type ClusterSnapshot } from "../../planner/core/snapshot.ts"
 import { renumber, type Step, targetOf } from "./steps.ts"
 
 /** Failures since the last success. */
@@ -96,7 +96,7 @@ export const failuresIn = (
     Array.from(failures.shards.values(), ({ lastStep }) => lastStep),
     snapshot
   )
-  const shards = lastSteps.flatMap((step): Backoff["shards"] => {
+  const shards = lastSteps.flatMap((step): NonNullable<ClusterSnapshot["backoff"]>["shards"] => {
     const [{ shard }, streak] = [step, failures.shards.get(keyOf(step))!]
     if (!isWaiting(streak, failures.sweep)) return []
     // The second half of the backoff is for the targets that the shard has not tried.

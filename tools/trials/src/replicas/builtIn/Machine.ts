@@ -198,7 +198,7 @@ export class Machine {
   /** Edits the configuration until the next boot, and has the agent read it. */
   async reconfigure(edit: (text: string) => string): Promise<void> {
     const text = edit(fs.readFileSync(join(this.etc, "coterie.yaml"), "utf8"))
-    fs.writeFileSync(`/proc/${this.#power.pid}/root/etc/coterie/coterie.yaml`, text)
+    fs.writeFileSync(join(`/proc/${this.#power.pid}/root`, "etc/coterie/coterie.yaml"), text)
     const { code, output } = await this.coterie("reload")
     if (code !== 0) throw new Error(output)
   }

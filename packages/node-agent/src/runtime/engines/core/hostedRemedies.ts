@@ -66,7 +66,7 @@ const remedies: ReadonlyArray<
     (_, { members }) =>
       members.length === 0
         ? "renew the files of backend.tls; the agents load them by themselves"
-        : "renew it before you restart any replica; the replica loads the new file by itself"
+        : "renew the file before you restart any replica; the replica loads it by itself"
   ]
 ]
 
