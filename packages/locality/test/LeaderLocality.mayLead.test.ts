@@ -97,8 +97,9 @@ describe("placement passes over a replica", () => {
   })
 
   it.effect("of one of several engines", () => {
+    const reading = readingOf({ n1: behind })
     const inspect = ({ groups }) =>
-      groups[0] === "db" ? Effect.succeed(readingOf({ n1: behind })) : Effect.die("no such group")
+      groups[0] === "db" ? Effect.succeed(reading) : Effect.die("no such group")
     const main = Layer.effect(
       ConsensusGroups,
       Effect.map(InMemoryGroups, (all) => ({ ...all.at("far"), inspect }))
@@ -131,7 +132,7 @@ describe("a transfer", () => {
     ["takes the next voter at once", showing({ n1: behind }), "n2"],
     ["goes ahead although the inspection fails", unavailable, "n1"]
   ])
-    it.effect(`for a drain ${name}`, () =>
+    it.effect(`for a drain ${String(name)}`, () =>
       Effect.gen(function* () {
         yield* (yield* LeaderLocality).setStance("draining")
         assert.strictEqual(yield* leaderAfter("5 seconds"), leader)

@@ -25,10 +25,10 @@ const loopOver = Effect.fnUntraced(function* (
   cluster,
   {
     failure = {},
-    fails = (_) => false,
+    fails = () => false,
     electing = () => undefined,
     options = {},
-    reported = (shard, _) => shard
+    reported = (shard) => shard
   } = {}
 ) {
   const seen = { sweeps: 0, moves: 0, failures: 0, log: [] }
@@ -168,76 +168,72 @@ describe("after failures, the loop", () => {
     )
 })
 
-for (const [column, on] of [
-  ["load", (node) => many(20, node)],
-  ["followerLoad", (node) => many(20, `z${node}`, { followerLoad: [100] })]
-])
-  describe(`a ${column}`, () => {
-    // z leads the shards that have followers, and takes no part in balancing.
-    const clusterOf = (nodes) => ({
-      nodes: [...nodes, { id: "z", condition: "suspect" }],
-      shards: ["a", "b", "c"].flatMap((node) => on(node))
-    })
-    const withLoad = (shard, load) => ({ ...shard, [column]: [load] })
-
-    it.effect("that restarts after a move does not overfill the target", () =>
-      Effect.gen(function* () {
-        const { countOn, seen, sweep } = yield* loopOver(clusterOf(nodesOf("bcd", "a")), {
-          reported: (shard, age) => withLoad(shard, Math.min(100, 3 * age))
-        })
-        yield* sweep(60)
-        assert.deepStrictEqual([countOn("d"), seen.moves], [20, 20])
-      })
-    )
-
-    it.effect("that stays low after a move is believed in the end", () =>
-      Effect.gen(function* () {
-        const { countOn, sweep } = yield* loopOver(clusterOf(nodesOf("bcd", "a")), {
-          reported: (shard, age) => withLoad(shard, age === Infinity ? 100 : 30)
-        })
-        yield* sweep(40)
-        assert.isAbove(countOn("d"), 20)
-      })
-    )
-
-    it.effect("that spikes once moves nothing", () =>
-      Effect.gen(function* () {
-        let hot = ""
-        const { seen, sweep } = yield* loopOver(clusterOf(nodesOf("abc")), {
-          reported: (shard) => withLoad(shard, shard.replicas.includes(hot) ? 200 : 100)
-        })
-        yield* sweep(24)
-        hot = "a"
-        yield* sweep(1)
-        assert.strictEqual(seen.moves, 0)
-        yield* sweep(2)
-        assert.isAbove(seen.moves, 0, "a change that lasts counts")
-      })
-    )
-
-    it.effect("that cannot be read is named instead of a balance", () =>
-      Effect.gen(function* () {
-        const cluster = clusterOf(nodesOf("abc"))
-        cluster.shards[3][column] = [Number.NaN]
-        const { sweep } = yield* loopOver(cluster)
-        assert.strictEqual(
-          (yield* sweep(3)).detail,
-          `the ${column} of shard 3 is NaN in load, so balancing skips its nodes`
-        )
-      })
-    )
+describe.each([
+  { column: "load", on: (node) => many(20, node) },
+  { column: "followerLoad", on: (node) => many(20, `z${node}`, { followerLoad: [100] }) }
+])("a $column", ({ column, on }) => {
+  // z leads the shards that have followers, and takes no part in balancing.
+  const clusterOf = (nodes) => ({
+    nodes: [...nodes, { id: "z", condition: "suspect" }],
+    shards: ["a", "b", "c"].flatMap((node) => on(node))
   })
+  const withLoad = (shard, load) => ({ ...shard, [column]: [load] })
+
+  it.effect("that restarts after a move does not overfill the target", () =>
+    Effect.gen(function* () {
+      const { countOn, seen, sweep } = yield* loopOver(clusterOf(nodesOf("bcd", "a")), {
+        reported: (shard, age) => withLoad(shard, Math.min(100, 3 * age))
+      })
+      yield* sweep(60)
+      assert.deepStrictEqual([countOn("d"), seen.moves], [20, 20])
+    })
+  )
+
+  it.effect("that stays low after a move is believed in the end", () =>
+    Effect.gen(function* () {
+      const { countOn, sweep } = yield* loopOver(clusterOf(nodesOf("bcd", "a")), {
+        reported: (shard, age) => withLoad(shard, age === Infinity ? 100 : 30)
+      })
+      yield* sweep(40)
+      assert.isAbove(countOn("d"), 20)
+    })
+  )
+
+  it.effect("that spikes once moves nothing", () =>
+    Effect.gen(function* () {
+      let hot = ""
+      const { seen, sweep } = yield* loopOver(clusterOf(nodesOf("abc")), {
+        reported: (shard) => withLoad(shard, shard.replicas.includes(hot) ? 200 : 100)
+      })
+      yield* sweep(24)
+      hot = "a"
+      yield* sweep(1)
+      assert.strictEqual(seen.moves, 0)
+      yield* sweep(2)
+      assert.isAbove(seen.moves, 0, "a change that lasts counts")
+    })
+  )
+
+  it.effect("that cannot be read is named instead of a balance", () =>
+    Effect.gen(function* () {
+      const cluster = clusterOf(nodesOf("abc"))
+      cluster.shards[3][column] = [Number.NaN]
+      const { sweep } = yield* loopOver(cluster)
+      assert.strictEqual(
+        (yield* sweep(3)).detail,
+        `the ${column} of shard 3 is NaN in load, so balancing skips its nodes`
+      )
+    })
+  )
+})
 
 describe("a huge shard moves only for a large gain", () => {
   for (const data of ["amounts", "size"])
     for (const others of ["b", "bcd"])
       it.effect(`by its ${data}, among ${others.length + 1} nodes`, () =>
         Effect.gen(function* () {
-          const shardOn = (node, size) => ({
-            replicas: [node],
-            load: [size],
-            ...(data === "size" && { size })
-          })
+          const hasSize = data === "size"
+          const shardOn = (node, size) => ({ replicas: [node], load: [size], ...(hasSize && { size }) })
           for (const [size, moves] of [
             [2800, 0],
             [1000, 1]

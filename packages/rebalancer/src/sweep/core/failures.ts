@@ -97,8 +97,8 @@ export const failuresIn = (
     snapshot
   )
   const shards = lastSteps.flatMap((step): NonNullable<ClusterSnapshot["backoff"]>["shards"] => {
-    const [{ shard }, streak] = [step, failures.shards.get(keyOf(step))!]
-    if (!isWaiting(streak, failures.sweep)) return []
+    const [{ shard }, streak] = [step, failures.shards.get(keyOf(step))]
+    if (streak === undefined || !isWaiting(streak, failures.sweep)) return []
     // The second half of the backoff is for the targets that the shard has not tried.
     const { targets } = streak
     return [targets.length !== 1 && isWaiting(streak, failures.sweep, 1 / 2) ? { shard } : { shard, targets }]

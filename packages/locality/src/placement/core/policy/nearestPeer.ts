@@ -50,6 +50,9 @@ const stay = (reason: PolicyReason): Verdict => ({ _tag: "Stay", reason })
 /** Why this policy leaves leadership where it is. */
 type NearestReason = QuorumReason | PolicyReason
 
+const isBarred = (ineligible: string | undefined): boolean =>
+  ineligible === "excluded" || ineligible === "lagging"
+
 /** The rule over a view whose distances are those from the leader; the guards add the cooldown. */
 const assess: Assessment<NearestReason> = (
   { distances, self, targeted, voters },
@@ -67,8 +70,7 @@ const assess: Assessment<NearestReason> = (
   const view = { self, leader: self, rowMillis, unreachable, cooldownRemainingMillis: 0, rttThresholdMillis }
   const verdict = nearestPeer(view)
   if (verdict._tag === "Stay") return { _tag: "None", reason: verdict.reason }
-  for (const { id, ineligible } of voters)
-    if (ineligible === "excluded" || ineligible === "lagging") rowMillis.delete(id)
+  for (const { id, ineligible } of voters) if (isBarred(ineligible)) rowMillis.delete(id)
   const { id: target = verdict.target, millis: gainMillis = verdict.gainMillis } = nearestOf(rowMillis) ?? {}
   return targeted
     ? { _tag: "Wish", target, gainMillis }

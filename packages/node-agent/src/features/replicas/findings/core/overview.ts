@@ -87,15 +87,15 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
       ...others.map((replica) => {
         const { isRunning, name, node, url } = replica
         const isUp = isRunning && responds(cluster.nodes.get(node))
-        return {
+        const row = {
           name,
           node,
           role: strays.includes(replica) ? roleOfStray(replica, group) : "new",
           isUp,
           url,
-          kept: keptOf(name),
-          ...(reasonOf(group.states.get(name))?._tag === "voided" && { isOld: true })
+          kept: keptOf(name)
         } as const
+        return reasonOf(group.states.get(name))?._tag === "voided" ? Object.assign(row, { isOld: true }) : row
       })
     ]
   }
