@@ -82,12 +82,12 @@ export interface PendingMove {
 }
 
 /** The nodes and shards whose steps keep failing. */
-interface Backoff {
+type Backoff = Readonly<{
   /** These nodes get nothing, and balancing leaves them out. */
-  readonly nodes: ReadonlyArray<string>
+  nodes: ReadonlyArray<string>
   /** Each of these shards avoids its `targets`. Without `targets`, it takes no step at all. */
-  readonly shards: ReadonlyArray<{ readonly shard: number; readonly targets?: ReadonlyArray<string> }>
-}
+  shards: ReadonlyArray<{ readonly shard: number; readonly targets?: ReadonlyArray<string> }>
+}>
 
 /** A snapshot holds all input of a plan. */
 export interface ClusterSnapshot {
