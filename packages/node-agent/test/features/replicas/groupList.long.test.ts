@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
 import { oneGroup, quickly, three, until } from "./fleet.ts"
-import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
+import { emptyPlatform, urls, withAcme, withoutHealth } from "./listedFleet.ts"
 
 describe("create", () => {
   it.effect.each(["learner", "voter"] as const)(
@@ -142,7 +142,10 @@ it.effect("clients find their group without a coordinator, and a lost list loses
     assert.lengthOf(urls(yield* run("group endpoints acme")), 2)
     loseList("n1")
     yield* start("n1")
-    assert.strictEqual(yield* says("group show acme", /ready, with 3 of 3/), before)
+    assert.strictEqual(
+      withoutHealth(yield* says("group show acme", /ready, with 3 of 3/)),
+      withoutHealth(before)
+    )
     assert.lengthOf(state.log, steps)
   }).pipe(quickly)
 )

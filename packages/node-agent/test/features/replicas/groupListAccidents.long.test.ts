@@ -165,7 +165,7 @@ it.effect("a list from the time of a failed founding does not begin a ready grou
     yield* powerOff("n2", "n3")
     cpSync(copy, notes, { recursive: true })
     yield* start("n1", "n4", "n5")
-    yield* says("group show acme", /acme is ready/, "n1")
+    yield* says("group show acme --json", /"state": ?"ready"/, "n1")
     assert.lengthOf(state.log, steps)
   }).pipe(quickly)
 )

@@ -58,3 +58,6 @@ export const imageOf = (directory: string) => {
 }
 
 export const urls = (said: string) => said.match(/http:\/\/[^,\s]+/g) ?? []
+
+/** What `group show` says about the group itself. A replica's health follows a change only at its node's next poll. */
+export const withoutHealth = (shown: string) => shown.replaceAll(/\nn\d+\.\w+ is .*/g, "")

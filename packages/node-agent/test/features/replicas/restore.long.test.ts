@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
 import { quickly, until } from "./fleet.ts"
-import { withAcme } from "./listedFleet.ts"
+import { withAcme, withoutHealth } from "./listedFleet.ts"
 
 const isWhole = /ready, with 3 of 3 voters\n/
 
@@ -22,7 +22,7 @@ const restoring = Effect.gen(function* () {
   }
   const isAsBefore = Effect.gen(function* () {
     yield* waitFor(() => fleet.replicas.length === 3 && old.every(({ isRunning }) => isRunning))
-    assert.strictEqual(yield* fleet.says("group show acme", isWhole), before)
+    assert.strictEqual(withoutHealth(yield* fleet.says("group show acme", isWhole)), withoutHealth(before))
   })
   return { ...fleet, old, restore, isAsBefore }
 })
@@ -42,7 +42,7 @@ it.effect("replaces the data once, and keeps the old replicas stopped", () =>
     assert.isTrue(old.every((one) => replicas.includes(one) && !one.isRunning))
     assert.match((yield* put(`id=${old[0].spec.id}`)).detail, /since the dry run/)
     assert.match(yield* restore(), /^5: .*add --again/)
-    assert.strictEqual(yield* says("group show acme", isWhole), after)
+    assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(after))
     assert.match(yield* restore("--yes --again"), /^0/)
   }).pipe(quickly)
 )

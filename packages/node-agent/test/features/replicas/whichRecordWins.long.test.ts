@@ -5,7 +5,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
 import { quickly, three, until } from "./fleet.ts"
-import { emptyPlatform, imageOf, urls, withAcme } from "./listedFleet.ts"
+import { emptyPlatform, imageOf, urls, withAcme, withoutHealth } from "./listedFleet.ts"
 
 const isWhole = /ready, with 3 of 3 voters\n/
 
@@ -36,7 +36,7 @@ it.effect.each([1, 30])(
       bringBack()
       copy.resolve()
       assert.match(yield* outcome, /^5: the recovery has failed/)
-      assert.strictEqual(yield* says("group show acme", isWhole), before)
+      assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(before))
       yield* has(3)
     }).pipe(quickly)
 )
@@ -104,7 +104,7 @@ it.effect.each([
     yield* stop("n1")
     restore()
     yield* start("n1")
-    yield* until(run("group show acme"), (said) => said === after)
+    yield* until(run("group show acme"), (said) => withoutHealth(said) === withoutHealth(after))
   }).pipe(quickly)
 )
 
@@ -120,7 +120,7 @@ it.effect("a commit that is stored late is undone if the group has regained its 
     rmSync(notes)
     renameSync(`${notes}.away`, notes)
     yield* has(3)
-    assert.strictEqual(yield* says("group show acme", isWhole), before)
+    assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(before))
   }).pipe(quickly)
 )
 
@@ -151,6 +151,6 @@ it.effect("a group goes on after an earlier release has stored two failed recove
     assert.include(text, "isRecovering")
     writeFileSync(page, text)
     yield* start("n1")
-    assert.strictEqual(yield* says("group show acme", isWhole), before)
+    assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(before))
   }).pipe(quickly)
 )
