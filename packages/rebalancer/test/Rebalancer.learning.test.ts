@@ -1,5 +1,5 @@
 /** What the loop learns from failed steps and from its readings. */
-import { LeaderLease } from "@coterie/election"
+import { LeaderLease, LeadershipLost } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
@@ -11,7 +11,8 @@ import {
   MigrationDispatcher,
   Placement,
   Planner,
-  Rebalancer
+  Rebalancer,
+  type SnapshotInput
 } from "../src/index.ts"
 import { replicasAfter } from "./support/followPlans.ts"
 
@@ -22,7 +23,7 @@ const nodesOf = (active: string, dead = "") =>
 
 /** `reported` gets a shard and the number of sweeps since its move. */
 const loopOver = Effect.fnUntraced(function* (
-  cluster,
+  cluster: SnapshotInput,
   {
     failure = {},
     fails = () => false,
@@ -99,7 +100,8 @@ it.effect("a kick during an election is repeated before the interval is over", (
 it.effect("a sweep starts no move once its lease has expired", () =>
   Effect.gen(function* () {
     const { seen, sweep } = yield* loopOver(withDeadNode("bc"))
-    const reason = yield* Effect.provideService(sweep(1), LeaderLease, { check: Effect.fail("expired") })
+    const check = Effect.fail(new LeadershipLost({ node: "a", term: 1, leader: undefined }))
+    const reason = yield* Effect.provideService(sweep(1), LeaderLease, { check })
     assert.deepStrictEqual([reason?.detail, seen.moves], ["this node no longer leads", 0])
   })
 )

@@ -212,7 +212,7 @@ const findPlaceable = ({ cluster, failingNodes, failingShards }, { methods }) =>
 }
 
 /** Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it runs until it rests. */
-export const followLoop = async (input, settings, scenario) =>
+export const followLoop = (input, settings, scenario) =>
   Effect.gen(function* () {
     const world = makeWorld(input, settings, scenario)
     const { cluster } = world
@@ -276,5 +276,5 @@ export const followLoop = async (input, settings, scenario) =>
     Effect.scoped,
     Effect.withTracerEnabled(false),
     Effect.provide([Overrides.layerMemory, TestClock.layer(), Logger.layer([])]),
-    Effect.runPromise
+    (run) => Effect.runPromise(run as Effect.Effect<{ _tag: string }>)
   )

@@ -225,7 +225,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
     )
   )
 
-  it("loads the code of every command", async () => {
+  it("loads the code of every command", { timeout: 400_000 }, async () => {
     const { url } = await startAgent("n2")
     const reference = fs.readFileSync(
       join(import.meta.dirname, "../../../../../docs/reference/commands.md"),

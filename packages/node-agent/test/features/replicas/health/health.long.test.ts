@@ -160,14 +160,16 @@ const page = (replicas) => ({
   ]
 })
 
-it.effect("the registry keeps the fields of a later release", () =>
-  Effect.gen(function* () {
-    let text = JSON.stringify(page(3))
-    const open = Effect.succeed({ change: (next) => Effect.map(next(text), (after) => (text = after)) })
-    const registry = yield* openRegistry(Array.from({ length: 16 }, () => ({ open })))
-    yield* registry.change("a", ({ group }) => Effect.succeed({ group: { ...group, replicas: 5 } }))
-    assert.deepStrictEqual(JSON.parse(text), page(5))
-  }).pipe(Effect.provideService(AgentElection, {}))
+it.effect(
+  "the registry keeps the fields of a later release",
+  () =>
+    Effect.gen(function* () {
+      let text = JSON.stringify(page(3))
+      const open = Effect.succeed({ change: (next) => Effect.map(next(text), (after) => (text = after)) })
+      const registry = yield* openRegistry(Array.from({ length: 16 }, () => ({ open })))
+      yield* registry.change("a", ({ group }) => Effect.succeed({ group: { ...group, replicas: 5 } }))
+      assert.deepStrictEqual(JSON.parse(text), page(5))
+    }).pipe(Effect.provideService(AgentElection, {})) as Effect.Effect<void>
 )
 
 it.effect("a broken page that all copies share marks none of them", () =>
