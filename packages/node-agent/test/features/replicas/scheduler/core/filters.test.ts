@@ -11,7 +11,16 @@ const statusOf = (ids: string, groups: string[], { apart = 150, nodes = {}, want
   const groupOf = (on: string, index: number) => {
     const voters = on.split("").map((id) => ({ name: id, node: id.toLowerCase(), isDead: id < "a" }))
     const replicas = voters.map(({ name, node }) => ({ name, node, sizeBytes: 30 }))
-    return { group: `t${index}`, wanted, voters, replicas, moves: [], strays: [], states: new Map(), isSettled: true }
+    return {
+      group: `t${index}`,
+      wanted,
+      voters,
+      replicas,
+      moves: [],
+      strays: [],
+      states: new Map(),
+      isSettled: true
+    }
   }
   return {
     nodes: new Map(
