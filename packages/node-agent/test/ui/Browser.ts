@@ -53,7 +53,9 @@ export const sees = (within: Page | Locator, text: string | RegExp): Promise<voi
     .waitFor()
     .catch(async () => {
       const page = "goto" in within ? within : within.page()
-      assert.fail(`no ${String(text)} in:\n${await page.locator("body").innerText()}`)
+      throw new Error(
+        `not within the timeout: no ${String(text)} in:\n${await page.locator("body").innerText()}`
+      )
     })
 
 /** The card with this title. */
