@@ -18,7 +18,8 @@ export const run = (command: string, args: ReadonlyArray<string>, cwd: string): 
     maxBuffer: 64 * 1024 * 1024,
     cwd,
     encoding: "utf8",
-    timeout: 180_000
+    // In CI, an install runs at a low priority beside the tests.
+    timeout: 600_000
   })
   if (status === 0) return { stdout, stderr }
   throw new Error(
