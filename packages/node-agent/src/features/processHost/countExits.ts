@@ -1,8 +1,8 @@
+/** Counts how often a replica has ended without being told to. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
 import type { ReplicaHome } from "./replicaHome.ts"
-/** Counts how often a replica has ended without being told to. */
 
 const windowMillis = 3_600_000
 

@@ -1,3 +1,4 @@
+/** Finds out whether a disk takes writes, refuses them, or lets them hang. */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { access, constants, stat, utimes } from "node:fs/promises"
@@ -5,7 +6,6 @@ import { access, constants, stat, utimes } from "node:fs/promises"
 import { Effect, Fiber, Latch, Semaphore } from "effect"
 
 import { attempt, codeOf } from "../../../runtime/engines/attempt.ts"
-/** Finds out whether a disk takes writes, refuses them, or lets them hang. */
 
 /** A dead disk still serves reads from the cache, so this writes the directory's times, which needs no free space. */
 export const refusesWrites = (directory: string): Promise<boolean> =>

@@ -1,3 +1,4 @@
+/** Inspects a local group when there is a reason: the disk has been full, or another reading has shown a fault in its data. */
 import type { EngineReading } from "@coterie/election"
 import { Effect, FiberMap, Semaphore } from "effect"
 
@@ -6,7 +7,6 @@ import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { judgeData } from "./core/judgeData.ts"
 import type { InspectingNode } from "./Inspector.ts"
-/** Inspects a local group when there is a reason: the disk has been full, or another reading has shown a fault in its data. */
 
 /** A comparison needs a pause between two writes, so it is repeated, at growing intervals. These attempts take about an hour. */
 const [attemptsMax, pauseMillisMax] = [28, 300_000]

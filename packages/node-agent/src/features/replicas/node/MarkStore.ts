@@ -1,3 +1,4 @@
+/** Stores the marks, and shares them with the other agents. A damaged node may be unable to write, so it learns its own from them after a boot. */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"
 
@@ -6,7 +7,6 @@ import { Overrides } from "../../drain/Overrides.ts"
 import { markKey, type MarkKind, type Marks, mergeMarks } from "../model/core/marks.ts"
 import { Mark } from "../model/Mark.ts"
 import { readState, stateWriter } from "./stateFile.ts"
-/** Stores the marks, and shares them with the other agents. A damaged node may be unable to write, so it learns its own from them after a boot. */
 
 const Content = Schema.Struct({ schema: Schema.Literal("replica-marks/v1"), marks: Schema.Array(Mark) })
 

@@ -1,3 +1,4 @@
+/** Keeps the facts about a replica that cannot wait for the next poll: it has no leader, its group does not reach it, or its disk hangs. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Schedule } from "effect"
 
@@ -5,7 +6,6 @@ import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import { isolationMillis, type Observation } from "../model/core/replicaHealth.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
-/** Keeps the facts about a replica that cannot wait for the next poll: it has no leader, its group does not reach it, or its disk hangs. */
 
 /** A replica that is not known to have a leader. Times are in ms of the monotonic clock. */
 interface Leaderless {

@@ -1,3 +1,4 @@
+/** Takes the leadership away from a local replica. */
 import type { MembersView } from "@coterie/election"
 import { Effect } from "effect"
 
@@ -8,7 +9,6 @@ import type { Named } from "../model/core/membershipRecord.ts"
 import { healthOf } from "../model/core/replicaHealth.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { findFaults } from "./findFaults.ts"
-/** Takes the leadership away from a local replica. */
 
 interface Handover {
   /** In order of preference. */

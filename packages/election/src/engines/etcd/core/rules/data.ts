@@ -1,10 +1,10 @@
+/** Members whose keys differ. etcd compares them only if it is told to. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import { rule } from "../../../diagnosis/core/rule.ts"
 import { differingCopies, withWitnesses } from "../../../raft/core/copyComparison.ts"
 import { namesOf, reconciling } from "../../../raft/core/wording.ts"
 import type { EtcdFacts } from "../EtcdFacts.ts"
 import { comparableHashes } from "../hashes.ts"
-/** Members whose keys differ. etcd compares them only if it is told to. */
 
 /** A linearizable read never returns a lower revision than one that ended before it began. */
 const byRevision = ({ running }: EtcdFacts) => {

@@ -1,3 +1,4 @@
+/** Damaged files, and databases that differ between nodes. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { withWitnesses } from "../../../raft/core/copyComparison.ts"
@@ -6,7 +7,6 @@ import type { RqliteState } from "../../RqliteSurvey.ts"
 import { computedColumns, differingData, oddSizes, oddSizesUnderWrites } from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
-/** Damaged files, and databases that differ between nodes. */
 
 const reading =
   "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."

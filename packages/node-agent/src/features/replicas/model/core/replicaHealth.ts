@@ -1,8 +1,8 @@
+/** Gives each replica one health. Ports, addresses, backups, handovers, repairs and findings all go by it. */
 import type { Mark } from "../Mark.ts"
 import type { ReplicaHealth } from "../responses.ts"
 import { markOf, type Marks } from "./marks.ts"
 import type { Named } from "./membershipRecord.ts"
-/** Gives each replica one health. Ports, addresses, backups, handovers, repairs and findings all go by it. */
 
 /** What a node has observed of a replica. */
 export interface Observation {
