@@ -77,6 +77,10 @@ describe("a scale-out", () => {
     assert.isAtMost(excessOf(traffic), 1.15)
   })
 
+  it("keeps that bound where moved slots are idle in most readings", () => {
+    assert.isAtMost(excessOf({ seed: 0, busy: 0.05, nodeNoise: 0, keysPerSlot: 0, readingsBefore: 3 }), 1.15)
+  })
+
   it("takes more from the node with more keys, and shares it out between two new nodes", () => {
     const owners = thirds()
     const plan = planShards(

@@ -13,17 +13,50 @@ const riseMin = 0.01
 /** A reading that has not risen for this many rounds is the true load. */
 const flatRoundsMax = 24
 
+/** Loads come in bursts if more than this number, and this part, of the unmoved shards read low. */
+const bursty = { shards: 10, part: 1 / 4 }
+
 /** The loads that are catching up, by their index in the S x D loads. */
 export type Restarts = Map<number, { readonly high: number; readonly flatRounds: number }>
 
-/** The reading, with the average in place of each load that is catching up. It updates `restarts`. `arrived` are the shards that have just moved. */
+interface History {
+  readonly average: Float64Array
+  readonly restarts: Restarts
+}
+
+interface Arrivals {
+  /** The shards that have just moved. */
+  readonly arrived: ReadonlyArray<number>
+  readonly dimensions: number
+}
+
+/** Whether shards that have not moved often read as low. Then a low reading proves nothing, and ignoring it would overstate the target's load. */
+const isBursty = (
+  reading: Float64Array,
+  { average, restarts }: History,
+  { arrived, dimensions }: Arrivals,
+  d: number
+): boolean => {
+  const moved = new Set(arrived)
+  let [loaded, low] = [0, 0]
+  for (let shard = 0, index = d; index < reading.length; shard++, index += dimensions) {
+    if (average[index] === 0 || moved.has(shard) || restarts.has(index)) continue
+    loaded += 1
+    if (reading[index]! < restartsBelow * average[index]!) low += 1
+  }
+  return low > Math.max(bursty.shards, bursty.part * loaded)
+}
+
+/** The reading, with the average in place of each load that is catching up. It updates `restarts`. */
 export const replaceRestarted = (
   reading: Float64Array,
-  { average, restarts }: { readonly average: Float64Array; readonly restarts: Restarts },
-  { arrived, dimensions }: { readonly arrived: ReadonlyArray<number>; readonly dimensions: number }
+  history: History,
+  arrivals: Arrivals
 ): Float64Array => {
-  for (const shard of arrived)
-    for (let index = shard * dimensions; index < (shard + 1) * dimensions; index++) {
+  const [{ average, restarts }, { arrived, dimensions }] = [history, arrivals]
+  for (let d = 0; d < dimensions && arrived.length > 0; d++)
+    for (const shard of isBursty(reading, history, arrivals, d) ? [] : arrived) {
+      const index = shard * dimensions + d
       // A shard that moves again falls below its previous high.
       const expected = restarts.get(index)?.high ?? average[index]!
       if (isReadable(reading[index]!) && reading[index]! < restartsBelow * expected)
