@@ -1,7 +1,7 @@
 /** What the loop learns from failed steps and from its readings. */
 import { LeaderLease, LeadershipLost } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger } from "effect"
+import { Effect, Fiber, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 
 import {
@@ -143,6 +143,38 @@ describe("after failures, the loop", () => {
       assert.include((yield* sweep(60)).detail, "backing off from shard 0")
       assert.deepStrictEqual([countOn("a"), countOn("d")], [1, 9])
       assert.isBelow(seen.failures, 12)
+    })
+  )
+
+  it.effect(
+    "empties a newly dead node at once, although a failing source has made its targets look broken",
+    () =>
+      Effect.gen(function* () {
+        const nodes = nodesOf("bcde", "a").map((node) =>
+          Object.assign(node, "be".includes(node.id) && { limit: [1000] })
+        )
+        const { countOn, sweep } = yield* loopOver(
+          { nodes, shards: nodes.flatMap(({ id }) => many(10, id)) },
+          { fails: ({ source }) => source === "a" }
+        )
+        assert.include((yield* sweep(20)).detail, "backing off from node c, node d")
+        nodes[3].condition = "dead"
+        yield* sweep(2)
+        assert.strictEqual(countOn("e"), 0)
+      })
+  )
+
+  it.effect("forgets its backoffs when it stops leading", () =>
+    Effect.gen(function* () {
+      let isBroken = true
+      const { countOn, kickAndRun, sweep } = yield* loopOver(withDeadNode("bc"), { fails: () => isBroken })
+      yield* sweep(40)
+      const term = yield* Effect.forkChild(kickAndRun)
+      yield* TestClock.adjust("1 second")
+      yield* Fiber.interrupt(term)
+      isBroken = false
+      yield* sweep(1)
+      assert.strictEqual(countOn("a"), 0)
     })
   )
 

@@ -6,7 +6,7 @@ import type { Planner } from "../Planner.ts"
 import { hasNodeToEmpty, withDrains } from "../planner/core/backlog.ts"
 import type { DecidedPlan } from "../planner/core/explain.ts"
 import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
-import { failuresIn } from "./core/failures.ts"
+import { failuresIn, noteLeavingNodes } from "./core/failures.ts"
 import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
 import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
 import type { DispatchState } from "./dispatchMoves.ts"
@@ -59,6 +59,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   // `Dispatches` refuses and counts the steps beyond `maxMovesPending`, but it knows only its own.
   const room = foreign > 0 ? movesAtOnce : roomUnder(options.maxMovesTotal)
   const drained = withDrains(read.success, overrides.drained)
+  noteLeavingNodes(earlier.failures, drained)
   const snapshot: ClusterSnapshot = {
     ...drained,
     ...failuresIn(earlier.failures, drained),

@@ -6,7 +6,7 @@
  */
 import { fewOf } from "@coterie/election/rules"
 
-import { accepts, type ClusterSnapshot } from "../../planner/core/snapshot.ts"
+import { accepts, type ClusterSnapshot, mustBeEmptied } from "../../planner/core/snapshot.ts"
 import { renumber, type Step, targetOf } from "./steps.ts"
 
 /** Failures since the last success. */
@@ -19,6 +19,8 @@ interface Streak {
 /** Changed in place. */
 export interface Failures {
   sweep: number
+  /** The nodes that were dead or draining in the last sweep. */
+  leaving: ReadonlySet<string>
   /** The oldest failure first. `targets` are those that the shard has tried since its last backoff ended. */
   readonly shards: Map<number | string, Streak & { readonly targets: ReadonlyArray<string> }>
   readonly targets: Map<string, Streak & { readonly hasSeveralShards: boolean }>
@@ -29,7 +31,12 @@ const backoffSweepsMax = 32
 /** A deleted shard or node never succeeds, so its failures must expire. */
 const rememberedSweeps = 1000
 
-export const noFailures = (): Failures => ({ sweep: 0, shards: new Map(), targets: new Map() })
+export const noFailures = (): Failures => ({
+  sweep: 0,
+  leaving: new Set(),
+  shards: new Map(),
+  targets: new Map()
+})
 
 const keyOf = ({ name, shard }: Step): number | string => name ?? shard
 
@@ -45,6 +52,13 @@ export const noteSweep = (failures: Failures): void => {
   }
   forgetOld(failures.shards)
   forgetOld(failures.targets)
+}
+
+/** A failing source makes healthy targets look broken. So when another node must be emptied, all targets get a new chance. */
+export const noteLeavingNodes = (failures: Failures, { nodes }: ClusterSnapshot): void => {
+  const leaving = nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
+  if (leaving.some((id) => !failures.leaving.has(id))) failures.targets.clear()
+  failures.leaving = new Set(leaving)
 }
 
 export const noteSuccess = ({ shards, targets }: Failures, step: Step): void => {
