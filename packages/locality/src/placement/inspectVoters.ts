@@ -39,11 +39,13 @@ export const makeInspectVoters = (
       groupIn(shared.reading, group)
     )
       return shared.reading
-    const reading = yield* engine.inspect({
+    const answer = yield* engine.inspect({
       groups: [group],
       readsData: dataReading === undefined,
       timeout: Duration.divideUnsafe(evaluationTimeout, 3)
     })
+    // An answer of the wrong shape fails here, where that does not stop a drain.
+    const reading = { ...answer, findings: [...answer.findings], members: [...answer.members] }
     const endMillis = yield* monotonicMillis
     const untilMillis = endMillis + sharing.times * (endMillis - startMillis)
     if (reading.groups.length > sharing.groups) shared = { source: engine.inspect, reading, untilMillis }
