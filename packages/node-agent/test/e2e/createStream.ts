@@ -9,7 +9,8 @@ export const createStream = (url: string, name: string) => {
   return pollUntil(
     async () => {
       const answer = await request(url, `$JS.API.STREAM.CREATE.${name}`, body)
-      return answer.includes('"did_create"') ? undefined : answer
+      // If an earlier request has created the stream, the answer lacks `did_create`.
+      return answer.includes('"created"') ? undefined : answer
     },
     { timeoutMillis: 20_000 }
   )

@@ -45,7 +45,9 @@ const shows = (read: () => string, pattern: RegExp) =>
 const startAgent = async (id: string, settings = "") => {
   fs.writeFileSync(root.outside(`/data/${id}.yaml`), agentConfig(id, settings), { mode: 0o600 })
   const agent = root.start(["coterie", "agent", "-c", `/data/${id}.yaml`])
-  const [, url = ""] = /"api":"(.*?)"/.exec(await shows(agent.stderr, /this node leads/)) ?? []
+  const address = /"api":"(.*?)"/
+  await shows(agent.stderr, /this node leads/)
+  const [, url = ""] = address.exec(await shows(agent.stderr, address)) ?? []
   return { ...agent, url }
 }
 
