@@ -32,7 +32,7 @@ export interface Steadiness {
   /** D: squared deviations of whole nodes, relative to their averages, and how many there were. */
   readonly deviation: Float64Array
   readonly observed: Float64Array
-  /** D: readings in a row in which no node carried any of it, up to `window`. */
+  /** D: readings in a row in which no shard had any of it, up to `window`. */
   readonly idle: Uint8Array
   /** Nodes that deviated last time, with the direction, by id. */
   suspects: ReadonlyMap<string, 1 | -1>
@@ -85,7 +85,7 @@ export const takeReading = (
       ? { first: 0, end: 1, loads: layout.lead }
       : { first: 1, end: layout.copies, loads: layout.follow }
   const sums = sumByNode(memory, layout, role)
-  forgetEndedLoads(memory, sums)
+  forgetEndedLoads(memory, role)
   followCommonChange(memory, sums)
   const jumped = findJumps(memory, sums, ids)
   const scatter = updateAverages(memory, layout, role, jumped)
@@ -167,12 +167,14 @@ const sumByNode = (
 }
 
 /**
- * Drops a kind of load that no node has carried for a whole window. Its averages would only shrink, all alike, and so the node that was hot
+ * Drops a kind of load that no shard has had for a whole window. Its averages would only shrink, all alike, and so the node that was hot
  * last would stay hot for ever.
  */
-const forgetEndedLoads = ({ average, idle }: Steadiness, { dimensions, read }: NodeSums): void => {
+const forgetEndedLoads = ({ average, idle }: Steadiness, { loads }: Role): void => {
+  const dimensions = idle.length
   for (let d = 0; d < dimensions; d++) {
-    const isCarried = read.some((load, index) => index % dimensions === d && load > 0)
+    let isCarried = false
+    for (let index = d; index < loads.length && !isCarried; index += dimensions) isCarried = loads[index]! > 0
     idle[d] = isCarried ? 0 : Math.min(window, idle[d]! + 1)
     if (idle[d]! < window) continue
     for (let index = d; index < average.length; index += dimensions) average[index] = 0
