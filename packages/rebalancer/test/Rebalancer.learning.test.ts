@@ -157,7 +157,7 @@ describe("after failures, the loop", () => {
           { nodes, shards: nodes.flatMap(({ id }) => many(10, id)) },
           { fails: ({ source }) => source === "a" }
         )
-        assert.include((yield* sweep(20)).detail, "backing off from node c, node d")
+        assert.include((yield* sweep(3)).detail, "backing off from node c, node d")
         nodes[3].condition = "dead"
         yield* sweep(2)
         assert.strictEqual(countOn("e"), 0)

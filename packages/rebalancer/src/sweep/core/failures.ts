@@ -85,8 +85,8 @@ export const noteFailure = (failures: Failures, step: Step, startedIn: number): 
     lastStep: step,
     targets: target === undefined ? [] : [...tried, target]
   })
-  // A shard that has just failed elsewhere says nothing about this target.
-  if (target !== undefined && targetOf(before?.lastStep ?? step) === target)
+  // A shard that has just failed elsewhere says nothing about this target. Nor does one that keeps failing, or it could shut the others out for good.
+  if (target !== undefined && targetOf(before?.lastStep ?? step) === target && (before?.count ?? 0) < 2)
     blameTarget(failures, target, step, startedIn)
 }
 
