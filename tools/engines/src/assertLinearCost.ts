@@ -19,9 +19,13 @@ export const assertLinearCost = Effect.fnUntraced(function* <E, R>(
     return (system + user) / units
   })
   // The first runs pay for the compiler.
-  const small = Math.min(...(yield* Effect.replicateEffect(microsPerUnit(size), 4)))
-  const first = yield* microsPerUnit(size * factor)
-  const large = first <= ratioMax * small ? first : Math.min(first, yield* microsPerUnit(size * factor))
+  yield* Effect.replicateEffect(microsPerUnit(size), 2)
+  let [small, large] = [0, Infinity]
+  // A shared processor changes its speed, so each attempt measures both sizes. The mean includes the small runs' share of garbage collection.
+  for (let attempt = 0; attempt < 3 && large > ratioMax * small; attempt++) {
+    small = (yield* Effect.replicateEffect(microsPerUnit(size), 4)).reduce((sum, one) => sum + one) / 4
+    large = yield* microsPerUnit(size * factor)
+  }
   if (large <= ratioMax * small) return
   const costs = `${small.toFixed(0)} µs at ${size}, and ${large.toFixed(0)} µs at ${size * factor}`
   return yield* Effect.die(new Error(`the cost of one unit grows with their number: ${costs}`))

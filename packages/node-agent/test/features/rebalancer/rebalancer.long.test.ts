@@ -12,7 +12,7 @@ import {
   Planner
 } from "@coterie/rebalancer"
 import { ControlStore, emptyTopology, LoadMetrics, uniformRouting } from "@coterie/rebalancer/nodedbCompat"
-import { freePorts } from "@coterie/tools-engines"
+import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Latch, Layer, Metric, References } from "effect"
@@ -288,7 +288,7 @@ describe("the rebalancer over a user's placement", () => {
     })
   )
 
-  it.live("moves each shard once among three agents, whichever of them is asked", () =>
+  it.effect("moves each shard once among three agents, whichever of them is asked", () =>
     Effect.gen(function* () {
       const { mine, store } = makeStore("aaaaaa")
       const ports = yield* Effect.promise(() => freePorts(3))
@@ -310,7 +310,6 @@ describe("the rebalancer over a user's placement", () => {
       )
       const follower = agents[leading.indexOf(false)]
       yield* eventually(follower.status, (out) => out.includes("4 shards should move"))
-      // On a busy machine the lease may lapse, and a command then finds no leader for a moment.
       yield* eventually(follower.run("rebalance", "apply"), () => store.counts() === "2,2,2")
       yield* eventually(follower.run("drain", "a", "--wait"), ({ exit }) =>
         String(exit).includes("mode is advise")
@@ -318,7 +317,7 @@ describe("the rebalancer over a user's placement", () => {
       yield* Effect.forEach(agents, ({ reload }) => reload({ mode: "act" }))
       yield* until(() => store.counts() === "0,3,3")
       assert.lengthOf(store.moves, 6)
-    })
+    }).pipe(withVirtualTime)
   )
 
   it.live("names the port that is missing", () =>
