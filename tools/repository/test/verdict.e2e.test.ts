@@ -75,10 +75,11 @@ it.each([
   ["e2e/a.e2e", "EngineStartFailed: etcd did not get ready", true],
   ["e2e/a.e2e", "AssertionError: two leaders; the log says Error: listen EADDRINUSE", false],
   ["e2e/a.e2e", "Error: not within 40 s; last: no such key", false],
+  ["e2e/tutorial.e2e", "Error: not within 40 s; last: Coterie itself was stalled", true],
   ["ui/a.e2e", "TimeoutError: the page is stale", true],
   ["ui/a.e2e", "AssertionError: two owners", false]
 ])("%s runs again after %s: %s", (file, error, expected) =>
-  assert.strictEqual(mayRunAgain(`packages/a/test/${file}.test.ts`, error), expected)
+  assert.strictEqual(mayRunAgain(`packages/node-agent/test/${file}.test.ts`, error), expected)
 )
 
 it("an unhandled rejection is red and named, also beside a test that would pass the second time", () => {
