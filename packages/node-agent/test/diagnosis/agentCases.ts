@@ -50,7 +50,8 @@ const zoned = Object.entries({ a: "x", b: "x", c: "y", d: "z" }).map(([id, zone]
   id,
   { id, zone, state: "up" }
 ])
-const inZones = (agentVoters) => round({}, { agentVoters }, {}, { entries: new Map(), nodes: new Map(zoned) })
+const inZones = (agentVoters, ofGroup = {}) =>
+  round(ofGroup, { agentVoters }, {}, { entries: new Map(), nodes: new Map(zoned) })
 const scheduled = { x: { group: "g", everyMs: 1000, since: 0, problem: "no room" } }
 const withoutBackups = round(
   { registered: { id: "x" } },
@@ -230,6 +231,11 @@ export const agentCases = [
   ],
   ["replicas.weakAgentVoters", inZones(["a", "b"]), "the loss of one machine"],
   ["replicas.weakAgentVoters", inZones(["a", "b", "c"]), "the loss of zone x"],
+  [
+    "replicas.crowdedZone",
+    inZones([], { wanted: 3, voters: [{ node: "a" }, { node: "b" }, { node: "c" }] }),
+    "g: zone x"
+  ],
   ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
   ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
   ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],

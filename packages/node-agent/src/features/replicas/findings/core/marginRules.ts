@@ -4,10 +4,19 @@ import { type Rule, rule } from "@coterie/election/rules"
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { responds } from "../../state/core/ClusterState.ts"
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
+import { groupsThat } from "./groupsThat.ts"
 
 const machinesIn = ({ cluster: { entries, nodes } }: Round) =>
   entries === undefined ? [] : [...nodes.values()].filter(responds)
+
+/** The zone that voters on these nodes cannot do without. */
+const vitalZone = (voters: ReadonlyArray<string>, round: Round): string | undefined =>
+  crowdedZone(
+    voters.map((id) => round.cluster.nodes.get(id)?.zone),
+    machinesIn(round).map(({ zone }) => zone)
+  )
 
 const diskFull = rule({
   code: "replicas.diskFull",
@@ -32,12 +41,8 @@ const weakVoters = rule({
   code: "replicas.weakAgentVoters",
   level: "note",
   detect: (round: Round) => {
-    const [{ agentVoters, cluster }, machines] = [round, machinesIn(round)]
-    const zone = crowdedZone(
-      agentVoters.map((id) => cluster.nodes.get(id)?.zone),
-      machines.map((one) => one.zone)
-    )
-    const areTooFew = agentVoters.length < 3 && machines.length >= 3
+    const zone = vitalZone(round.agentVoters, round)
+    const areTooFew = round.agentVoters.length < 3 && machinesIn(round).length >= 3
     return areTooFew || zone !== undefined ? [{ members: [], zone: areTooFew ? undefined : zone }] : []
   },
   summary: ({ zone }, { agentVoters }) =>
@@ -52,4 +57,31 @@ const weakVoters = rule({
   }
 })
 
-export const marginRules: ReadonlyArray<Rule<Round>> = [diskFull, weakVoters]
+/** A group that has too few or too many voters is reported as such, or is moving. */
+const vitalZoneOf = ({ voters, wanted }: GroupStatus, round: Round): string | undefined =>
+  voters.length === wanted
+    ? vitalZone(
+        voters.map(({ node = "" }) => node),
+        round
+      )
+    : undefined
+
+const crowdedGroups = rule({
+  code: "replicas.crowdedZone",
+  level: "note",
+  detect: groupsThat((group, round) => vitalZoneOf(group, round) !== undefined),
+  summary: ({ first, named }, round) =>
+    `${named} would not survive the loss of one zone (${first.group}: zone ${vitalZoneOf(first, round)})`,
+  remedy: ({ first: { group, voters } }) =>
+    voters.length === 4
+      ? `give ${group} three or five replicas`
+      : `coterie why replicas ${group} says what happens next`,
+  page: {
+    meaning: "One zone's outage would stop a group's writes.",
+    seen: "The machines are in at least three zones, and one zone has half of a group's voters or more.",
+    remedy:
+      "The agents spread the voters by themselves, unless balancing is paused or no machine in another zone can take one. Four voters need four zones."
+  }
+})
+
+export const marginRules: ReadonlyArray<Rule<Round>> = [diskFull, weakVoters, crowdedGroups]
