@@ -16,6 +16,7 @@ import { describeApplications, runApplications } from "./replicas/applications/r
 import {
   ailmentKinds,
   falseAlarmKinds,
+  historyKinds,
   machineAccidents,
   planSteps,
   type StepKind,
@@ -29,7 +30,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -56,6 +57,7 @@ const readFlags = () =>
       minutes: { type: "string" },
       "three-machines": { type: "boolean" },
       noise: { type: "string" },
+      history: { type: "boolean" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -103,6 +105,7 @@ const withExample = (flags: Flags): Trial => {
 const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
   if (flags.unattended !== true) return stepKinds
   if ("minutes" in flags) return machineAccidents
+  if ("history" in flags) return [...stepKinds, ...historyKinds, "death"]
   if ("noise" in flags) return falseAlarmKinds
   return "three-machines" in flags ? ailmentKinds : [...ailmentKinds, ...machineAccidents]
 }
@@ -118,6 +121,7 @@ const withBuiltIn = (flags: Flags): Trial => {
         : 0,
     steps,
     isUnattended: flags.unattended,
+    isHistory: flags.history,
     hasThreeMachines: "three-machines" in flags || "noise" in flags,
     noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
     minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
@@ -155,7 +159,7 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  const [mode, other] = ["minutes", "three-machines", "noise"].filter((flag) => flag in flags)
+  const [mode, other] = ["minutes", "three-machines", "noise", "history"].filter((flag) => flag in flags)
   if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)
   if (other !== undefined) throw new Error(`--${mode} excludes --${other}`)
   if (flags.applications === true) return withApplications(flags)

@@ -36,7 +36,7 @@ export interface Outcome {
 const stormLeases = 15
 
 /** A run that takes more is in a busy loop, or waits for something that never happens. */
-const runMax = { steps: 2_000_000, millis: 600_000 }
+const runMax = { steps: 2_000_000, millis: 900_000 }
 
 const bundles = new Map<string, ReturnType<typeof bundle>>()
 

@@ -32,6 +32,8 @@ export class Tenant {
   readonly failures: Array<string> = []
   /** Otherwise every second write is a transaction. */
   usesOnlyTransactions: boolean = false
+  /** Meanwhile, its client sends no writes. */
+  isResting: boolean = false
   readonly #engine: Engine
   readonly #timeline: Timeline
   /** Each value, with the time of its acknowledgement. */
@@ -222,6 +224,7 @@ export class Tenant {
       this.failures.push(failure)
     }
     for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
+      if (this.isResting) continue
       const urls = all().filter((url) => !busy.has(url))
       const first = this.#sent % urls.length
       void writeAt([...urls.slice(first), ...urls.slice(0, first)])

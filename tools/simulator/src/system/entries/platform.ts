@@ -1,13 +1,13 @@
 /** A platform's agent: the feature `replicas`, on the hosts and the engine of the simulator. */
 import { Finding } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
-import { AgentElection, defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { AgentElection, defineFeature, makeAgent, Status } from "@coterie/node-agent/compose"
 import { decommission } from "@coterie/node-agent/features/decommission"
 import { drain } from "@coterie/node-agent/features/drain"
 import { Overrides } from "@coterie/node-agent/features/drain/Overrides"
 import { groups } from "@coterie/node-agent/features/groups"
 import { lease } from "@coterie/node-agent/features/lease"
-import { Replicas, replicas } from "@coterie/node-agent/features/replicas"
+import { replicas, Replicas } from "@coterie/node-agent/features/replicas"
 import { type Decision, ReplicaHost } from "@coterie/rebalancer"
 import { Effect, Layer, Schema } from "effect"
 
@@ -41,6 +41,10 @@ export interface Agent {
     group: string,
     replicas: number
   ) => Promise<string | undefined>
+  /** Makes a call to the coordinator, for a command that has no service. Resolves as `settle` does. */
+  readonly order: (call: string, request: Schema.Json) => Promise<string | undefined>
+  /** The findings of `coterie status`. */
+  readonly status: () => Promise<ReadonlyArray<Finding>>
   /** The addresses for a group's clients; none if the agent refuses. */
   readonly endpoints: (group: string) => Promise<ReadonlyArray<string>>
 }
@@ -78,7 +82,7 @@ type Handlers = Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>
 const agent = Effect.fnUntraced(function* (handlers: Handlers) {
   const { election } = yield* AgentElection
   const { required } = yield* Overrides
-  const service = yield* Replicas
+  const [service, calls, { sources }] = [yield* Replicas, yield* PeerCalls, yield* Status]
   const run = Effect.runPromiseWith(yield* Effect.context())
   const refusalOf = <A, E extends Error>(change: Effect.Effect<A, E>) =>
     run(Effect.match(change, { onSuccess: () => undefined, onFailure: ({ message }) => message }))
@@ -95,6 +99,16 @@ const agent = Effect.fnUntraced(function* (handlers: Handlers) {
         verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node })
       ),
     change: (verb, group, replicas) => refusalOf(service[verb](group, { replicas })),
+    order: async (name, payload) => {
+      const leader = election && Effect.runSync(election.leadership).leader
+      if (leader === undefined || leader === election?.self) return "no other agent coordinates"
+      const reply = JSON.stringify(await run(calls.call(leader, { name, payload, timeout: "30 seconds" })))
+      return reply.includes('"_tag":"Success"') ? undefined : reply
+    },
+    status: async () => {
+      const reports = await Promise.all(Effect.runSync(sources).map(({ read }) => run(read)))
+      return reports.flatMap(({ findings }) => findings)
+    },
     endpoints: (group) =>
       run(
         Effect.match(service.endpoints(group), {

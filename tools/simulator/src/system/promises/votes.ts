@@ -20,15 +20,6 @@ const listAt = (host: Host): List | undefined => {
   return list && { version: list.version, voters: list.voters.map(({ id }) => id) }
 }
 
-/** A voter that missed the first list, and never voted before it, is listed without a vote until it has been added again. */
-const hasVote = (host: Host): boolean => {
-  const { folder, list } = JSON.parse(read(host, "agents.json") ?? "{}") as {
-    readonly folder?: string
-    readonly list?: { readonly voters: ReadonlyArray<{ readonly folder?: string }> }
-  }
-  return read(host, "founder") !== undefined || list?.voters.some((voter) => voter.folder === folder) === true
-}
-
 const registryTermAt = (host: Host): number =>
   (JSON.parse(read(host, files.registry) ?? "{}") as { readonly term?: number }).term ?? 0
 
@@ -69,21 +60,6 @@ export class VoteHistory {
     this.#registryTerm.polled = Math.max(...this.#world.hosts.map(registryTermAt))
   }
 
-  /** Liveness: there are as many voters as at first, and each is running, can write, and has the latest list. */
-  missing(): string | undefined {
-    const { version, voters } = this.latest
-    const working = this.#voters().filter(
-      (host) =>
-        this.#world.alive.some((process) => process.host === host) &&
-        hasVote(host) &&
-        !host.disk.isFull &&
-        (listAt(host)?.version ?? 0) === version
-    )
-    return working.length === this.#wanted
-      ? undefined
-      : `only ${working.length} of the voters ${voters.join()} work`
-  }
-
   #voters(): ReadonlyArray<Host> {
     return this.#world.hosts.filter(({ name }) => this.latest.voters.includes(name))
   }
@@ -96,7 +72,9 @@ export class VoteHistory {
       (id) => voters.includes(id) !== next.voters.includes(id)
     )
     if (changed.length > 1) world.violate("twoVotesAtOnce", change)
-    if (next.voters.length > this.#wanted) world.violate("tooManyVoters", change)
+    // A vote that returns to its zone is added first.
+    const hasZones = world.hosts.some(({ zone }) => zone !== undefined)
+    if (next.voters.length > this.#wanted + Number(hasZones)) world.violate("tooManyVoters", change)
     for (const [note, entries] of this.#confirmed) {
       const copies = this.#voters().filter((host) => read(host, files[note])?.includes(entries) === true)
       if (2 * copies.length <= voters.length)

@@ -1,10 +1,14 @@
 /** Four agents keep the list of groups, while an operator creates, resizes, deletes and recovers them, and clients ask for their addresses. */
 import type * as Api from "../entries/platform.ts"
 import type { Workload } from "../Workload.ts"
+import { drawZones, hasHistory } from "./machines.ts"
 import { agentArgs, Platform } from "./replicas/Platform.ts"
 import { Ailments } from "./tenants/Ailments.ts"
 import { Breakdowns } from "./tenants/Breakdowns.ts"
+import { liveThroughHistory } from "./tenants/history.ts"
 import { Owner } from "./tenants/Owner.ts"
+import { Ports } from "./tenants/Ports.ts"
+import { StatusWatch } from "./tenants/StatusWatch.ts"
 import { Tenants } from "./tenants/Tenants.ts"
 
 /** The workload. */
@@ -13,6 +17,7 @@ export const tenants: Workload<typeof Api> = {
   setUp: (world) => {
     const { random } = world
     const hosts = ["a", "b", "c", "d"].map((name) => world.addHost(name))
+    drawZones(world, hosts)
     const settings = {
       joinsAs: random.pick(["learner", "voter"] as const),
       hasFlags: false,
@@ -28,7 +33,9 @@ export const tenants: Workload<typeof Api> = {
     const all = new Tenants(platform)
     const owner = new Owner(world, all)
     const breakdowns = new Breakdowns(world, platform)
-    const ailments = new Ailments(world, platform)
+    const ports = new Ports(platform)
+    const ailments = new Ailments(world, platform, ports)
+    const status = new StatusWatch(platform, ports, owner.wanted)
     void Promise.all([owner.work(), owner.beClients(), owner.watchMachines()])
     return {
       hosts,
@@ -47,8 +54,10 @@ export const tenants: Workload<typeof Api> = {
       missing: () => (world.isStormy && platform.agents.length > 0 ? undefined : owner.missing()),
       whenRecovered: async () => {
         await owner.keepAGroup()
+        void status.watch()
+        if (hasHistory(world)) return liveThroughHistory({ world, hosts, platform, owner, status })
         const groups = [...platform.groups.values()].filter(({ replicas }) => replicas.length > 0)
-        await (random.chance(0.4) ? breakdowns : ailments).strike(groups)
+        return (random.chance(0.4) ? breakdowns : ailments).strike(groups)
       },
       violations: () => []
     }

@@ -3,16 +3,17 @@ import { createHash } from "node:crypto"
 
 import type * as Api from "../entries/voter.ts"
 import { checkLeaders, missingLeader } from "../promises/leader.ts"
+import { findWeaknesses } from "../promises/okStatus.ts"
 import { VoteHistory } from "../promises/votes.ts"
 import type { Workload } from "../Workload.ts"
 import type { Host } from "../world/Host.ts"
 import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"
 import { watchLeaders } from "./agents/watchLeaders.ts"
+import { configFile, drawZones, eraseState, hasHistory, readMachines } from "./machines.ts"
 
 const leaseMillis = 2000
 const recoveryMillis = 60_000
-const configFile = "/etc/coterie.json"
 
 /** The workload. */
 export const votes: Workload<typeof Api> = {
@@ -29,7 +30,7 @@ export const votes: Workload<typeof Api> = {
       return agent !== undefined && history.append(note, () => agent.append[note](entry))
     }
     const missing = (sinceMillis: number) =>
-      history.missing() ?? missingLeader(leaders.events, sinceMillis, 0)
+      weaknessOf(world, voters) ?? missingLeader(leaders.events, sinceMillis, 0)
     void repeat(world, 50, () => history.poll())
     void repeat(
       world,
@@ -72,10 +73,18 @@ export const votes: Workload<typeof Api> = {
   }
 }
 
+/** There is always a spare, so the voters must become as sound as an ok status promises. */
+const weaknessOf = (world: World, founders: ReadonlyArray<string>): string | undefined => {
+  const facts = readMachines(world, founders)
+  if (facts.agents.listed > founders.length) return "there is a surplus voter"
+  return findWeaknesses({ ...facts, groups: [] })[0]
+}
+
 const addMachines = (world: World) => {
   const { random } = world
   const names = ["a", "b", "c", "d", "e", "f", "g"].slice(0, random.chance(0.05) ? 7 : random.pick([4, 4, 5]))
   const hosts = names.map((name) => world.addHost(name))
+  drawZones(world, hosts)
   const voters = names.slice(0, names.length === 7 ? 5 : 3)
   const settings = {
     voters,
@@ -94,7 +103,7 @@ const configOf = (
   { mode, replaceAfter, voters }: { mode: string; replaceAfter: number; voters: ReadonlyArray<string> }
 ) => ({
   cluster: "app",
-  node: { id: host.name, stateFolder: "/state" },
+  node: { id: host.name, stateFolder: "/state", zone: host.zone },
   peer: { listen: `${host.address}:7481` },
   membership: {
     mode,
@@ -133,6 +142,17 @@ const strikeVoter = (world: World, history: VoteHistory): void => {
   timeline.after(millis, () => (host.disk.isFull = false))
 }
 
+/** It may be back before its forgotten grant has expired, while one more machine is cut off. */
+const reinstall = (world: World, host: Host): string => {
+  const { network, random } = world
+  const cutOff = random.pick(world.hosts)
+  host.losePower(random.pick([1, 1, 5000]))
+  for (const process of world.alive) if (process.host === host) process.end("SIGKILL")
+  eraseState(host, true)
+  network.cut((from, to) => from === cutOff || to === cutOff, random.between(0, 3 * leaseMillis))
+  return `the reinstall of ${host.name}`
+}
+
 /** Uses up all spares. The former voters then return together, and at first reach only each other. */
 const loseVoters = async (
   world: World,
@@ -150,6 +170,10 @@ const loseVoters = async (
   }
   const lost = new Set<Host>()
   await recoverFrom("the last fault")
+  const reinstallOne = async () => {
+    if (hasHistory(world)) await recoverFrom(reinstall(world, anyVoter(world, history)))
+  }
+  await reinstallOne()
   while (lost.size < spares) {
     const host = anyVoter(world, history)
     lost.add(host)
@@ -160,6 +184,7 @@ const loseVoters = async (
     }
     await recoverFrom(`the ${host.isOn ? "full disk" : "death"} of ${host.name}`)
   }
+  await reinstallOne()
   network.cut((from, to) => lost.has(from) !== lost.has(to), 2.5 * leaseMillis)
   for (const host of lost) [host.isOn, host.disk.isFull] = [true, false]
   await timeline.sleep(3.5 * leaseMillis)

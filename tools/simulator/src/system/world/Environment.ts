@@ -11,6 +11,7 @@ import { Timeline } from "./Timeline.ts"
 /** The part of a `World` that its processes know. */
 export class Environment {
   readonly timeline = new Timeline()
+  readonly seed: number
   readonly random: Random
   readonly network: Network
   readonly hosts: Array<Host> = []
@@ -28,6 +29,7 @@ export class Environment {
   readonly #trace: ((line: string) => void) | undefined
 
   constructor(seed: number, trace?: (line: string) => void) {
+    this.seed = seed
     this.random = makeRandom(seed)
     this.network = new Network(this.timeline, this.random)
     this.#trace = trace

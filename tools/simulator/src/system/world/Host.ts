@@ -14,6 +14,7 @@ export class Host {
   readonly name: string
   readonly address: string
   readonly disk = new Disk()
+  zone: string | undefined
   /** Milliseconds on this machine in one true millisecond. */
   readonly clockRate: number
   /** How far the time of day is ahead, in ms. */

@@ -2,7 +2,7 @@
 import { globSync } from "node:fs"
 import { setTimeout as pause } from "node:timers/promises"
 
-import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
+import { type PollTimeout, pollUntil } from "@coterie/tools-engines"
 
 import type { Timeline } from "../../harness/Timeline.ts"
 import { type GroupHistory, nodeOf, type Outage } from "../core/brokenPromises.ts"
@@ -63,6 +63,8 @@ export class Fleet {
   readonly backups: Array<BackupReading> = []
   readonly noises: Array<Noise> = []
   readonly usages: Array<Usage> = []
+  /** How often the status was ok, and the machines kept its promises. */
+  trueStatuses: number = 0
   /** The groups for whose endpoints a client keeps asking each agent. */
   readonly watched: Set<string> = new Set()
   readonly #directions: Array<Direction> = []
@@ -138,6 +140,11 @@ export class Fleet {
       await Promise.any(voters.map(({ url }) => this.engine.confirm(url)))
     }
     return undefined
+  }
+
+  /** Whether the replica at this URL still has its files. */
+  hasData(url: string): boolean {
+    return globSync(`${this.seen.get(url)?.home}/${this.engine.vitalFile}`).length > 0
   }
 
   /** The machine with this id, or the one that holds the replica with this name. */
@@ -288,7 +295,8 @@ export class Fleet {
       healings,
       backups,
       noises,
-      usages
+      usages,
+      trueStatuses: this.trueStatuses
     }
   }
 
@@ -378,9 +386,7 @@ export class Fleet {
     for (const { name, tenant } of this.groups.values())
       tenant.observe(
         [...this.seen.values()].filter(({ group }) => group === name),
-        ({ name, url }) =>
-          !this.machineOf(name).hasLostData &&
-          globSync(`${this.seen.get(url)?.home}/${this.engine.vitalFile}`).length > 0
+        ({ name, url }) => !this.machineOf(name).hasLostData && this.hasData(url)
       )
   }
 }

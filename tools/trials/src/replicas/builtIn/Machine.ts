@@ -190,6 +190,15 @@ export class Machine {
     await this.crashAgent()
   }
 
+  /** Empties its disks while it is off. It gets other ports, because the trial tells replicas apart by their URLs. */
+  reinstall(): void {
+    const paths = [this.pathOf("state"), this.pathOf("backups"), join(this.dataDisk.path, "{*,.*}")]
+    for (const path of fs.globSync(paths)) fs.rmSync(path, { recursive: true })
+    const file = join(this.etc, "coterie.yaml")
+    const text = fs.readFileSync(file, "utf8")
+    fs.writeFileSync(file, text.replace('"membership": {', '$& "join": true,').replace("20000-", "25000-"))
+  }
+
   /** Runs a command of `coterie` here. */
   coterie(line: string, timeoutMs?: number): Promise<Outcome> {
     return this.#run([...this.#coterie, ...line.split(" ")], timeoutMs)

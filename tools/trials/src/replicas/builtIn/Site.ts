@@ -1,10 +1,11 @@
 /** The certificates, credentials and configuration of one seed, and clients that hold them. */
 import { execFileSync } from "node:child_process"
 import { randomBytes } from "node:crypto"
+import { once } from "node:events"
 import fs from "node:fs"
 import { Agent } from "node:https"
 import { join } from "node:path"
-import { createSecureContext } from "node:tls"
+import { connect, createSecureContext, type PeerCertificate } from "node:tls"
 
 import { keptConnections } from "../../harness/keptConnections.ts"
 import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
@@ -95,6 +96,23 @@ export class Site {
     return enginesThrough[this.#engine](this.askEngine)
   }
 
+  /** In a history, the machines go to three zones in turn. */
+  zoneOf({ id }: Pick<Machine, "id">): string | undefined {
+    return this.#plan.isHistory === true ? `z${Number(id.slice(1)) % 3}` : undefined
+  }
+
+  /** The one that a new connection gets. */
+  async certificateAt(url: string): Promise<PeerCertificate> {
+    const [{ hostname: host, port }, { secureContext }] = [new URL(url), this.#connections.options]
+    const socket = connect({ host, port: Number(port), secureContext })
+    try {
+      await once(socket, "secureConnect", { signal: AbortSignal.timeout(5000) })
+      return socket.getPeerCertificate()
+    } finally {
+      socket.destroy()
+    }
+  }
+
   /** Writes the machine's /etc/coterie. `voters` are those that the agents have now. */
   install({ etc, id }: Machine, voters: ReadonlyArray<string>): void {
     fs.cpSync(this.#shared, etc, { recursive: true })
@@ -103,7 +121,7 @@ export class Site {
     const [mode, scheme] = this.#plan.hasThreeMachines === true ? ["heartbeat", "http://"] : ["swim", ""]
     const config = {
       cluster: "trial",
-      node: { id, stateFolder: "/var/lib/coterie/state" },
+      node: { id, zone: this.zoneOf({ id }), stateFolder: "/var/lib/coterie/state" },
       api: { ops: `${addressOf(id)}:7480`, tls: { cert, key }, tokens_file: "tokens" },
       peer: { listen: `${addressOf(id)}:7481` },
       membership: {

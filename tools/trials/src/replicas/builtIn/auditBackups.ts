@@ -14,7 +14,7 @@ const preparationMs = 5000
 
 /** The client's values that appear in a piece of a database's file. */
 export const valuesIn = (bytes: Buffer): ReadonlyArray<string> =>
-  bytes.toString("latin1").match(/t\d+\/\d+/g) ?? []
+  bytes.toString("latin1").match(/t\d+\+*\/\d+/g) ?? []
 
 /** Each rejects if the engine's own check of the pages fails. */
 const readers: Record<Plan["engine"], (file: string) => Promise<ReadonlyArray<string>>> = {
@@ -44,6 +44,20 @@ const filesOf = ({ machines }: Fleet, group: string): ReadonlyArray<string> =>
     .globSync(machines.map((machine) => machine.pathOf(`backups/${group}_*.db`)))
     .toSorted((one, other) => takenAt(one) - takenAt(other))
 
+/** Throws if there is none. */
+export const newestBackup = (fleet: Fleet, group: string): string => {
+  const newest = filesOf(fleet, group).at(-1)
+  if (newest === undefined) throw new Error(`${group} has no backup`)
+  return newest
+}
+
+/** Whether the engine's own check passes the newest backup. */
+export const hasSoundBackup = (fleet: Fleet, { engine }: Plan, group: string): Promise<boolean> =>
+  readers[engine](newestBackup(fleet, group)).then(
+    () => true,
+    () => false
+  )
+
 const read = async ({ backups }: Fleet, { engine }: Plan, file: string, expected: ReadonlyArray<string>) => {
   const name = basename(file)
   try {
@@ -68,9 +82,7 @@ export const auditBackups = async (fleet: Fleet, plan: Plan): Promise<void> => {
   for (const { name, tenant } of fleet.groups.values()) {
     const expected = tenant.acknowledged()
     await fleet.command(`group backup ${name}`, 0)
-    const newest = filesOf(fleet, name).at(-1)
-    if (newest === undefined) throw new Error(`${name} has no backup`)
-    await read(fleet, plan, newest, expected)
+    await read(fleet, plan, newestBackup(fleet, name), expected)
   }
   await readBackups(fleet, plan)
 }

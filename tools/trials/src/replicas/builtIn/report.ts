@@ -24,6 +24,7 @@ const measurements = ({
   largeMoves,
   noises,
   restarts,
+  trueStatuses,
   usages
 }: History): ReadonlyArray<string> => [
   ...healings.map(describeHealing),
@@ -31,6 +32,7 @@ const measurements = ({
     ({ deleted, marks, story }) => `${story}: ${marks.length} marks, ${deleted.length} replicas deleted`
   ),
   ...(backups.length === 0 ? [] : [`${backups.length} backups were read`]),
+  ...(trueStatuses === 0 ? [] : [`the status was ok and true in ${trueStatuses} audits`]),
   ...restarts.map(
     ({ after, before, failures, writes }) =>
       `all agents restarted: ${before.filter((one) => after.includes(one)).length} of ${before.length} replicas ran on, and ${failures.length} of ${writes + failures.length} writes failed`

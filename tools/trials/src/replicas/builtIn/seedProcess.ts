@@ -6,6 +6,7 @@ import { Timeline } from "../../harness/Timeline.ts"
 import { suffer } from "./accidents.ts"
 import { ail } from "./ailments.ts"
 import { auditBackups, readBackups } from "./auditBackups.ts"
+import { auditStatus } from "./auditStatus.ts"
 import type { History } from "./core/judge.ts"
 import { isAccident, isAilment, isUnattended } from "./core/planSteps.ts"
 import { fillAllDisks, makeNoise } from "./falseAlarms.ts"
@@ -31,7 +32,10 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     else await steps[kind](fleet, step, plan)
     await fleet.settle()
     await fleet.audit()
-    if (isUnattended(plan)) await auditBackups(fleet, plan)
+    if (!isUnattended(plan)) continue
+    await auditBackups(fleet, plan)
+    // Four voters cannot do without each of three zones.
+    await auditStatus(fleet, plan, plan.isHistory === true && kind !== "death" && kind !== "grow")
   }
 }
 

@@ -3,9 +3,9 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { longestGap } from "../../harness/latencies.ts"
 import { nodeOf } from "../core/brokenPromises.ts"
-import { agentVoters } from "../core/planSeed.ts"
-import type { Plan, Step, stepKinds } from "./core/planSteps.ts"
+import type { HistoryKind, Plan, Step, stepKinds } from "./core/planSteps.ts"
 import { type Fleet, type Group, itemOf } from "./Fleet.ts"
+import { historySteps } from "./history.ts"
 import type { Machine } from "./Machine.ts"
 
 type Run = (fleet: Fleet, step: Step, plan: Plan) => Promise<void>
@@ -100,7 +100,8 @@ const recover: Run = async (fleet, step) => {
     }))
   )
   // The agents keep their own majority.
-  const possible = ways.filter(({ lost }) => lost.filter(({ id }) => agentVoters.includes(id)).length < 2)
+  const electors = await fleet.currentVoters()
+  const possible = ways.filter(({ lost }) => lost.filter(({ id }) => electors.includes(id)).length < 2)
   const { group, lost, survivor } = itemOf(possible, step.choice)
   const id = await idOf(fleet, group)
   group.tenant.avoid(survivor.name)
@@ -204,7 +205,8 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
 }
 
 /** By kind. */
-export const steps: Record<(typeof stepKinds)[number], Run> = {
+export const steps: Record<(typeof stepKinds)[number] | HistoryKind, Run> = {
+  ...historySteps,
   create,
   grow,
   shrink,

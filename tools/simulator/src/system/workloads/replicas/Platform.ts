@@ -6,13 +6,13 @@ import { type Order, ReplicaRules } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
+import { configFile } from "../machines.ts"
 import { Addresses } from "./Addresses.ts"
 import type { Replica } from "./Cluster.ts"
 import { groupFlags } from "./commands.ts"
 import { type Founder, Group, type Site } from "./Group.ts"
 
 const tickMillis = 250
-const configFile = "/etc/coterie.json"
 
 /** How late an order may arrive. Long enough for a change of coordinator. */
 const lateMillisMax = 12_000
@@ -80,10 +80,10 @@ export class Platform {
   configure(hosts: ReadonlyArray<Host>, more: object): void {
     const keys = [createHash("sha256").update("simulator").digest("base64")]
     const peers = hosts.slice(0, 3).map(({ address, name }) => ({ id: name, address: `${address}:7481` }))
-    for (const { address, disk, name } of hosts) {
+    for (const { address, disk, name, zone } of hosts) {
       disk.create(configFile).text = JSON.stringify({
         cluster: "app",
-        node: { id: name, stateFolder: "/state" },
+        node: { id: name, stateFolder: "/state", zone },
         peer: { listen: `${address}:7481` },
         membership: { mode: "swim", keys, peers },
         backend: { kind: "simulated" },

@@ -13,7 +13,7 @@ import type { Group } from "../replicas/Group.ts"
 import { ask } from "../replicas/OnCall.ts"
 import type { Platform } from "../replicas/Platform.ts"
 import { untilHealed } from "./Breakdowns.ts"
-import { Ports } from "./Ports.ts"
+import type { Ports } from "./Ports.ts"
 
 const kinds = [
   "corruptFile",
@@ -54,10 +54,10 @@ export class Ailments {
   #victim: Replica | undefined
   #signs: ReadonlyArray<Sign> = []
 
-  constructor(world: World, platform: Platform) {
+  constructor(world: World, platform: Platform, ports: Ports) {
     this.#world = world
     this.#platform = platform
-    this.#ports = new Ports(platform)
+    this.#ports = ports
   }
 
   /** Call it while all groups are whole. */
@@ -208,8 +208,8 @@ export class Ailments {
         files.push(file)
         return file
       },
-      read: () => {
-        throw new Error("a restore is not simulated")
+      read: async function* (name) {
+        yield Buffer.from(name)
       },
       prune: async () => {}
     }

@@ -14,8 +14,8 @@ const outageMillis = 14_000
 
 /** Acts while the world is stormy, and then repeats her last wishes until they are confirmed. */
 export class Owner {
-  /** The names that should exist in the end, with 3 replicas each. */
-  readonly #kept = new Set<string>()
+  /** The names that should exist, with their numbers of replicas after the storm. */
+  readonly wanted = new Map<string, number>()
   #isDone = false
   /** A replica whose id ended while its machine was off. */
   #old: Replica | undefined
@@ -37,9 +37,11 @@ export class Owner {
     const goal = { living: [], open: hosts, foreign: new Set<never>() }
     for (const name of names) {
       const group = this.#tenants.platform.groups.get(name)
-      const isKept = this.#kept.has(name)
+      const isKept = this.wanted.has(name)
       if (isKept && group === undefined) return `${name} does not exist`
-      const left = group?.replicas.find((one) => !isKept || (one.isRunning && !group.rightful.memberOf(one)))
+      const left = group?.replicas
+        .filter(({ host }) => !this.#tenants.platform.rules.lost.has(host))
+        .find((one) => !isKept || (one.isRunning && !group.rightful.memberOf(one)))
       const problem = left
         ? `${left.name} of ${name} is left over`
         : isKept && group && unsettledGroup(group, 3, goal)
@@ -52,26 +54,27 @@ export class Owner {
     const world = this.#world
     const { random, timeline } = world
     const acts = [
-      (name: string) => this.#delete(name),
-      (name: string) => this.#recover(name),
-      (name: string) => this.#recover(name),
+      (name: string) => this.delete(name),
+      (name: string) => this.recover(name),
+      (name: string) => this.recover(name),
       (name: string) => this.#change("set", name, random.pick([3, 4]))
     ]
     for (await timeline.sleep(3000); world.isStormy; await timeline.sleep(random.between(200, 4000))) {
       const name = random.pick(names)
-      await (this.#kept.has(name) ? random.pick(acts)(name) : this.#create(name))
+      await (this.wanted.has(name) ? random.pick(acts)(name) : this.create(name))
     }
     await timeline.sleep(world.troubleUntilMillis - timeline.now)
     for (const name of names) while (!(await this.#settle(name))) await timeline.sleep(2000)
     while (this.#unsettled() !== undefined) await timeline.sleep(500)
-    if (this.#kept.size > 0 && random.chance(0.6)) await this.#bringBackOld(random.pick([...this.#kept]))
+    if (this.wanted.size > 0 && random.chance(0.6))
+      await this.#bringBackOld(random.pick([...this.wanted.keys()]))
     this.#isDone = true
   }
 
   /** Creates a group if none is left, and waits until it is whole. */
   async keepAGroup(): Promise<void> {
     const { timeline } = this.#world
-    while (this.#kept.size === 0 && !(await this.#create("t1"))) await timeline.sleep(2000)
+    while (this.wanted.size === 0 && !(await this.create("t1"))) await timeline.sleep(2000)
     while (this.#unsettled() !== undefined) await timeline.sleep(500)
   }
 
@@ -111,11 +114,11 @@ export class Owner {
     if (survivor === undefined || old === undefined) return
     const { host } = old
     if (world.random.chance(0.5)) {
-      if ((await this.#recover(name)) && !host.isOn && !survivor.isRunning) this.#old = old
+      if ((await this.recover(name)) && !host.isOn && !survivor.isRunning) this.#old = old
       return world.timeline.sleep(world.troubleUntilMillis + 3000 - world.timeline.now)
     }
     const remove = async () => {
-      while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+      while (!(await this.delete(name)) || old.exists) await world.timeline.sleep(2000)
     }
     const paths = [ledgerOf(host), ledgerOf(host).replace("replicas", "ended-groups")]
     const image = paths.map((path) => [path, host.disk.files.get(path)?.text] as const)
@@ -132,20 +135,20 @@ export class Owner {
   }
 
   async #settle(name: string): Promise<boolean> {
-    if (!this.#kept.has(name)) return this.#delete(name)
+    if (!this.wanted.has(name)) return this.delete(name)
     // An earlier attempt may have had any number of replicas.
     await this.#change("set", name, 3)
-    return this.#create(name)
+    return this.create(name)
   }
 
-  async #create(name: string): Promise<boolean> {
+  async create(name: string): Promise<boolean> {
     const isConfirmed = await this.#change("create", name, 3)
-    if (isConfirmed) this.#kept.add(name)
+    if (isConfirmed) this.wanted.set(name, 3)
     return isConfirmed
   }
 
-  async #delete(name: string): Promise<boolean> {
-    this.#kept.delete(name)
+  async delete(name: string): Promise<boolean> {
+    this.wanted.delete(name)
     const count = this.#tenants.giveUp(name)
     // A command that is held up deletes whichever id the name has when it arrives.
     this.#tenants.deleting.add(name)
@@ -162,7 +165,7 @@ export class Owner {
   }
 
   /** One voter's machine dies, and the other voters but one hang. They all return, sometimes during the copy. She then repeats her command. */
-  async #recover(name: string): Promise<boolean> {
+  async recover(name: string): Promise<boolean> {
     const { platform } = this.#tenants
     const { hosts, isStormy, random, timeline } = this.#world
     const [survivor, dead, ...hung] = platform.groups.get(name)?.rightful.voters ?? []
@@ -183,6 +186,38 @@ export class Owner {
       if (await recover()) return recover().then(() => true)
     }
     return false
+  }
+
+  async resize(name: string, replicas: number): Promise<boolean> {
+    const isConfirmed = await this.#change("set", name, replicas)
+    if (isConfirmed) this.wanted.set(name, replicas)
+    return isConfirmed
+  }
+
+  restore(group: string): Promise<boolean> {
+    const from = { _tag: "Listed", name: `${group}.db` }
+    return this.#send(`${group} (restore)`, ({ order }, { host }) =>
+      order("replicas.restore", {
+        group,
+        id: this.#tenants.idOf(group),
+        from,
+        node: host.name,
+        again: true,
+        by: "owner"
+      })
+    )
+  }
+
+  replace(node: string, spare: string): Promise<boolean> {
+    const request = {
+      _tag: "begin",
+      node,
+      by: "owner",
+      request: { replacement: { name: spare }, isDead: true }
+    }
+    return this.#send(`${node} (replace with ${spare})`, ({ order }) =>
+      order("decommission.request", request)
+    )
   }
 
   #change(verb: "create" | "set", name: string, replicas: number): Promise<boolean> {

@@ -12,7 +12,7 @@ import type { Platform } from "../replicas/Platform.ts"
 
 type Named = Pick<Replica, "group" | "name">
 
-/** What a recovery has built. */
+/** What a recovery or restore has built. A restored replica is its own source. */
 interface Copy {
   readonly cluster: Cluster
   readonly source: Replica
@@ -103,6 +103,12 @@ export class Tenants {
 
   #release(replica: Replica): void {
     if (this.#awaitingStart.delete(replica)) replica.opensAtMillis = 0
+  }
+
+  /** The id under which the group serves. */
+  idOf(name: string): string {
+    const [voter] = this.platform.groups.get(name)?.rightful.voters ?? []
+    return (voter && this.#specs.get(voter)?.id) ?? ""
   }
 
   /** The operator is about to delete the name. Returns how many ids it has had. */
@@ -214,8 +220,8 @@ export class Tenants {
     const { cluster, position = 0 } = survivor ?? {}
     const command = foundingCommand(group, replica, [replica])
     Object.assign(replica, { isRunning: true, copyMillis: 0, cluster, position, command })
-    const founded = group.found([replica], survivor === undefined ? "platform" : "hand")
-    if (survivor !== undefined) this.#copies.set(id, { cluster: founded, source: survivor })
+    const founded = group.found([replica], source._tag === "empty" ? "platform" : "hand")
+    if (source._tag !== "empty") this.#copies.set(id, { cluster: founded, source: survivor ?? replica })
     else if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
   }
 }

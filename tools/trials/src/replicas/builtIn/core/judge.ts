@@ -93,6 +93,7 @@ export interface History extends MovesHistory {
   readonly backups: ReadonlyArray<BackupReading>
   readonly noises: ReadonlyArray<Noise>
   readonly usages: ReadonlyArray<Usage>
+  readonly trueStatuses: number
 }
 
 /** An agent knows of an ending once it has confirmed the command, or has answered without the old id. */

@@ -42,9 +42,16 @@ export const ailmentKinds: ReadonlyArray<AilmentKind> = ailmentSeries.flat()
 /** What looks like damage to one replica, but is not. `falseAlarms.ts` describes each. */
 export const falseAlarmKinds = ["noise", "allDisksFull"] as const
 
+/** Only a history has these. `history.ts` describes each. */
+export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace"] as const
+
+/** One of them. */
+export type HistoryKind = (typeof historyKinds)[number]
+
 /** What the operator does, or what happens without one. */
 export type StepKind =
   | (typeof stepKinds)[number]
+  | HistoryKind
   | AccidentKind
   | AilmentKind
   | (typeof falseAlarmKinds)[number]
@@ -52,8 +59,8 @@ export type StepKind =
 export const isAilment = (kind: StepKind): kind is AilmentKind => ailmentKinds.some((one) => one === kind)
 
 /** Its machines have disks that can fail, and take backups. */
-export const isUnattended = ({ steps }: Plan): boolean =>
-  steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
+export const isUnattended = ({ isHistory = false, steps }: Plan): boolean =>
+  isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
 /** No command belongs to such a step. */
 export const isAccident = (kind: StepKind): kind is AccidentKind =>
@@ -90,6 +97,8 @@ export interface Plan {
   readonly minutes?: number | undefined
   /** Instead of five. As after `coterie init`, one disk holds a machine's state, replicas and backups. No spare is set up. */
   readonly hasThreeMachines?: boolean | undefined
+  /** The machines are in three zones, and the status must be ok again after the operator's work. */
+  readonly isHistory?: boolean | undefined
   /** How long the step `noise` lasts. */
   readonly noiseMinutes?: number | undefined
 }
@@ -97,7 +106,7 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<
   Plan,
-  "groups" | "hasThreeMachines" | "megabytes" | "minutes" | "noiseMinutes"
+  "groups" | "hasThreeMachines" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has ailments and accidents instead. */
@@ -109,10 +118,30 @@ const undisturbed: ReadonlySet<StepKind> = new Set([
   "restartAgents",
   "move",
   "defragment",
+  ...historyKinds,
   ...machineAccidents,
   ...ailmentKinds,
   ...falseAlarmKinds
 ])
+
+/** The steps within a block keep their order. */
+type Blocks = ReadonlyArray<ReadonlyArray<StepKind>>
+
+const shuffle = (blocks: Blocks, draw: ReturnType<typeof drawFrom>): ReadonlyArray<StepKind> =>
+  blocks
+    .map((kinds) => ({ kinds, place: draw.next() }))
+    .toSorted((one, other) => one.place - other.place)
+    .flatMap(({ kinds }) => kinds)
+
+/** A history ends with the failure that an ok status has promised to survive. */
+const planHistory = (seed: number): ReadonlyArray<StepKind> => [
+  ...shuffle(
+    [["zoneOutage"], ["reinstall"], ["restore"], ["recover"], ["grow", "shrink"], ["delete"]],
+    drawFrom(~seed)
+  ),
+  "replace",
+  "death"
+]
 
 /** The kinds of fault take turns. */
 export const planSteps = (
@@ -125,13 +154,10 @@ export const planSteps = (
   const ailments =
     hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
   const series = minutes === undefined ? accidentSeries[seed % accidentSeries.length] : machineAccidents
-  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> = hasAccidents
+  const blocks: Blocks = hasAccidents
     ? (series ?? []).map((kind) => [kind])
     : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]
-  const shuffled = blocks
-    .map((kinds) => ({ kinds, place: draw.next() }))
-    .toSorted((one, other) => one.place - other.place)
-    .flatMap(({ kinds }) => kinds)
+  const shuffled = shuffle(blocks, draw)
   const faultOf = (index: number): Fault => {
     const kind = faultKinds[(seed + index) % faultKinds.length] ?? "crash"
     const forMs = kind === "cut" ? 2000 + draw.below(10_000) : draw.below(2000)
@@ -143,6 +169,7 @@ export const planSteps = (
     ...(!undisturbed.has(kind) && { fault: faultOf(index) })
   })
   // Most accidents need a spare machine.
-  const kinds = steps ?? (hasThreeMachines ? ailments : [...ailments, ...shuffled])
+  const usual = hasThreeMachines ? ailments : [...ailments, ...shuffled]
+  const kinds = steps ?? (size.isHistory === true ? planHistory(seed) : usual)
   return { engine, seed, ...size, steps: kinds.map(stepOf) }
 }

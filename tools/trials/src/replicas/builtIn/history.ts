@@ -1,0 +1,80 @@
+/** The steps that only a history has. The operator follows the guides, and the status must be ok afterwards. */
+import { basename } from "node:path"
+
+import { lackOfVotes } from "./accidents.ts"
+import { newestBackup } from "./auditBackups.ts"
+import type { HistoryKind, Plan, Step } from "./core/planSteps.ts"
+import { type Fleet, itemOf } from "./Fleet.ts"
+import { Machine } from "./Machine.ts"
+
+type Run = (fleet: Fleet, step: Step, plan: Plan) => Promise<void>
+
+const anyVoter = async (fleet: Fleet, { choice }: Step): Promise<Machine> =>
+  fleet.machineOf(itemOf(await fleet.currentVoters(), choice))
+
+/** It lasts until the zone's vote and replicas have moved to the other zones. */
+const zoneOutage: Run = async (fleet, step) => {
+  const zone = fleet.site.zoneOf(await anyVoter(fleet, step))
+  const lost = fleet.machines.filter((machine) => fleet.site.zoneOf(machine) === zone)
+  await Promise.all(lost.map((machine) => fleet.powerOff(machine)))
+  await fleet.until(
+    `zone ${zone} was not replaced`,
+    async () => (await fleet.lackOfVoters()) ?? lackOfVotes(fleet)
+  )
+  await Promise.all(lost.map((machine) => fleet.start(machine)))
+}
+
+const loseData = async (fleet: Fleet, machine: Machine): Promise<void> => {
+  for (const { group, name } of fleet.seen.values())
+    if (fleet.machineOf(name) === machine) fleet.groups.get(group)?.tenant.lose(name)
+  await fleet.powerOff(machine)
+}
+
+const reinstall: Run = async (fleet, step) => {
+  const machine = await anyVoter(fleet, step)
+  await loseData(fleet, machine)
+  machine.reinstall()
+  await fleet.start(machine)
+}
+
+/** A spare of the same zone takes over. */
+const replace: Run = async (fleet, { choice }) => {
+  const [voters, { machines, site }] = [await fleet.currentVoters(), fleet]
+  const spare = itemOf(
+    machines.filter(({ id }) => !voters.includes(id)),
+    choice
+  )
+  const dead = itemOf(
+    machines.filter((one) => one !== spare && site.zoneOf(one) === site.zoneOf(spare)),
+    0
+  )
+  await loseData(fleet, dead)
+  await fleet.retire(dead)
+  await fleet.command(`replace ${dead.id} --with ${spare.id} --dead`, choice)
+}
+
+/** The client rests meanwhile, so the restored group must have all of its writes. */
+const restore: Run = async (fleet, { choice }) => {
+  const { name, tenant } = itemOf([...fleet.groups.values()], choice)
+  const [old, outage] = [tenant.voters, fleet.machines.map((machine) => fleet.beginOutage(machine))]
+  tenant.isResting = true
+  await fleet.command(`group backup ${name}`, choice)
+  const at = await fleet.command(
+    `group restore ${name} ${basename(newestBackup(fleet, name))} --again --yes`,
+    choice
+  )
+  const voters = await fleet.eventually(`${name} has no endpoint`, () => fleet.replicasOf(name, at))
+  tenant.beginAgain(voters, tenant.acknowledged())
+  tenant.isResting = false
+  for (const one of outage) one.toMs = fleet.timeline.now()
+  await fleet.settle()
+  for (const replica of fleet.seen.values()) tenant.discard(replica.name)
+  await fleet.command(`group discard ${name} --old --yes`, choice)
+  await fleet.until(
+    "an old replica was not discarded",
+    async () => old.find(({ url }) => fleet.hasData(url))?.name
+  )
+}
+
+/** By kind. */
+export const historySteps: Record<HistoryKind, Run> = { zoneOutage, reinstall, replace, restore }
