@@ -24,16 +24,17 @@ const zoneOutage: Run = async (fleet, step) => {
   await Promise.all(lost.map((machine) => fleet.start(machine)))
 }
 
-const loseData = async (fleet: Fleet, machine: Machine): Promise<void> => {
+/** The judge must not blame Coterie for these deletions. */
+const writeOff = (fleet: Fleet, machine: Machine): void => {
   for (const { group, name } of fleet.seen.values())
     if (fleet.machineOf(name) === machine) fleet.groups.get(group)?.tenant.lose(name)
-  await fleet.powerOff(machine)
 }
 
 const reinstall: Run = async (fleet, step) => {
   const machine = await anyVoter(fleet, step)
-  await loseData(fleet, machine)
+  await fleet.powerOff(machine)
   machine.reinstall()
+  writeOff(fleet, machine)
   await fleet.start(machine)
 }
 
@@ -48,8 +49,8 @@ const replace: Run = async (fleet, { choice }) => {
     machines.filter((one) => one !== spare && site.zoneOf(one) === site.zoneOf(spare)),
     0
   )
-  await loseData(fleet, dead)
   await fleet.retire(dead)
+  writeOff(fleet, dead)
   await fleet.command(`replace ${dead.id} --with ${spare.id} --dead`, choice)
 }
 

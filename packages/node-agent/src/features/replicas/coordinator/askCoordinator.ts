@@ -115,7 +115,8 @@ const operations: Record<"discard" | "recover", typeof recoverGroup> = {
 const changes = new Set<object>([settleCall, clearMarkCall, createCall, resizeCall, deleteCall, restoreCall])
 
 /** A disaster that takes a group's quorum often takes that of the agents too, and the agents must recover first. */
-const advice = "coterie status says what to start, or whether to run coterie recover-quorum first"
+const advice =
+  "try again; if that lasts, coterie status says what to start, or whether to run coterie recover-quorum first"
 
 /** A status needs no advice, because its finding about the agents' election has the remedy. */
 const withAdvice = ({ detail }: NoLeader, call: object) =>

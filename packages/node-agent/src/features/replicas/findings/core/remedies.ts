@@ -13,7 +13,7 @@ export const keptReplicas = ({ identity, replicas, states, wanted }: GroupStatus
     const reason = reasonOf(states.get(name))
     if (reason === undefined || wanted === undefined) return []
     const isHarmless = !isRunning && isKept(states.get(name)) && identity !== undefined
-    return [{ name, why: describeReason(name, reason), isHarmless }]
+    return [{ name, why: describeReason(name, reason), isHarmless, isOld: reason._tag === "voided" }]
   })
 
 /** The node's id, unless the node has two replicas of the group. */

@@ -25,18 +25,26 @@ const doubtful = rule({
   }
 })
 
+const discardAdvice = (group: GroupStatus): string => {
+  const all = keptReplicas(group)
+  const list = `coterie why replicas ${group.group} lists the others`
+  if (all.length > 1 && all.every(({ isOld }) => isOld))
+    return `${list}; if you need none of them, run coterie group discard ${group.group} --old`
+  const line = discardLine(group, all.find(({ isHarmless }) => isHarmless)?.name ?? "")
+  return `if you no longer need it, run ${line}${all.length > 1 ? `; ${list}` : ""}`
+}
+
 const kept = rule({
   code: "replicas.kept",
   level: "note",
   detect: groupsThat((group) => keptReplicas(group).some(({ isHarmless }) => isHarmless)),
   summary: ({ first, named }) =>
     `a stopped replica of ${named} keeps its data (${first.group}: ${keptReplicas(first).find(({ isHarmless }) => isHarmless)?.why})`,
-  remedy: ({ first }) =>
-    `if you no longer need it, run ${discardLine(first, keptReplicas(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}${keptReplicas(first).length > 1 ? `; coterie why replicas ${first.group} lists the others` : ""}`,
+  remedy: ({ first }) => discardAdvice(first),
   page: {
     meaning:
       "A replica is no member, and may hold writes that the group lacks. It takes up disk space until you discard it.",
-    seen: "Nothing proves that this same group has removed the replica. A recovery leaves such replicas behind.",
+    seen: "Nothing proves that this same group has removed the replica. A recovery or restore leaves such replicas behind.",
     remedy: "Copy the data that you need, and run `coterie group discard`."
   }
 })
