@@ -261,6 +261,14 @@ describe.each([
   )
 })
 
+it.effect("says that a dead node keeps its shards, if the only target's load cannot be read", () =>
+  Effect.gen(function* () {
+    const shards = [...many(2, "a"), ...many(1, "b", { load: [Number.NaN] })]
+    const { sweep } = yield* loopOver({ nodes: nodesOf("b", "a"), shards })
+    assert.match((yield* sweep(2)).detail, /^no node can take the shards of dead.* shard 2 is NaN/)
+  })
+)
+
 describe("a huge shard moves only for a large gain", () => {
   for (const data of ["amounts", "size"])
     for (const others of ["b", "bcd"])

@@ -111,10 +111,13 @@ const waiting = nothingToMove("the sweep is waiting for the moves in progress")
 
 /** A cluster is not balanced while steps are running, or while there are obstacles. */
 const reasonToWait = (
-  { plan: { rest }, snapshot: { pending = [] } }: DecidedPlan,
+  { plan: { rest }, snapshot }: DecidedPlan,
   running: ReadonlyArray<Step>,
   obstacles: ReadonlyArray<string>
 ): SkipReason => {
+  const { pending = [] } = snapshot
+  if (rest?._tag === "noEligibleTarget" && obstacles.length > 0 && hasNodeToEmpty(snapshot))
+    return nothingToMove(["no node can take the shards of dead or drained nodes", ...obstacles].join("; "))
   if (rest !== undefined && rest._tag !== "balanced" && rest._tag !== "idle")
     return obstacles.length === 0
       ? rest
