@@ -105,7 +105,8 @@ export const auditStatus = async (fleet: Fleet, plan: Plan, mustBeOk: boolean): 
     if (warning !== undefined) {
       okSinceMs = timeline.now()
       if (mustBeOk) throw new Error(warning)
-      return void timeline.note(`the status warns: ${warning}`)
+      timeline.note(`the status warns: ${warning}`)
+      return undefined
     }
     const weakness = await findWeakness(fleet, plan)
     if (weakness === undefined) fleet.trueStatuses++

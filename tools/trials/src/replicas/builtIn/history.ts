@@ -5,7 +5,7 @@ import { lackOfVotes } from "./accidents.ts"
 import { newestBackup } from "./auditBackups.ts"
 import type { HistoryKind, Plan, Step } from "./core/planSteps.ts"
 import { type Fleet, itemOf } from "./Fleet.ts"
-import { Machine } from "./Machine.ts"
+import type { Machine } from "./Machine.ts"
 
 type Run = (fleet: Fleet, step: Step, plan: Plan) => Promise<void>
 

@@ -217,11 +217,12 @@ export class Tenants {
       world.timeline.after(random.between(0, 30), () => this.platform.powerOff(host, 3000))
     if (happens(this.platform.settings.badShare)) throw new Error("it has exited")
     world.log(process.name, `${group.name}: found ${replica.name} as ${id}, ${source._tag}`)
-    const { cluster, position = 0 } = survivor ?? {}
+    const origin = survivor ?? replica
+    const { cluster, position } = origin
     const command = foundingCommand(group, replica, [replica])
     Object.assign(replica, { isRunning: true, copyMillis: 0, cluster, position, command })
     const founded = group.found([replica], source._tag === "empty" ? "platform" : "hand")
-    if (source._tag !== "empty") this.#copies.set(id, { cluster: founded, source: survivor ?? replica })
+    if (source._tag !== "empty") this.#copies.set(id, { cluster: founded, source: origin })
     else if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
   }
 }
