@@ -94,6 +94,8 @@ const ofMachine = ({ certificates = [], diskUsed = 0, name }: MachineFacts): Rea
 /** A running agent that can write, with a reader of the files in its state directory. */
 export interface StateDirectory {
   readonly name: string
+  /** With `membership.join`, it has no vote until a stored list gives it one. */
+  readonly joins: boolean
   readonly read: (file: string) => string | undefined
 }
 
@@ -114,8 +116,8 @@ export const readAgentVoters = (
   const [newest] = stored
     .flatMap(({ list }) => list ?? [])
     .toSorted((one, other) => other.version - one.version)
-  const works = ({ name, read }: StateDirectory, index: number): boolean => {
-    if (newest === undefined) return founders.includes(name)
+  const works = ({ joins, name, read }: StateDirectory, index: number): boolean => {
+    if (newest === undefined) return founders.includes(name) && !joins
     const [{ folder, list } = {}, seat] = [stored[index], newest.voters.find(({ id }) => id === name)]
     // A founder that missed the first list is listed without its directory.
     const isKnown = seat?.folder === undefined ? read("founder") !== undefined : seat.folder === folder

@@ -30,6 +30,7 @@ export const readMachines = (
   const machines = hosts.filter((host) => !host.disk.isFull && alive.some((one) => one.host === host))
   const directories = machines.map(({ disk, name }) => ({
     name,
+    joins: disk.find(configFile).text.includes('"join":true'),
     read: (file: string) => disk.files.get(`/state/app/${name}/${file}`)?.text
   }))
   return { machines, agents: readAgentVoters(directories, founders) }

@@ -78,6 +78,7 @@ const readGroup = async (
 const findWeakness = async (fleet: Fleet, plan: Plan): Promise<string | undefined> => {
   const directories = fleet.machinesOn.map((machine) => ({
     name: machine.id,
+    joins: fs.readFileSync(join(machine.etc, "coterie.yaml"), "utf8").includes('"join": true'),
     read: (file: string) => {
       const path = machine.pathOf(`state/trial/${machine.id}/${file}`)
       return fs.existsSync(path) ? fs.readFileSync(path, "utf8") : undefined
