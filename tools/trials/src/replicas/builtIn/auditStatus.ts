@@ -1,4 +1,4 @@
-/** Holds a status that is ok against the machines' disks, ports and processes. */
+/** Checks an ok status against the machines' disks, ports and processes. */
 import { X509Certificate } from "node:crypto"
 import fs from "node:fs"
 import { join } from "node:path"

@@ -34,7 +34,7 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     await fleet.audit()
     if (!isUnattended(plan)) continue
     await auditBackups(fleet, plan)
-    // Four voters cannot do without each of three zones.
+    // A dead machine is rightly reported, and so are four voters in three zones.
     await auditStatus(fleet, plan, plan.isHistory === true && kind !== "death" && kind !== "grow")
   }
 }

@@ -1,4 +1,4 @@
-/** Holds the agents' status against the machines. */
+/** Checks the agents' status against the machines. */
 import { findWeaknesses, type GroupFacts, settleMillis, warningsIn } from "../../promises/okStatus.ts"
 import type { World } from "../../world/World.ts"
 import { readMachines } from "../machines.ts"
