@@ -7,11 +7,12 @@ const failedSetup = /^(EngineStartFailed:|Error: (listen|bind) EADDRINUSE|Error:
 
 const timeout = /^(TimeoutError:|Error: (not within|Test timed out))/
 
-/** These end-to-end files of the agent test its messages, options and packaging. None of them audits writes, leaders or owners. */
+/** These end-to-end files of the agent test its messages and options. None of them audits writes, leaders or owners. */
 const withoutAudits =
-  /\/node-agent\/test\/.*\/(apiAccess|breakdowns|check|commands|customEngine|executable|firstContact|idleConnections|nodeFleet|reload|sqlSettings|trouble|tutorial)(\.long)?\.e2e\./
+  /\/node-agent\/test\/.*\/(apiAccess|breakdowns|check|commands|customEngine|firstContact|idleConnections|nodeFleet|reload|sqlSettings|trouble|tutorial)(\.long)?\.e2e\./
 
 /** `error` has the form "name: message". */
 export const mayRunAgain = (file: string, error: string): boolean =>
   /\.(e2e|integration)\.test\.ts$/.test(file) &&
-  (failedSetup.test(error) || withoutAudits.test(file) || (file.includes("/test/ui/") && timeout.test(error)))
+  (failedSetup.test(error) ||
+    (timeout.test(error) && (file.includes("/test/ui/") || withoutAudits.test(file))))

@@ -76,6 +76,8 @@ it.each([
   ["e2e/a.e2e", "AssertionError: two leaders; the log says Error: listen EADDRINUSE", false],
   ["e2e/a.e2e", "Error: not within 40 s; last: no such key", false],
   ["e2e/tutorial.e2e", "Error: not within 40 s; last: Coterie itself was stalled", true],
+  ["e2e/tutorial.e2e", "AssertionError: it is ok to stop n2", false],
+  ["e2e/executable/executable.long.e2e", "Error: not within 40 s; last: the command still runs", false],
   ["ui/a.e2e", "TimeoutError: the page is stale", true],
   ["ui/a.e2e", "AssertionError: two owners", false]
 ])("%s runs again after %s: %s", (file, error, expected) =>
