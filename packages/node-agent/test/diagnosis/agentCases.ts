@@ -229,6 +229,7 @@ export const agentCases = [
     round({}, {}, { disk: { totalBytes: 100, freeBytes: 4 } }, { entries: new Map() }),
     "on a is more than 95 % full"
   ],
+  ["replicas.awaitsVote", round({}, {}, { awaitsVote: true }, { entries: new Map() }), "agent a is waiting"],
   ["replicas.weakAgentVoters", inZones(["a", "b"]), "the loss of one machine"],
   ["replicas.weakAgentVoters", inZones(["a", "b", "c"]), "the loss of zone x"],
   [

@@ -140,6 +140,16 @@ export const awaitsChange = (agents: KeptAgents): boolean =>
     isSpare: agents.isSpare()
   })
 
+/** Whether this agent should vote and cannot, as after a reinstall. */
+export const awaitsVote = (agents: KeptAgents): boolean => {
+  const [{ list, votes }, { part }] = [agents.current(), agents]
+  if (votes) return false
+  return (
+    Core.voterIds(list).includes(part.self) ||
+    (Core.wantsVote(part, agents.isAppointed()) && awaitsChange(agents))
+  )
+}
+
 /** Whether the stored list lacks the agent: it was replaced, or has yet to be added. With SWIM, the list need not name every agent. */
 export const isUnlisted = (agents: KeptAgents, agent: string = agents.part.self): boolean => {
   const { peers, version } = agents.current().list

@@ -49,8 +49,8 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Omit<Decided, "drops
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
   const { count } = whole.scheduled.moves
-  const draft =
-    count === 0 || (isUseful(task, whole) && startsWell(task, whole)) ? whole : draftStepwise(task)
+  const isGood = () => isUseful(task, whole) && !postponesRepairs(task, whole) && startsWell(task, whole)
+  const draft = count === 0 || isGood() ? whole : draftStepwise(task)
   const made = draft.scheduled.order.length
   // Only a move that is made, or is in progress, can make the other moves possible.
   const isStuck = count > 0 && made + unsettled.shards.size === 0
@@ -102,6 +102,16 @@ const causesIn =
 const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
   isProgress(before, scheduled, imbalance) ||
   (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
+
+/** Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room that an earlier plan made for them. */
+const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean => {
+  const needsHome = (from: number): boolean => before.closing[from] !== 0
+  return (
+    unsettled.shards.size === 0 &&
+    moves.from.subarray(0, moves.count).some(needsHome) &&
+    !order.some((index) => needsHome(moves.from[index]!))
+  )
+}
 
 /** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
 const startsWell = (

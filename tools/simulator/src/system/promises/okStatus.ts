@@ -44,7 +44,7 @@ const diskUsedMax = 0.95
 const daysLeftMin = 7
 
 /** The notes that withdraw a promise. Others, such as the one about kept replicas, excuse nothing. */
-const warnings = /^replicas\.(weakAgentVoters|crowdedZone|backupUnchecked|outdated)$/
+const warnings = /^replicas\.(awaitsVote|weakAgentVoters|crowdedZone|backupUnchecked|outdated)$/
 
 /** The findings that keep a status from being ok without a warning. */
 export const warningsIn = <F extends Readonly<Record<"code" | "level", string>>>(

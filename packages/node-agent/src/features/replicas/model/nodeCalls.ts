@@ -100,6 +100,8 @@ const ReportReply = Schema.Struct({
   /** The node's time, which turns the times in `backups` into ages. */
   clock: Schema.optional(Schema.Finite),
   mode: Text,
+  /** Its agent should have a vote in the agents' election, and has none yet. */
+  awaitsVote: Flag,
   storage: Schema.optional(Schema.Array(StorageReport)),
   outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
   /** The profiles that its host can run, and the groups whose first replica it is building. */

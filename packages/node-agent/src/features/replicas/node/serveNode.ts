@@ -1,6 +1,8 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
 import { Clock, Duration, Effect, Struct } from "effect"
 
+import { awaitsVote } from "../../../runtime/agents/keepList.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
@@ -39,6 +41,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
   const mayAct = Effect.asVoid((yield* Overrides).required)
   const [isTrusted, config] = [yield* Effect.isSuccess(mayAct), yield* CurrentConfig]
+  const { agents } = yield* PeerNetwork
   const local = yield* watchLocalReplicas(node, isTrusted)
   if (!isTrusted) node.host.allowStarts(() => true)
   const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
@@ -67,7 +70,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     }
     if (!node.host.canFound) return own
     const profiles = local.symptoms.disk().isHung ? undefined : yield* profilesOf(node)
-    return { ...own, founding: founding(), ...(profiles && { profiles }) }
+    return { ...own, awaitsVote: awaitsVote(agents), founding: founding(), ...(profiles && { profiles }) }
   })
   return {
     ...Struct.pick(local, ["isQuarantinedNow", "observed", "reportBackups", "symptoms"]),

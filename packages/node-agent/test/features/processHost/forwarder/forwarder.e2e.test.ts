@@ -10,7 +10,7 @@ import { buffer } from "node:stream/consumers"
 
 import { freePorts, listens } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
-import { Effect, Exit, References, Scope } from "effect"
+import { Effect, Exit, References, Schedule, Scope } from "effect"
 
 import { controlForwarder } from "../../../../src/features/processHost/forwarder/controlForwarder.ts"
 import { Listener } from "../../../../src/features/processHost/forwarder/Listener.ts"
@@ -44,7 +44,8 @@ const newNode = () => {
   const startAgent = async () => {
     const scope = Scope.makeUnsafe()
     const { send } = await run(Scope.provide(controlForwarder(directory), scope))
-    const set = (...routes) => run(Effect.retry(send(routes), { times: 1 }))
+    // The agent also keeps trying: a dying process may still accept a connection.
+    const set = (...routes) => run(Effect.retry(send(routes), { schedule: Schedule.spaced(200), times: 10 }))
     return { set, stop: () => run(Scope.close(scope, Exit.void)) }
   }
   return { directory, id, startAgent }

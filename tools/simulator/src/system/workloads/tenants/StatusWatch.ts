@@ -36,18 +36,20 @@ export class StatusWatch {
   }
 
   /** Why the status is not ok without a warning. */
-  async warning(): Promise<string | undefined> {
+  async warning(turn = this.#world.seed): Promise<string | undefined> {
     const { agents } = this.#platform
-    const agent = agents[this.#world.seed % agents.length]
+    const agent = agents[turn % agents.length]
     const findings = agent && (await ask(agent, ({ status }) => status()))
     return findings === undefined ? "no agent responds" : warningsIn(findings)[0]?.summary
   }
 
+  /** It asks the agents in turn, and stays with one that says ok. */
   async watch(): Promise<never> {
     const { timeline } = this.#world
-    for (let sinceMillis = timeline.now; ; await timeline.sleep(pollMillis)) {
+    for (let sinceMillis = timeline.now, turn = 0; ; await timeline.sleep(pollMillis)) {
       const weakness = this.weakness()
-      if (weakness === undefined || (await this.warning()) !== undefined) sinceMillis = timeline.now
+      if (weakness === undefined || (await this.warning(turn)) !== undefined)
+        [sinceMillis, turn] = [timeline.now, turn + 1]
       else if (timeline.now - sinceMillis > settleMillis)
         this.#world.violate("falseOk", `the status is ok, but ${weakness}`)
     }

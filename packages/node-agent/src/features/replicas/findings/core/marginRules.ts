@@ -3,7 +3,7 @@ import { type Rule, rule } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { responds } from "../../state/core/ClusterState.ts"
+import { isGivenUp, responds } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 import { groupsThat } from "./groupsThat.ts"
@@ -37,10 +37,31 @@ const diskFull = rule({
   }
 })
 
+const awaitingVotes = (round: Round): ReadonlyArray<string> =>
+  machinesIn(round).flatMap(({ awaitsVote, id }) =>
+    awaitsVote === true && !isGivenUp(id, round.cluster) ? id : []
+  )
+
+const awaitsVote = rule({
+  code: "replicas.awaitsVote",
+  level: "note",
+  detect: (round: Round) => awaitingVotes(round).map((subject) => ({ members: [], subject })),
+  summary: ({ subject }) => `agent ${subject} is waiting for its vote in the agents' own election`,
+  remedy: ({ subject }) =>
+    `stop no other agent until it votes; if that takes more than a minute, run coterie status on ${subject}`,
+  page: {
+    meaning:
+      "A new or reinstalled agent cannot vote yet, so the agents may not survive the loss of another voter.",
+    seen: "The agent tells the coordinator that it should have a vote, and has none.",
+    remedy: "Wait. The agents add the vote by themselves, if all of them have `decommission.enabled`."
+  }
+})
+
 const weakVoters = rule({
   code: "replicas.weakAgentVoters",
   level: "note",
   detect: (round: Round) => {
+    if (awaitingVotes(round).length > 0) return []
     const zone = vitalZone(round.agentVoters, round)
     const areTooFew = round.agentVoters.length < 3 && machinesIn(round).length >= 3
     return areTooFew || zone !== undefined ? [{ members: [], zone: areTooFew ? undefined : zone }] : []
@@ -84,4 +105,4 @@ const crowdedGroups = rule({
   }
 })
 
-export const marginRules: ReadonlyArray<Rule<Round>> = [diskFull, weakVoters, crowdedGroups]
+export const marginRules: ReadonlyArray<Rule<Round>> = [diskFull, awaitsVote, weakVoters, crowdedGroups]
