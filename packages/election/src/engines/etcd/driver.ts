@@ -9,12 +9,12 @@ import {
   UnknownTarget
 } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
-import type { EngineHooks, EngineHttp, Silence } from "../EngineHttp.ts"
+import { type EngineHooks, type EngineHttp, type Silence, within } from "../EngineHttp.ts"
 import { failureReason } from "../failureReason.ts"
 import { followGroups } from "../followGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { EtcdFailure } from "./core/etcdAnswers.ts"
-import { type EtcdClient, makeEtcdClient, type EtcdRefused, type EtcdRequest } from "./EtcdClient.ts"
+import { type EtcdClient, type EtcdRefused, type EtcdRequest, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { decodeReading, decodeStatus, type EtcdReading } from "./replies.ts"
 
@@ -25,6 +25,8 @@ export interface Cluster {
   /** Origin of the local member. */
   readonly local: string
   readonly tls: EtcdOptions["tls"] | undefined
+  /** The last status that `readChanges` has got, and the reading that it made then. */
+  last?: { readonly body: string; readonly reading: EtcdReading } | undefined
 }
 
 export interface Driver {
@@ -47,7 +49,7 @@ export const makeDriver = (
     }
   )
   return Effect.map(
-    Cache.makeWith((group: string) => Effect.flatMap(find(clusters, group), readCluster), {
+    Cache.makeWith((group: string) => Effect.flatMap(find(clusters, group), readChanges), {
       capacity: 1024,
       // Members rarely come, go or move.
       timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.minutes(1) : Duration.zero)
@@ -70,23 +72,34 @@ export const find = <A>(
       : Effect.succeed(cluster)
   })
 
-/** Reads the cluster from its local member. From etcd 3.5 on, a list of members that need not be linearizable is read locally. */
-export const readCluster = ({
-  client,
-  local,
-  name,
-  options
-}: Cluster): Effect.Effect<EtcdReading, Reason> => {
-  const ask = (path: EtcdRequest["path"], body: EtcdRequest["body"]) =>
-    client.ask(local, { path, body, timeout: options.statusTimeout })
-  return Effect.all(
-    [ask("/v3/maintenance/status", {}), ask("/v3/cluster/member/list", { linearizable: false })],
-    { concurrency: 2 }
-  ).pipe(
-    Effect.mapError(reasonOf),
-    Effect.flatMap(([status, list]) => decodeReading(name, status, list))
+const askStatus = ({ client, local, options: { statusTimeout: timeout } }: Cluster) =>
+  Effect.mapError(client.ask(local, { path: "/v3/maintenance/status", body: {}, timeout }), reasonOf)
+
+/** From etcd 3.5 on, a list of members that need not be linearizable is read locally. */
+const askMembers = ({ client, local, options: { statusTimeout: timeout } }: Cluster) =>
+  Effect.mapError(
+    client.ask(local, { path: "/v3/cluster/member/list", body: { linearizable: false }, timeout }),
+    reasonOf
   )
-}
+
+/** Reads the cluster from its local member. */
+export const readCluster = (cluster: Cluster): Effect.Effect<EtcdReading, Reason> =>
+  Effect.flatMap(
+    Effect.all([askStatus(cluster), askMembers(cluster)], { concurrency: 2 }),
+    ([status, list]) => decodeReading(cluster.name, status, list)
+  )
+
+/** Members change only through the log, so their list holds while the status shows the same applied index. The list must be read second. */
+const readChanges = Effect.fnUntraced(
+  function* (cluster: Cluster): Effect.fn.Return<EtcdReading, Reason> {
+    const body = yield* askStatus(cluster)
+    if (body === cluster.last?.body) return cluster.last.reading
+    const reading = yield* decodeReading(cluster.name, body, yield* askMembers(cluster))
+    cluster.last = reading.status.applied === undefined ? undefined : { body, reading }
+    return reading
+  },
+  (read, { options }) => within(options.statusTimeout)(read)
+)
 
 /** Asks every member's own API whether it is there: etcd has no list of who answers whom. */
 export const reachability = (

@@ -23,6 +23,7 @@ export const countExits = (home: ReplicaHome) => {
       }
       wasRunning = state === "running"
     },
+    wasRunning: () => wasRunning,
     recent: Effect.map(monotonicMillis, (now) => ({
       count: times.filter((at) => now - at < windowMillis).length,
       last

@@ -1,4 +1,5 @@
 /** The set of this node's replicas, from `prepare` until `destroy`. */
+import { monotonicMillis } from "@coterie/membership"
 import { formatHostPort } from "@coterie/membership/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect, FiberMap, Semaphore } from "effect"
@@ -82,17 +83,23 @@ export const hostedReplicas = Effect.fnUntraced(function* (
 
 const supervisedSet = Effect.fnUntraced(function* (parts: HostParts) {
   const all = new Map<string, Hosted>()
-  const watches = yield* FiberMap.make<string>()
+  const polls = yield* FiberMap.make<string>()
+  // One timer serves all replicas, and a poll that hangs delays no other.
+  yield* Effect.gen(function* () {
+    const now = yield* monotonicMillis
+    for (const [key, one] of all)
+      if (one.needsPoll(now)) yield* FiberMap.run(polls, key, one.poll, { onlyIfMissing: true })
+  }).pipe(Effect.delay("500 millis"), Effect.forever, Effect.forkScoped)
   const add = Effect.fnUntraced(function* (record: ReplicaRecord) {
     const one = yield* supervise(parts, replicaHome(parts, record))
     const sizeBytes = yield* Effect.cachedWithTTL(sizeOf(one.home.pathOf("data")), "2 seconds")
     all.set(keyOf(record), { ...one, sizeBytes })
-    yield* FiberMap.run(watches, keyOf(record), one.watch)
+    yield* FiberMap.run(polls, keyOf(record), one.poll)
   })
   const drop = (key: string) =>
     Effect.andThen(
       Effect.sync(() => all.delete(key)),
-      FiberMap.remove(watches, key)
+      FiberMap.remove(polls, key)
     )
   /** A replica that is running keeps its record, because nothing else could find its process. */
   const replace = Effect.fnUntraced(function* (records: ReadonlyArray<ReplicaRecord>) {

@@ -129,7 +129,7 @@ const replicaHost = (
   return {
     suppliesSettings: true,
     wanted: async () => [],
-    list: () => run(Effect.forEach(replicas.all(), (one) => listed(parts, one), { concurrency: 8 })),
+    list: () => run(listAll(parts, replicas)),
     prepare: (group, name, spec) => run(Effect.map(replicas.prepare({ group, name, spec }), only)),
     start: (replica, { command, role }) =>
       run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
@@ -173,14 +173,20 @@ const replicaHost = (
   }
 }
 
+const listAll = (parts: HostParts, replicas: HostedReplicas) =>
+  Effect.flatMap(parts.profiles.forPass, (profileOf) =>
+    Effect.forEach(replicas.all(), (one) => listed(parts, profileOf, one), { concurrency: 8 })
+  )
+
 const listed = Effect.fnUntraced(function* (
   parts: HostParts,
+  profileOf: HostParts["profiles"]["of"],
   { exits, home, lastFailure, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
   // A restart would not help a replica whose profile cannot be run.
-  const profile = yield* Effect.orElseSucceed(parts.profiles.of(record), () => undefined)
+  const profile = yield* Effect.orElseSucceed(profileOf(record), () => undefined)
   const isOutdated = isRunning && profile !== undefined && (yield* differsFromStart(parts, home, profile))
   return {
     ...only(record),

@@ -28,8 +28,14 @@ export const sizeOf = (directory: string): Effect.Effect<number, string> =>
 const bytesBelow = async (path: string): Promise<number> => {
   const file = await lstat(path).catch(ifMissing(undefined))
   if (file?.isDirectory() !== true) return 512 * (file?.blocks ?? 0)
-  const names = await readdir(path).catch(ifMissing([]))
-  const sizes = await Promise.all(names.map((name) => bytesBelow(join(path, name))))
+  return bytesIn(path)
+}
+
+const bytesIn = async (directory: string): Promise<number> => {
+  const entries = await readdir(directory, { withFileTypes: true }).catch(ifMissing([]))
+  const sizes = await Promise.all(
+    entries.map((entry) => (entry.isDirectory() ? bytesIn : bytesBelow)(join(directory, entry.name)))
+  )
   return sizes.reduce((sum, size) => sum + size, 0)
 }
 

@@ -2,7 +2,7 @@
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
 import { readFileSync } from "node:fs"
-import { open, readFile, readlink, stat } from "node:fs/promises"
+import { open, readlink, stat } from "node:fs/promises"
 import { basename } from "node:path"
 import { promisify } from "node:util"
 
@@ -68,13 +68,22 @@ export const spawnRecorded = Effect.fnUntraced(function* (
 export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, string> =>
   id === undefined ? Effect.succeed(false) : Effect.map(birthOf(id.pid), (birth) => birth === id.birth)
 
+/** Far cheaper than `isAlive`, but also true for a zombie, and for another process with the same PID. */
+export const mayBeAlive = (id: ProcessId | undefined): boolean => {
+  try {
+    return id !== undefined && process.kill(id.pid, 0)
+  } catch {
+    return false
+  }
+}
+
 /** Asks Linux about a living process. False wherever that fails. */
 const inspect = (
   id: ProcessId | undefined,
   test: (path: string) => Promise<boolean>
 ): Effect.Effect<boolean> =>
-  isAlive(id).pipe(
-    Effect.flatMap((lives) => Effect.tryPromise(async () => lives && (await test(`/proc/${id?.pid}`)))),
+  Effect.tryPromise(async () => id !== undefined && (await test(`/proc/${id.pid}`))).pipe(
+    Effect.flatMap((holds) => (holds ? isAlive(id) : Effect.succeed(false))),
     Effect.orElseSucceed(() => false)
   )
 
@@ -102,11 +111,15 @@ export const runsWithout = (
 
 /** Whether the file system in which it runs is dead or read-only, whatever is mounted at that path now. */
 export const runsOnFailedDisk = (id: ProcessId | undefined): Effect.Effect<boolean> =>
-  inspect(id, (path) => refusesWrites(`${path}/cwd`))
+  // The test writes, so it must not meet another process with the same PID.
+  Effect.flatMap(
+    Effect.orElseSucceed(isAlive(id), () => false),
+    (lives) => inspect(id, async (path) => lives && refusesWrites(`${path}/cwd`))
+  )
 
 /** As after SIGSTOP. */
 export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =>
-  inspect(id, async (path) => /^State:\s+T/m.test(await readFile(`${path}/status`, "utf8")))
+  inspect(id, async () => /\) T [^)]*$/.test(readProc(`${id?.pid}/stat`)))
 
 /** Well within the default of `replicas.hostTimeout`. rqlite can hang while it shuts down. */
 const gracePeriod = "10 seconds"

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto"
 import { access, constants, stat } from "node:fs/promises"
 import { delimiter, dirname, isAbsolute, resolve } from "node:path"
 
-import { Effect } from "effect"
+import { Cache, Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
@@ -66,17 +66,24 @@ export const makeProfiles = Effect.fnUntraced(function* (
       return programs
     }),
     /** Fails if this node cannot run the replica. */
-    of: Effect.fnUntraced(function* (replica: Pick<ReplicaRecord, "group" | "spec">) {
-      const { group, spec } = replica
-      const profile = yield* runnable(profileNameOf(replica))
-      if (spec === undefined && profile.flags.some((flag) => flag.includes("{id}")))
-        return yield* Effect.fail(
-          `the profile default uses {id}, but group ${group} is not in the agents' list`
-        )
-      return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
-    })
+    of: profileFrom(runnable),
+    /** Makes an `of` for one pass over many replicas. It looks for each program only once. */
+    forPass: Effect.map(Cache.make({ lookup: runnable, capacity: Infinity }), (found) =>
+      profileFrom((name) => Cache.get(found, name))
+    )
   }
 })
+
+const profileFrom = (runnable: (name: string) => Effect.Effect<Runnable, string>) =>
+  Effect.fnUntraced(function* (replica: Pick<ReplicaRecord, "group" | "spec">) {
+    const { group, spec } = replica
+    const profile = yield* runnable(profileNameOf(replica))
+    if (spec === undefined && profile.flags.some((flag) => flag.includes("{id}")))
+      return yield* Effect.fail(
+        `the profile default uses {id}, but group ${group} is not in the agents' list`
+      )
+    return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
+  })
 
 /** Returns a function that finds the profile's `restoreProgram`, or else the program of the usual name. */
 export const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec">) =>

@@ -15,12 +15,13 @@ import {
 import { countExits } from "./countExits.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
 import { adoptFiles } from "./outdated.ts"
-import { endProcess, isAlive, runsInDeletedDirectory } from "./processes.ts"
+import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
 
-const pollInterval = "500 millis"
+/** A replica that keeps running needs little: its log may have to be cut, or its directory may have been deleted. */
+const steadyPollMillis = 5000
 
 export type Supervised = Effect.Success<ReturnType<typeof supervise>>
 
@@ -29,11 +30,21 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
   const exits = countExits(home)
   const runner = makeRunner(parts, home, exits.note, yield* followVersions(parts, home))
   let founding: Fiber.Fiber<unknown, string> | undefined
-  const poll = Effect.all([boundLog(home.pathOf("log")), runner.poll], { mode: "result" })
+  let polledAt = -Infinity
+  const poll = Effect.flatMap(monotonicMillis, (now) => {
+    polledAt = now
+    return Effect.all([boundLog(home.pathOf("log")), runner.poll], { mode: "result" })
+  })
   return {
     home,
-    /** Runs until it is interrupted. A poll that fails is repeated; `list` fails for the same causes. */
-    watch: Effect.forever(Effect.andThen(turn.withPermit(poll), Effect.sleep(pollInterval))),
+    /** A poll that fails is repeated; `list` fails for the same causes. */
+    poll: turn.withPermit(poll),
+    /** It touches no file. */
+    needsPoll: (now: number): boolean => {
+      const { hasHeldData, process } = home.record()
+      const isSteady = hasHeldData && exits.wasRunning() && runner.hasStayedUp() && mayBeAlive(process)
+      return !isSteady || now - polledAt >= steadyPollMillis
+    },
     state: runner.state,
     exits: exits.recent,
     lastFailure: runner.lastFailure,
@@ -182,6 +193,7 @@ const makeRunner = (
       restarts = noFailures
       yield* launch("restart", profile)
     }),
+    hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
     lastFailure: Effect.suspend(() =>
       restarts.failures === 0 || restarts.cause !== undefined

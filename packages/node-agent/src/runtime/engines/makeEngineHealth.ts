@@ -45,7 +45,7 @@ export const makeEngineHealth = Effect.gen(function* () {
   const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
   const { ages, judge } = makeJudge(readers, engines, yield* Status)
-  const readChanges = makeReadChanges(readers)
+  const readChanges = makeReadChanges(readers, self)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
@@ -59,7 +59,9 @@ export const makeEngineHealth = Effect.gen(function* () {
     const direct = yield* shared.direct
     const [own, seen] = yield* platform() === undefined
       ? Effect.all([isThorough === true ? shared.thorough : shared.own, groups[view]], { concurrency: 2 })
-      : Effect.flatMap(groups.known, (known) => Effect.zip(readChanges(known), Effect.succeed(known)))
+      : Effect.flatMap(Effect.zip(groups.known, members), ([known, all]) =>
+          Effect.zip(readChanges(known, all), Effect.succeed(known))
+        )
     const peers = peersOf(self, yield* members, (agent) => shared.ask(agent, maxAgeMillis, isThorough))
     const all = peers.members
     const withServer =

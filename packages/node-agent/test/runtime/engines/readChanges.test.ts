@@ -2,6 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
+import { versionLabel } from "../../../src/runtime/cluster/memberLabels.ts"
 import { makeReadChanges } from "../../../src/runtime/engines/readChanges.ts"
 
 const names = Array.from({ length: 40 }, (_, index) => `t${index}`)
@@ -19,26 +20,27 @@ const readingOf = (changes = {}) => ({
 })
 
 /** Returns a background check after so many seconds. It gives the groups whose inspection from the start is too old. */
-const startChecks = Effect.gen(function* () {
+const startChecks = Effect.fnUntraced(function* (besideLeader = "a") {
   let [due, seconds] = [[], 0]
   const readRecent = (maxAge) =>
     Effect.sync(() => {
       due = names.filter((name) => Duration.toSeconds(maxAge(name)) <= seconds - 1)
       return readingOf()
     })
-  const read = makeReadChanges(new Map([["etcd", { read: undefined, readRecent }]]))
-  yield* read([{ reading: readingOf() }])
-  return Effect.fnUntraced(function* (pause: number, changes = {}) {
+  const read = makeReadChanges(new Map([["etcd", { read: undefined, readRecent }]]), "a")
+  const agents = new Map([["n1", [besideLeader]]])
+  yield* read([{ agents, reading: readingOf() }], [])
+  return Effect.fnUntraced(function* (pause: number, changes = {}, state = "alive") {
     seconds += pause
     yield* TestClock.adjust(Duration.seconds(pause))
-    yield* read([{ reading: readingOf(changes) }])
+    yield* read([{ agents, reading: readingOf(changes) }], [{ id: besideLeader, state, metadata: { [versionLabel]: "1" } }])
     return due
   })
 })
 
 it.effect("a change in one group outdates the inspection of that group alone", () =>
   Effect.gen(function* () {
-    const check = yield* startChecks
+    const check = yield* startChecks()
     assert.isEmpty(yield* check(5))
     const changes = { t3: { leader: "n2" }, t7: { copies: [{ member: "n1", state: "down" }] } }
     assert.deepStrictEqual(yield* check(5, changes), ["t3", "t7"])
@@ -49,9 +51,18 @@ it.effect("a change in one group outdates the inspection of that group alone", (
 
 it.effect("40 groups at rest fall due between 50 and 150 s after their inspection, and not all at once", () =>
   Effect.gen(function* () {
-    const check = yield* startChecks
+    const check = yield* startChecks()
     assert.isEmpty(yield* check(50))
     assert.includeMembers([...names.keys()].slice(1), [(yield* check(51)).length])
     assert.deepStrictEqual(yield* check(50), names)
+  })
+)
+
+it.effect("an idle group is left to the agent beside its leader, until it changes or that agent dies", () =>
+  Effect.gen(function* () {
+    const check = yield* startChecks("b")
+    assert.isEmpty(yield* check(1000))
+    assert.deepStrictEqual(yield* check(1, { t7: { copies: [{ member: "n1", state: "down" }] } }), ["t7"])
+    assert.deepStrictEqual(yield* check(1, {}, "dead"), names)
   })
 )

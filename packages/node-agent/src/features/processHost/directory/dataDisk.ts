@@ -29,19 +29,22 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
       inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
     }))
   )
+  let wasOpen = false
   const requireOpen = Effect.gen(function* () {
     const expected = opened
     if (typeof expected === "string") return yield* Effect.fail(expected)
     const { id, inode } = yield* read
     if (id !== expected.id || inode !== expected.inode)
       return yield* Effect.fail(`${directory} has been unmounted or replaced`)
-  })
+  }).pipe(Effect.onExit(({ _tag }) => Effect.sync(() => void (wasOpen = _tag === "Success"))))
   return {
     read,
     hangs,
     timesFull: yield* countFull(directory),
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,
+    /** The result of the last `requireOpen`, which `tendDisk` calls every few seconds. */
+    wasOpen: () => wasOpen,
     /** A full disk passes, because the host must still be asked to delete replicas there. */
     requireWritable: probeAfter(requireOpen),
     setOpen: (found: Found): void => void (opened = found),

@@ -57,7 +57,7 @@ export const followDirectory = Effect.fnUntraced(function* (
   // The state directory may be full. The next poll tries again.
   const remember = Effect.ignore(Effect.suspend(() => store(current())))
   yield* Effect.acquireRelease(remember, () => remember)
-  yield* reopen.pipe(
+  yield* Effect.suspend(() => (disk.wasOpen() ? Effect.void : reopen)).pipe(
     Effect.ignore,
     Effect.andThen(remember),
     turn.withPermits(1),

@@ -17,7 +17,7 @@ const marginMillis = 1000
 export const pruneBackups = Effect.fnUntraced(function* (
   node: LocalNode,
   backups: NonNullable<CheckedHost["backups"]>,
-  { askForEnds, backupsOf, ends }: NodeCalls
+  { afterEachPoll, askForEnds, backupsOf, ends }: NodeCalls
 ) {
   const prune = Effect.fnUntraced(function* (mayAsk: boolean) {
     const files = yield* localBackupsOf(node)
@@ -41,14 +41,9 @@ export const pruneBackups = Effect.fnUntraced(function* (
       )
     })
   })
-  yield* Effect.forkScoped(
-    Effect.gen(function* () {
-      for (let polls = 0; ; polls += 1) {
-        yield* Effect.sleep(node.settings().interval)
-        yield* prune(polls % pollsPerRequest === 0).pipe(
-          Effect.catch((detail) => Effect.logWarning("cannot delete expired backups", { detail }))
-        )
-      }
-    })
+  let polls = 0
+  yield* Effect.suspend(() => prune(polls++ % pollsPerRequest === 0)).pipe(
+    Effect.catch((detail) => Effect.logWarning("cannot delete expired backups", { detail })),
+    afterEachPoll
   )
 })

@@ -47,6 +47,7 @@ export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor
       return yield* Effect.fail(
         `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
       )
+    if (token === content.token && change === undefined) return
     const next = { ...content, ...change?.(content), token }
     if (JSON.stringify(next) !== JSON.stringify(content)) yield* write(next)
     content = next

@@ -4,17 +4,15 @@ import { Effect } from "effect"
 
 import { groupOfFinding } from "../../../runtime/engines/core/groupOfFinding.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
-import type { Settings } from "../config.ts"
+import type { LocalReplicas } from "./localReplicas.ts"
 
 /** Returns a function that gives the outages of the last background check. A report must not wait for the first one. */
-export const followOutages = Effect.fnUntraced(function* (settings: Settings) {
+export const followOutages = Effect.fnUntraced(function* ({ afterEachPoll }: LocalReplicas) {
   const { latest } = yield* EngineHealth
   let outages: ReturnType<typeof outagesIn> = []
-  const follow = Effect.gen(function* () {
-    yield* Effect.sleep(settings().interval)
-    outages = (yield* latest).flatMap(({ reading }) => outagesIn(reading))
-  })
-  yield* Effect.forkScoped(Effect.forever(follow))
+  yield* afterEachPoll(
+    Effect.map(latest, (reports) => (outages = reports.flatMap(({ reading }) => outagesIn(reading))))
+  )
   return () => outages
 })
 

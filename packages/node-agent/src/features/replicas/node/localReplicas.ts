@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Effect, Random, Result, Struct } from "effect"
+import { Deferred, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
@@ -9,7 +9,7 @@ import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membersh
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import type { CheckedHost, HostFailure, Listed } from "./checkedHost.ts"
-import { roundedDisk, roundedSize, type SteadyLoad, steadyLoad } from "./core/steadyReadings.ts"
+import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
 import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
@@ -38,6 +38,10 @@ export interface LocalReplicas {
   readonly symptoms: Symptoms
   /** All that the node knows of its replicas now. It asks nobody. */
   readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
+  /** The position in the log that the group's local replica had applied at the last poll. */
+  readonly appliedIn: (group: string) => number | undefined
+  /** Runs the work after each poll, until the scope closes. Work that is slow skips polls, and delays no other. */
+  readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>
   readonly planStart: KeptSettings["planStart"]
   restartHung(replica: Named): Effect.Effect<void, string>
   noteStart(replica: Named): Effect.Effect<void>
@@ -66,12 +70,12 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     views
   )
   let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
-  const polled = yield* Deferred.make<void>()
+  const [polled, nextPoll] = [yield* Deferred.make<void>(), yield* Latch.make()]
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
     yield* Effect.andThen(follow, records.followViews)
     cpu = yield* Effect.result(host.cpu)
-    yield* Deferred.succeed(polled, undefined)
+    yield* Effect.andThen(Deferred.succeed(polled, undefined), nextPoll.release)
     if (listing.problem() === undefined) yield* kept.follow(listing.last())
     yield* Effect.sleep(settings().interval)
   })
@@ -103,6 +107,8 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
     observed,
     symptoms,
+    appliedIn: views.appliedIn,
+    afterEachPoll: (work) => Effect.forkScoped(Effect.forever(Effect.andThen(nextPoll.await, work))),
     restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),

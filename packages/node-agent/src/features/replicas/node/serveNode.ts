@@ -45,7 +45,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const local = yield* watchLocalReplicas(node, isTrusted)
   if (!isTrusted) node.host.allowStarts(() => true)
   const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
-  const outages = yield* followOutages(node.settings)
+  const outages = yield* followOutages(local)
   const denied = yield* followPermissions(node, local)
   const storage = yield* watchStorage(node, local)
   const obey = yield* makeCommandHandler(node, local)
@@ -73,7 +73,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     return { ...own, awaitsVote: awaitsVote(agents), founding: founding(), ...(profiles && { profiles }) }
   })
   return {
-    ...Struct.pick(local, ["isQuarantinedNow", "observed", "reportBackups", "symptoms"]),
+    ...Struct.pick(local, ["afterEachPoll", "isQuarantinedNow", "observed", "reportBackups", "symptoms"]),
     marks: node.marks,
     storage,
     ends: node.ended.ends,

@@ -1,7 +1,7 @@
 /** Measures the databases of the local replicas that may be defragmented, and remembers how each attempt has ended. */
 import type { StorageReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Result } from "effect"
+import { Effect, Result } from "effect"
 
 import { keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { StorageOrder, StorageReport } from "../model/storageCalls.ts"
@@ -24,7 +24,7 @@ interface Known {
 
 export type WatchedStorage = Effect.Success<ReturnType<typeof watchStorage>>
 
-/** Polls until the scope closes. */
+/** Runs until the scope closes. */
 export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const known = new Map<string, Known>()
   let running: Named | undefined
@@ -35,14 +35,16 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
     if ((yield* monotonicMillis) > (own.failure?.atMillis ?? 0) + retryMillisOf(own)) own.failure = undefined
     return own
   })
+  let polls = 0
   const poll = Effect.gen(function* () {
     const hasAlarm = [...known.values()].some(({ now }) => now?.hasAlarm === true)
-    yield* Effect.sleep(Duration.times(node.settings().interval, hasAlarm ? 2 : pollsPerReading))
+    polls += 1
+    if (polls % (hasAlarm ? 2 : pollsPerReading) !== 0) return
     const keys = new Set(local.last().map(keyOf))
     for (const key of known.keys()) if (!keys.has(key)) known.delete(key)
     yield* Effect.forEach(watched(), read, { concurrency: 4, discard: true })
   })
-  if (node.host.canFound) yield* Effect.forkScoped(Effect.forever(poll))
+  if (node.host.canFound) yield* local.afterEachPoll(poll)
   return {
     reported: () => {
       const storage = watched().flatMap(({ group, name }): ReadonlyArray<StorageReport> => {

@@ -25,6 +25,20 @@ export const withObserved = (
     )
   )
 
+/** The groups that another living agent inspects in turn, because it runs beside their leader. This agent inspects them only after a change. */
+export const inspectedElsewhere = (
+  seen: ReadonlyArray<GroupsSeen>,
+  others: ReadonlySet<string>
+): ReadonlySet<string> =>
+  new Set(
+    seen.flatMap(({ agents, reading }) =>
+      reading.groups.flatMap((group) => {
+        const beside = agents.get(group.leader ?? "") ?? []
+        return beside.length > 0 && beside.every((agent) => others.has(agent)) ? driverIdOf(group) : []
+      })
+    )
+  )
+
 /** How old a healthy group's inspection may be. `random` is in [0, 1), and keeps the groups from falling due together. */
 export const inspectionAgeMillis = (unchangedMillis: number, ownGroups: number, random: number): number =>
   Math.min(unchangedMillis, Math.min(restMillisMax, ownGroups * restMillisPerGroup) * (0.5 + random))
