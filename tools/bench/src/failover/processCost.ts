@@ -37,6 +37,10 @@ export const processCost = async (pids: ReadonlyArray<number>, seconds: number):
   return { seconds: took / 1000, cpuMillis: cpu / 1e6, messages, bytes }
 }
 
+/** The processor time that a process's present threads have used. */
+export const cpuMillisOf = (pid: number): number =>
+  [...cpuNanos([pid]).values()].reduce((sum, nanos) => sum + nanos / 1e6, 0)
+
 /** The process and all that come from it. */
 export const processTree = (pid: number): ReadonlyArray<number> => [
   pid,

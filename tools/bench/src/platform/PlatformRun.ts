@@ -15,11 +15,13 @@ export interface NodeCost {
 
 /** One phase of a run. */
 export interface Phase {
-  readonly name: "start" | "warm-up" | "rest" | "join"
+  readonly name: "start" | "warm-up" | "rest" | "status" | "join"
   readonly seconds: number
   readonly nodes: ReadonlyArray<NodeCost>
   /** The term of the agents' election at its end. */
   readonly term: number
+  /** The median duration of the command that it repeats. */
+  readonly command?: { readonly name: string; readonly seconds: number }
   /** What was still missing when the benchmark gave up. */
   readonly unfinished?: string | undefined
 }
@@ -69,13 +71,17 @@ export const platformTable = ({ phases, title }: PlatformRun): string =>
       "engines' CPU",
       "engines' memory"
     ],
-    phases.flatMap(({ name, nodes, seconds }) => {
+    phases.flatMap(({ command, name, nodes, seconds }) => {
+      const labels = [
+        `${name}, ${seconds.toFixed(0)} s`,
+        command && `one ${command.name}: ${command.seconds.toFixed(1)} s`
+      ]
       const cpu = (millis: number) =>
         `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`
       return nodes.map((cost, index) => {
         const requests = Object.values(cost.requests).reduce((sum, count) => sum + count, 0)
         return [
-          index === 0 ? `${name}, ${seconds.toFixed(0)} s` : "",
+          labels[index] ?? "",
           cost.node,
           String(cost.replicas),
           cpu(cost.agentCpuMillis),

@@ -1,8 +1,8 @@
 /** What the agents of a platform cost beside their replicas: at the start, at rest, and while a node joins. */
+import { execFileSync } from "node:child_process"
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
-import { pathToFileURL } from "node:url"
 
 import { engines, locate, missingFor } from "@coterie/tools-engines"
 import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
@@ -23,7 +23,7 @@ export interface PlatformJob {
   readonly joins: boolean
   /** How long the start and the join may each take. */
   readonly patienceSeconds: number
-  /** The path of the example's bundle. */
+  /** The path of the single executable. */
   readonly program: string
   readonly folder: string
 }
@@ -39,32 +39,33 @@ const ownCheckout = resolve(import.meta.dirname, "../../../..")
 /** Longer than the target of a join, so that a near miss gets a figure. */
 const patienceSeconds = 420
 
-/** Dozens of servers share the machine: Go's spare threads would spin in each, and etcd's usual heartbeats would fill two cores. */
-const thrifty = ["GOMAXPROCS=1", "ETCD_HEARTBEAT_INTERVAL=1000", "ETCD_ELECTION_TIMEOUT=5000"]
+/** Go's spare threads would spin in each of dozens of servers. The second variable is the one that the systemd unit sets. */
+const variables = ["GOMAXPROCS=1", "STATE_DIRECTORY=/var/lib/coterie"]
 
 /** Runs each engine at each size, one after the other. Only this checkout must meet the targets. */
 export const platformBenchmark = async (
   { checkouts, groups, joins, restSeconds, systems }: PlatformOptions,
   say: (line: string) => void
 ): Promise<BenchmarkReport> => {
-  if (groups !== undefined && groups % 4 !== 0)
-    throw new CommandError(`--groups is a multiple of 4, so that the nodes begin in balance, not ${groups}`)
   const missing = missingFor("network-namespaces")
   if (missing !== undefined) throw new CommandError(`the benchmark needs network namespaces: ${missing}`)
-  const examples = [ownCheckout, ...checkouts].map((checkout) => ({ checkout, example: exampleOf(checkout) }))
   const plans = (systems.length === 0 ? ["etcd"] : systems)
     .map(engineNamed)
     .flatMap((engine) =>
-      (groups === undefined ? [16, 60] : [groups]).map((size) => ({ engine, groups: size }))
+      (groups === undefined ? [1, 24, 60] : [groups]).map((size) => ({ engine, groups: size }))
     )
+  const programs = [ownCheckout, ...checkouts].map((checkout) => ({
+    checkout,
+    program: buildExecutable(checkout)
+  }))
   const runs = await untilSignal(
     Effect.forEach(
-      plans.flatMap((plan) => examples.map(({ checkout, example }) => ({ plan, checkout, example }))),
-      ({ checkout, example, plan }) => {
+      plans.flatMap((plan) => programs.map(({ checkout, program }) => ({ plan, checkout, program }))),
+      ({ checkout, plan, program }) => {
         const isOwn = checkout === ownCheckout
         const title = `${plan.groups} groups of ${plan.engine}${isOwn ? "" : `, ${checkout}`}`
         say(title)
-        const measured = runPlatform(example, { ...plan, joins, restSeconds, patienceSeconds })
+        const measured = runPlatform({ ...plan, program, joins, restSeconds, patienceSeconds })
         return Effect.map(measured, (run) => ({ title, isOwn, ...run }))
       }
     )
@@ -84,31 +85,32 @@ const engineNamed = (given: string): EngineName => {
   return engine
 }
 
-const exampleOf = (checkout: string): URL => {
-  const file = resolve(checkout, "examples/platform.ts")
+const buildExecutable = (checkout: string): string => {
+  const file = resolve(checkout, "packages/node-agent/buildExecutable.ts")
   if (!existsSync(file))
     throw new CommandError(`--checkout names a checkout of Coterie, but ${file} is missing`)
-  return pathToFileURL(file)
+  return execFileSync(process.execPath, [file], { encoding: "utf8" }).trim()
 }
 
 /** The agents' logs are kept if the run fails. */
-const runPlatform = Effect.fnUntraced(function* (
-  example: URL,
-  plan: Omit<PlatformJob, "folder" | "program">
-) {
-  const program = yield* bundleProgram(example)
+const runPlatform = Effect.fnUntraced(function* (plan: Omit<PlatformJob, "folder">) {
   const driver = yield* bundleProgram(new URL("platformProcess.ts", import.meta.url))
   const folder = mkdtempSync(join(tmpdir(), "coterie-platform-"))
-  const job: PlatformJob = { ...plan, program, folder }
-  // The host finds the engine on its PATH, and the bundled agent finds its version by NODE_PATH.
+  const job: PlatformJob = { ...plan, folder }
+  // The host finds the engine on its PATH.
   symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
-  const paths = [`PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(ownCheckout, "node_modules")}`]
-  const command = [...paths, ...thrifty, process.execPath, driver, JSON.stringify(job)]
-  const log = yield* runIsolated(command, folder, (4 * patienceSeconds + plan.restSeconds) / 60)
+  const command = [
+    `PATH=${folder}:${process.env["PATH"]}`,
+    ...variables,
+    process.execPath,
+    driver,
+    JSON.stringify(job)
+  ]
+  const log = yield* runIsolated(command, folder, (5 * patienceSeconds + plan.restSeconds) / 60)
   const file = join(folder, "phases.json")
   const phases = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ReadonlyArray<Phase>) : []
   const last = phases.at(-1)
-  if (last?.name !== (plan.joins ? "join" : "rest") || last.unfinished !== undefined)
+  if (last?.name !== (plan.joins ? "join" : "status") || last.unfinished !== undefined)
     return { phases, failure: `the run is incomplete, and its logs are in ${folder}. ${log}`.trim() }
   rmSync(folder, { recursive: true })
   return { phases, failure: undefined }

@@ -1,51 +1,65 @@
 /** The process of one run, inside its namespaces. Its argument is a `PlatformJob` as JSON. It writes `phases.json` into the job's folder. */
 import { execFileSync } from "node:child_process"
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs"
+import fs from "node:fs"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
-import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
-import { ask, engines } from "@coterie/tools-trials/replicas/engines"
-import { Node } from "@coterie/tools-trials/replicas/Node"
+import { type PollTimeout, pollUntil } from "@coterie/tools-engines"
+import { addressOf, Machine, startNetwork } from "@coterie/tools-trials/replicas/builtIn/Machine"
 
 import type { PlatformJob } from "./platformBenchmark.ts"
 import type { NodeCost, Phase } from "./PlatformRun.ts"
-import { readNode } from "./readNode.ts"
+import { askAgent, readNode, replicasOn } from "./readNode.ts"
 
 const { engine, folder, groups, joins, patienceSeconds, program, restSeconds } = JSON.parse(
   process.argv[2] ?? ""
 ) as PlatformJob
-const site = { engine, program, data: join(folder, "data"), logs: folder, hasDefaultSettings: true }
-const nodes = new Map<string, Node>()
+const founders = ["n1", "n2", "n3", "n4"]
+const files = join(folder, "files")
+const machines: Array<Machine> = []
 const phases: Array<Phase> = []
 
-const nodeOf = (id: string): Node => nodes.get(id) ?? (nodes.set(id, new Node(id, site)).get(id) as Node)
+const writeFiles = (line: string) => execFileSync(program, line.split(" "), { cwd: files })
 
-/** Spreads the groups evenly over four nodes. They run from the first boot on. */
-const installGroups = (): void => {
-  const wanted = Array.from({ length: groups }, (_, index) => ({ group: `t${index + 1}`, replicas: 3 }))
-  for (const [index, { group }] of wanted.entries()) {
-    const names = [0, 1, 2].map((place) => `n${((index + place) % 4) + 1}`)
-    const voters = names.map((name) => nodeOf(name).disk.reserve(group, name))
-    for (const voter of voters)
-      nodeOf(voter.name).disk.install(voter, engines[engine].bootstrap(voter, voters, []).split(/\s+/))
-  }
-  writeFileSync(join(site.data, "tenants.json"), JSON.stringify(wanted))
+/** All machines share the processors, which etcd's usual heartbeats would fill. */
+const onSharedProcessors = (config: string): string =>
+  config
+    .replace(/^replicas:.*/m, "$&\n  backpressureCpu: 100%")
+    .replace(/^( +- )"--auto-compaction.*/m, "$&\n$1--heartbeat-interval=1000\n$1--election-timeout=5000")
+
+const boot = async (id: string): Promise<Machine> => {
+  const machine = new Machine(id, folder, [program], {})
+  // Its image takes no memory for the 128 MB that each etcd preallocates.
+  machine.addSystemDisk(16_000)
+  fs.cpSync(files, machine.etc, { recursive: true })
+  const config = fs.readFileSync(join(files, `coterie-${id}.yaml`), "utf8")
+  fs.writeFileSync(join(machine.etc, "coterie.yaml"), onSharedProcessors(config))
+  machines.push(machine)
+  await machine.start(() => askAgent(id, "/readyz"), false)
+  return machine
 }
 
-const readNodes = () => Promise.all([...nodes.values()].filter(({ isOn }) => isOn).map(readNode))
+/** Runs a command on the first machine, and returns its duration in seconds. */
+const time = async (line: string): Promise<number> => {
+  const startMillis = performance.now()
+  const { code, output } = (await machines[0]?.coterie(line, 1000 * patienceSeconds)) ?? {}
+  if (code !== 0) throw new Error(`coterie ${line}: ${output}`)
+  return (performance.now() - startMillis) / 1000
+}
 
-/** Saves the phase at once, so that a later failure does not lose it. Says whether the phase has ended in time. */
-const measure = async (name: Phase["name"], run: () => Promise<string | undefined>): Promise<boolean> => {
+const readNodes = () => Promise.all(machines.map(readNode))
+
+/** Saves the phase at once, so that a later failure does not lose it. */
+const measure = async (name: Phase["name"], run: () => Promise<Pick<Phase, "command" | "unfinished">>) => {
   const before = await readNodes()
   const startMillis = performance.now()
-  const unfinished = await run()
+  const outcome = await run()
   const seconds = (performance.now() - startMillis) / 1000
   const after = await readNodes()
   const costs = after.map(({ term: _term, ...now }, index) => costSince(before[index], now))
-  phases.push({ name, seconds, nodes: costs, term: Math.max(...after.map(({ term }) => term)), unfinished })
-  writeFileSync(join(folder, "phases.json"), JSON.stringify(phases))
-  return unfinished === undefined
+  phases.push({ name, seconds, nodes: costs, term: Math.max(...after.map(({ term }) => term)), ...outcome })
+  fs.writeFileSync(join(folder, "phases.json"), JSON.stringify(phases))
+  if (outcome.unfinished !== undefined) process.exit()
 }
 
 const costSince = (before: NodeCost | undefined, now: NodeCost): NodeCost => ({
@@ -59,46 +73,63 @@ const costSince = (before: NodeCost | undefined, now: NodeCost): NodeCost => ({
 
 /** What the benchmark reads of `GET /v1/replicas`. */
 interface Report {
+  readonly nodes: ReadonlyArray<{ readonly state: string }>
   readonly groups: ReadonlyArray<{ readonly state: string }>
   readonly moves: ReadonlyArray<object>
   readonly planned: ReadonlyArray<object>
 }
 
-/** Looks at the disks first, because a request would add to the agents' cost. */
-const unrest = async (): Promise<string | undefined> => {
-  const counts = [...nodes.values()].map(({ disk }) => disk.replicas.length)
-  if (counts.includes(0) || counts.reduce((sum, count) => sum + count) !== 3 * groups)
+/** Looks at the processes first, because a request would add to the agents' cost. */
+const unrest = async (wanted: number): Promise<string | undefined> => {
+  const counts = machines.map((machine) => replicasOn(machine).length)
+  if ((wanted > 1 && counts.includes(0)) || counts.reduce((sum, count) => sum + count) !== 3 * wanted)
     return `the nodes have ${counts.join(", ")} replicas`
-  const { groups: all, moves, planned } = await ask<Report>(`${nodeOf("n1").url}/v1/replicas`)
+  const { groups: all, moves, nodes, planned } = JSON.parse(await askAgent("n1", "/v1/replicas")) as Report
+  if (nodes.filter(({ state }) => state === "up").length < machines.length) return "a node is not up"
   const ok = all.filter(({ state }) => state === "ok").length
   const open = moves.length + planned.length
-  return ok === groups && open === 0 ? undefined : `${ok} groups are ok, and ${open} moves are open`
+  return ok === wanted && open === 0 ? undefined : `${ok} groups are ok, and ${open} moves are open`
 }
 
-/** Boots the nodes that are off, and waits until the platform is at rest. Otherwise it says what is missing. */
-const boot = async (): Promise<string | undefined> => {
-  await Promise.all([...nodes.values()].filter(({ isOn }) => !isOn).map((node) => node.start()))
-  return pollUntil(unrest, { timeoutMillis: 1000 * patienceSeconds, intervalMillis: 1000 }).then(
-    () => undefined,
-    ({ reason }: PollTimeout) => reason
+const untilAtRest = (wanted: number) =>
+  pollUntil(() => unrest(wanted), { timeoutMillis: 1000 * patienceSeconds, intervalMillis: 2000 }).then(
+    () => ({}),
+    ({ reason }: PollTimeout) => ({ unfinished: reason })
   )
+
+/** Runs the commands, so many at a time, and returns the median duration. */
+const timeAll = async (lines: ReadonlyArray<string>, atOnce: number): Promise<number> => {
+  const [queue, times] = [lines.values(), [] as Array<number>]
+  const work = async () => {
+    for (const line of queue) times.push(await time(line))
+  }
+  await Promise.all(Array.from({ length: atOnce }, work))
+  return times.toSorted((one, other) => one - other)[times.length >> 1] ?? 0
 }
 
 try {
-  // Each node runs as a user of its own.
-  chmodSync(folder, 0o755)
-  // Unlike tmpfs, ramfs takes no memory for the 128 MB that each etcd preallocates.
-  mkdirSync(site.data)
-  execFileSync("mount", ["-t", "ramfs", "ramfs", site.data])
-  installGroups()
-  if (await measure("start", boot)) {
-    // For its first five minutes an agent measures its links more often, and V8 still compiles.
-    await measure("warm-up", () => pause(1000 * Math.min(300, 2.5 * restSeconds), undefined))
-    await measure("rest", () => pause(1000 * restSeconds, undefined))
-    if (joins) {
-      nodeOf("n5")
-      await measure("join", boot)
+  startNetwork()
+  for (const path of [files, join(folder, "disks")]) fs.mkdirSync(path)
+  execFileSync("mount", ["-t", "tmpfs", "tmpfs", join(folder, "disks")])
+  writeFiles(`init --platform ${engine} ${founders.map((id) => `--node ${id}=${addressOf(id)}`).join(" ")}`)
+  await Promise.all(founders.map(boot))
+  await untilAtRest(0)
+  await measure("start", async () => {
+    const lines = Array.from({ length: groups }, (_, index) => `group create t${index + 1}`)
+    return {
+      command: { name: "group create", seconds: await timeAll(lines, 4) },
+      ...(await untilAtRest(groups))
     }
+  })
+  // For its first five minutes an agent measures its links more often, and V8 still compiles.
+  await measure("warm-up", () => pause(1000 * Math.min(300, 2.5 * restSeconds), {}))
+  await measure("rest", () => pause(1000 * restSeconds, {}))
+  await measure("status", async () => ({
+    command: { name: "status", seconds: await timeAll(["status", "status", "status"], 1) }
+  }))
+  if (joins) {
+    writeFiles(`join n5 --like coterie-n1.yaml --host ${addressOf("n5")}`)
+    await measure("join", () => boot("n5").then(() => untilAtRest(groups)))
   }
 } catch (error) {
   console.error(String(error))

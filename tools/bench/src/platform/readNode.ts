@@ -1,7 +1,9 @@
 /** What a node has used since its boot, from `/proc` and its agent's metrics. */
+import { execFile } from "node:child_process"
 import { readFileSync } from "node:fs"
+import { promisify } from "node:util"
 
-import type { Node } from "@coterie/tools-trials/replicas/Node"
+import type { Machine } from "@coterie/tools-trials/replicas/builtIn/Machine"
 
 import { processTree } from "../failover/processCost.ts"
 import type { NodeCost } from "./PlatformRun.ts"
@@ -9,17 +11,31 @@ import type { NodeCost } from "./PlatformRun.ts"
 /** Linux counts processor time in ticks of this length. */
 const tickMillis = 10
 
+/** The files of `init` keep the API on the machine's loopback. */
+export const askAgent = async (id: string, path: string): Promise<string> => {
+  const words = [`--net=/run/netns/${id}`, "curl", "-fsS", "--noproxy", "*", `http://127.0.0.1:7480${path}`]
+  return (await promisify(execFile)("nsenter", words, { maxBuffer: 2 ** 26 })).stdout
+}
+
+const agentOn = (machine: Machine): number => {
+  const pid = machine.pidOf("agent")
+  if (pid === undefined) throw new Error(`the agent of ${machine.id} has ended`)
+  return pid
+}
+
+/** The ids of their processes. */
+export const replicasOn = (machine: Machine): ReadonlyArray<number> =>
+  processTree(agentOn(machine)).filter((pid) => /^(etcd|rqlited)\n/.test(readOrEmpty(`/proc/${pid}/comm`)))
+
 /** Also gives the last term that the agent has led. */
-export const readNode = async (node: Node): Promise<NodeCost & { readonly term: number }> => {
-  const { id, pid, url } = node
-  if (pid === undefined) throw new Error(`the agent of ${id} has ended`)
-  const agent = readProcess(pid)
-  const replicas = processTree(pid).slice(1).map(readProcess)
-  const metrics = await (await fetch(`${url}/metrics`)).text()
+export const readNode = async (machine: Machine): Promise<NodeCost & { readonly term: number }> => {
+  const { id } = machine
+  const [agent, replicas] = [readProcess(agentOn(machine)), replicasOn(machine).map(readProcess)]
+  const metrics = await askAgent(id, "/metrics")
   const requests = metrics.matchAll(/^\w*(?:etcd|rqlite)_requests_total\{.*path="([^"]*)".*\} (\d+)/gm)
   return {
     node: id,
-    replicas: node.disk.replicas.length,
+    replicas: replicas.length,
     agentCpuMillis: agent.cpuMillis,
     agentBytes: agent.bytesOf("VmRSS"),
     requests: Object.fromEntries([...requests].map(([, path = "", count]) => [path, Number(count)])),

@@ -10,7 +10,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { askThrough } from "@coterie/tools-trials/replicas/engines"
 import { Effect } from "effect"
 
-import { processCost } from "../failover/processCost.ts"
+import { cpuMillisOf, processCost, processTree } from "../failover/processCost.ts"
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { median } from "../harness/median.ts"
 import { type Forwarder, groups, startForwarder } from "./startForwarder.ts"
@@ -33,18 +33,25 @@ const load = async (url: string, body: object, clients: number, seconds: number)
   return durations
 }
 
+/** By name. `pid` is the process in between. */
+type Paths = Readonly<Record<string, { readonly url: string; readonly pid?: number | undefined }>>
+
 /** The paths take turns, and the first round only warms them up. */
-const compare = async (paths: Readonly<Record<string, string>>, rounds: number, seconds: number) => {
+const compare = async (paths: Paths, rounds: number, seconds: number) => {
   const samples = []
   for (let round = 0; round <= rounds; round++)
-    for (const [path, url] of Object.entries(paths)) {
+    for (const [path, { pid, url }] of Object.entries(paths)) {
+      const cpuMillis = () => (pid === undefined ? 0 : cpuMillisOf(pid))
+      const before = cpuMillis()
       const writes = await load(`${url}/v3/kv/put`, pair, writers, seconds)
+      const cpuMicros = (1000 * (cpuMillis() - before)) / writes.length
       const reads = await load(`${url}/v3/kv/range`, { key: pair.key, serializable: true }, 1, seconds / 2)
       if (round > 0)
-        samples.push({ path, readMillis: median(reads), writesPerSecond: writes.length / seconds })
+        samples.push({ path, cpuMicros, readMillis: median(reads), writesPerSecond: writes.length / seconds })
     }
   return [...Map.groupBy(samples, ({ path }) => path)].map(([path, own]) => ({
     path,
+    cpuMicros: median(own.map(({ cpuMicros }) => cpuMicros)),
     readMillis: median(own.map(({ readMillis }) => readMillis)),
     writesPerSecond: median(own.map(({ writesPerSecond }) => writesPerSecond))
   }))
@@ -85,12 +92,7 @@ const stall = async (forwarder: Forwarder, seconds: number) => {
   return { first, last }
 }
 
-const measure = async (
-  forwarder: Forwarder,
-  paths: Record<string, string>,
-  rounds: number,
-  seconds: number
-) => {
+const measure = async (forwarder: Forwarder, paths: Paths, rounds: number, seconds: number) => {
   await pause(5000 * seconds)
   const { cpuMillis, seconds: rested } = await processCost([forwarder.pid], 10 * seconds)
   const rest = { megabytes: megabytesOf(forwarder), cpuPercent: cpuMillis / rested / 10 }
@@ -112,7 +114,8 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
   const speeds = rows.map((row) => [
     row.path,
     `${row.readMillis.toFixed(2)} ms`,
-    `${row.writesPerSecond.toFixed(0)} (${shareOf(row).toFixed(0)} %)`
+    `${row.writesPerSecond.toFixed(0)} (${shareOf(row).toFixed(0)} %)`,
+    row === direct ? "" : `${row.cpuMicros.toFixed(0)} µs`
   ])
   const sizes = Object.entries({
     [`at rest with ${groups} groups, at ${rest.cpuPercent.toFixed(2)} % of a core`]: rest.megabytes,
@@ -129,7 +132,10 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
   }
   return {
     tables: [
-      markdownTable(["path", "median read", `writes a second, ${writers} clients`], speeds),
+      markdownTable(
+        ["path", "median read", `writes a second, ${writers} clients`, "its CPU for a write"],
+        speeds
+      ),
       markdownTable(["the forwarder", "memory"], sizes)
     ],
     data,
@@ -145,10 +151,11 @@ export const portBenchmark = (rounds: number, seconds: number): Promise<Benchmar
     const HAProxy = yield* startHaproxy(
       (address) => `listen etcd\n mode tcp\n bind ${address}\n server etcd ${direct.host}\n`
     )
+    const isHaproxy = (pid: number) => readFileSync(`/proc/${pid}/comm`, "utf8") === "haproxy\n"
     const paths = {
-      direct: direct.origin,
-      "the group's port": `http://127.0.0.1:${forwarder.ports[0]}`,
-      HAProxy
+      direct: { url: direct.origin },
+      "the group's port": { url: `http://127.0.0.1:${forwarder.ports[0]}`, pid: forwarder.pid },
+      HAProxy: { url: HAProxy, pid: processTree(process.pid).find(isHaproxy) }
     }
     return reportOf(yield* Effect.promise(() => measure(forwarder, paths, rounds, seconds)))
   }).pipe(Effect.scoped, Effect.runPromise)

@@ -17,8 +17,6 @@ export interface Site {
   /** The nodes' working directory. */
   readonly data: string
   readonly logs: string
-  /** The agents move replicas, and keep every other default. Otherwise their waits are short, and they place leaders too. */
-  readonly hasDefaultSettings?: boolean
 }
 
 const ipOf = (node: string): string => `127.0.1.${node.slice(1)}`
@@ -29,13 +27,13 @@ const configOf = clusterOf(agentVoters.map(addressesOf), "swim")
 
 const shortWaits = { interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" }
 
-const sectionsOf = (id: string, { engine, hasDefaultSettings = false }: Site) => ({
+const sectionsOf = (id: string, { engine }: Site) => ({
   node: { stateFolder: id },
-  membership: hasDefaultSettings ? {} : { profile: "local" },
+  membership: { profile: "local" },
   backend: { kind: engine },
   decommission: { enabled: true },
-  replicas: { mode: "act", ...(!hasDefaultSettings && shortWaits) },
-  ...(!hasDefaultSettings && { locality: { mode: "act" } })
+  replicas: { mode: "act", ...shortWaits },
+  locality: { mode: "act" }
 })
 
 /** It is off at first. */

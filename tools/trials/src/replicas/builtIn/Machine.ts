@@ -42,6 +42,14 @@ const boot = `mount -t tmpfs tmpfs /run && mkdir /run/etc && cp -a /etc/ld.so.* 
 
 const dataDirectory = "/var/lib/coterie/replicas"
 
+type Variables = Readonly<Record<string, string>>
+
+const withTls = (url: string): Variables => ({
+  COTERIE_ENDPOINT: url,
+  COTERIE_CA_FILE: "/etc/coterie/ca.pem",
+  COTERIE_TOKEN_FILE: "/etc/coterie/token"
+})
+
 /** It is off at first. */
 export class Machine {
   readonly id: string
@@ -50,6 +58,7 @@ export class Machine {
   readonly etc: string
   readonly #disk: string
   readonly #coterie: ReadonlyArray<string>
+  readonly #variables: Variables
   readonly #log: string
   readonly #power: EngineProcess
   #agent: Program | undefined
@@ -57,13 +66,14 @@ export class Machine {
   #systemDisk: DataDisk | undefined
   #isSuspended = false
 
-  /** `coterie` is the program's command. Its log goes into the directory, and its disk below that. */
-  constructor(id: string, folder: string, coterie: ReadonlyArray<string>) {
+  /** `coterie` is the program's command, and `variables` lead it to the agent. The machine's log goes into the directory, and its disk below that. */
+  constructor(id: string, folder: string, coterie: ReadonlyArray<string>, variables?: Variables) {
     this.id = id
     this.url = `https://${addressOf(id)}:7480`
     this.#disk = join(folder, "disks", id)
     this.etc = join(this.#disk, "etc")
     this.#coterie = coterie
+    this.#variables = variables ?? withTls(this.url)
     this.#log = join(folder, `${id}.log`)
     for (const path of ["etc", "data", "lib/coterie/replicas"])
       fs.mkdirSync(join(this.#disk, path), { recursive: true })
@@ -282,12 +292,7 @@ export class Machine {
 
   #run(words: ReadonlyArray<string>, timeout: number = 120_000): Promise<Outcome> {
     const [program, ...rest] = this.#inside(words)
-    const env = {
-      ...process.env,
-      COTERIE_ENDPOINT: this.url,
-      COTERIE_CA_FILE: "/etc/coterie/ca.pem",
-      COTERIE_TOKEN_FILE: "/etc/coterie/token"
-    }
+    const env = { ...process.env, ...this.#variables }
     return new Promise((resolve) => {
       execFile(program, rest, { env, timeout }, (error, stdout, stderr) =>
         resolve({
