@@ -195,6 +195,30 @@ for (const { available, name, program } of requireVersions("etcd", "the etcd dri
         })
       )
 
+      it.effect("status lists the members again only when the log has grown", () =>
+        Effect.gen(function* () {
+          const [{ leader }, { learner }] = [yield* roles, yield* Cluster]
+          const sent = []
+          const groups = yield* driverAt(leader.url, timing, { onRequest: (_, path) => sent.push(path) })
+          const poll = Effect.map(groups.status("default"), ({ nonVoters }) => [
+            nonVoters.length,
+            sent.splice(0).length
+          ])
+          const pollUntil = (expected) =>
+            Effect.map(
+              Effect.repeat(poll, {
+                until: (seen) => seen.join() === expected.join(),
+                schedule: Schedule.spaced(100),
+                times: 50
+              }),
+              (seen) => assert.deepStrictEqual(seen, expected)
+            )
+          yield* pollUntil([1, 1])
+          yield* Effect.promise(() => post(leader.url, "/v3/cluster/member/remove", { ID: learner.memberId }))
+          yield* pollUntil([0, 1])
+        }).pipe(Effect.provide(clusterOf(program)))
+      )
+
       it.effect("a transfer whose target hangs after it was probed never ends at etcd, and ends here", () =>
         Effect.gen(function* () {
           const { leader, one } = yield* roles
