@@ -8,6 +8,7 @@ import { loadedTexts } from "../../runtime/engines/credentials.ts"
 import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { type Answer, gather, livingAgents } from "../../runtime/peers/gather.ts"
+import { fromSentence, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { startFiles } from "./startFiles.ts"
 
@@ -58,13 +59,14 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
       flags,
       agents.map(({ value }) => value.username)
     )
-    if (problem !== undefined) return yield* Effect.fail(`${users} would lock the agents out: ${problem}`)
+    if (problem !== undefined)
+      return yield* new Refused({ message: `${users} would lock the agents out: ${problem}` })
   })
 })
 
 const checkListener = Effect.fnUntraced(function* (
   listener: TlsListener,
-  read: (path: string | undefined) => Effect.Effect<string, string>,
+  read: (path: string | undefined) => Effect.Effect<string, ReplicaFailure>,
   agents: Agents
 ) {
   const { ca, cert, key, verifies } = listener
@@ -81,7 +83,7 @@ const checkListener = Effect.fnUntraced(function* (
         }))
   for (const { text, title } of callers)
     if (text !== "" && !isTrusted(yield* certificatesIn(title, text), trusted))
-      return yield* Effect.fail(
-        `${ca} would lock the ${verifies} out: it lacks the CA of ${title}; keep both CAs in it until all certificates are replaced`
-      )
-})
+      return yield* new Refused({
+        message: `${ca} would lock the ${verifies} out: it lacks the CA of ${title}; keep both CAs in it until all certificates are replaced`
+      })
+}, fromSentence)

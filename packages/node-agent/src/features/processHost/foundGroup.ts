@@ -11,8 +11,15 @@ import { Effect, Redacted } from "effect"
 
 import { unpack } from "../../runtime/archives/unpack.ts"
 import { hashing } from "../../runtime/backups/hashing.ts"
-import { attempt } from "../../runtime/engines/attempt.ts"
 import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
+import {
+  DataDamaged,
+  DiskFull,
+  fromSentence,
+  Refused,
+  toSentence,
+  tryTo
+} from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
@@ -30,7 +37,7 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
   const { engine, profiles } = parts
   const { member, name } = home.record()
   if (member !== undefined)
-    return yield* Effect.fail(`${name} has been started before, so it cannot found a group`)
+    return yield* new Refused({ message: `${name} has been started before, so it cannot found a group` })
   const profile = yield* profiles.of(home.record())
   const peers = engine.foundingPeers(home.placed(profile.flags))
   yield* home.save({ isFounding: true, member: { role: "voter", peers } })
@@ -38,7 +45,8 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
     _tag === "Success" ? Effect.void : Effect.ignore(killProcess(home.record().process))
   )
   const founding = foundingOf(home, profile, yield* scratchIn(home.directory))
-  const warnings = yield* engine.found(founding, yield* dataOf(source, founding.scratch, engine.restoreSpace))
+  const data = yield* dataOf(source, founding.scratch, engine.restoreSpace)
+  const warnings = yield* fromSentence(engine.found(founding, data))
   const needsAccount = parts.keys.createAccount === true && source._tag !== "survivor"
   const more = needsAccount && engine.addAccount ? yield* engine.addAccount(founding.replica) : []
   yield* home.enable
@@ -50,10 +58,10 @@ const scratchIn = (directory: string) => {
   const scratch = join(directory, "founding")
   return Effect.acquireRelease(
     Effect.as(
-      attempt(`create ${scratch}`, () => mkdir(scratch, { mode: 0o700 })),
+      tryTo(`create ${scratch}`, () => mkdir(scratch, { mode: 0o700 })),
       scratch
     ),
-    () => Effect.ignore(attempt(`delete ${scratch}`, () => rm(scratch, { recursive: true, force: true })))
+    () => Effect.ignore(tryTo(`delete ${scratch}`, () => rm(scratch, { recursive: true, force: true })))
   )
 }
 
@@ -78,14 +86,14 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Foun
     run: Effect.fnUntraced(function* (program: string, args: ReadonlyArray<string>) {
       const { code, failure, output } = yield* Effect.flatten(begin(program, args))
       return code === 0 ? output : yield* Effect.fail(failure)
-    }),
+    }, toSentence),
     launch: (until, args) =>
       Effect.flatMap(begin(profile.program, args), (end) =>
         Effect.raceFirst(
           until,
           Effect.flatMap(end, ({ failure }) => Effect.fail(failure))
         )
-      )
+      ).pipe(toSentence)
   }
 }
 
@@ -95,12 +103,12 @@ const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, res
   const file = join(scratch, "backup")
   yield* store("receive", source.bytes, file, restoreSpace)
   for (let depth = 0; depth < archivesMax; depth++) {
-    const content = yield* attempt("read the backup", () => unpack(file))
+    const content = yield* tryTo("read the backup", () => unpack(file))
     if (content === undefined) break
     const hash = createHash("sha256")
     yield* store("unpack", hashing(content, hash), `${file}.partial`, restoreSpace)
     source.onUnpacked?.(hash.digest("hex"))
-    yield* attempt("unpack the backup", () => rename(`${file}.partial`, file))
+    yield* tryTo("unpack the backup", () => rename(`${file}.partial`, file))
   }
   const login = source.login && { ...source.login, password: Redacted.make(source.login.password) }
   return { _tag: "backup", file, login } satisfies FoundingData
@@ -128,29 +136,31 @@ const store = Effect.fnUntraced(function* (
         checkAt = size + bytesBetweenChecks
         const room = roomOf(await readDisk(dirname(file))) + size - chunk.length
         if (size * space > room)
-          throw new Error(
-            `a restore needs ${space} times its size, and the disk has room for ${formatBytes(room)}`
-          )
+          throw new DiskFull({
+            message: `a restore needs ${space} times its size, and the disk has room for ${formatBytes(room)}`
+          })
       }
       yield chunk
     }
   }
-  yield* attempt(`${verb} the backup`, (signal) =>
+  yield* tryTo(`${verb} the backup`, (signal) =>
     pipeline(withinRoom(), createWriteStream(file, { mode: 0o600 }), { signal })
   )
-  if (size === 0) return yield* Effect.fail("the file is empty; give a whole backup of the engine")
+  if (size === 0)
+    return yield* new DataDamaged({ message: "the file is empty; give a whole backup of the engine" })
 })
 
 const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
   const { home } = survivor
   const [{ isFounding, name }, data] = [home.record(), home.pathOf("data")]
-  if (isFounding || !(yield* home.hasData)) return yield* Effect.fail(`${name} has no data to recover`)
+  if (isFounding || !(yield* home.hasData))
+    return yield* new DataDamaged({ message: `${name} has no data to recover` })
   // One copy, and the data that the engine makes of it.
   const [needed, room] = [2 * (yield* sizeOf(data)), roomOf(yield* diskOf(data))]
   if (needed > room)
-    return yield* Effect.fail(
-      `a recovery needs ${formatBytes(needed)}, and the disk has room for ${formatBytes(room)}`
-    )
+    return yield* new DiskFull({
+      message: `a recovery needs ${formatBytes(needed)}, and the disk has room for ${formatBytes(room)}`
+    })
   const wasEnabled = yield* home.isEnabled
   yield* Effect.addFinalizer(({ _tag }) =>
     _tag === "Failure" && wasEnabled ? Effect.ignore(survivor.exclusively(home.enable)) : Effect.void
@@ -159,7 +169,7 @@ const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
   const copy = (to: string) =>
     Effect.andThen(
       survivor.stop,
-      survivor.exclusively(Effect.uninterruptible(attempt(`copy ${data}`, () => cp(data, to, options))))
-    )
+      survivor.exclusively(Effect.uninterruptible(tryTo(`copy ${data}`, () => cp(data, to, options))))
+    ).pipe(toSentence)
   return { _tag: "survivor", copy } satisfies FoundingData
 })

@@ -6,6 +6,7 @@ import { MutationRefused } from "../../api/problems.ts"
 import { NamedReplicas } from "../../api/profiles.ts"
 import { serve } from "../../api/Routes.ts"
 import { delegate } from "../../runtime/peers/delegate.ts"
+import { type ReplicaFailure, toSentence } from "../../runtime/replicaFailure.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { DisksApi } from "./api.ts"
 
@@ -20,12 +21,12 @@ const acceptCall = PeerCall.make({
 
 /** Serves until the scope closes. */
 export const serveDisks = Effect.fnUntraced(function* (
-  accept: Effect.Effect<typeof NamedReplicas.Type, string>
+  accept: Effect.Effect<typeof NamedReplicas.Type, ReplicaFailure>
 ) {
   // Without keys anyone could send the call, so it is refused wherever a drain is.
   const overrides = Option.getOrUndefined(yield* Effect.serviceOption(Overrides))
   const mayAct = overrides?.required ?? Effect.fail("list the feature drain before processHost")
-  const acceptAt = yield* delegate(acceptCall, () => Effect.andThen(mayAct, accept))
+  const acceptAt = yield* delegate(acceptCall, () => Effect.andThen(mayAct, toSentence(accept)))
   yield* serve(DisksApi, {
     accept: ({ params: { id: node } }) =>
       Effect.mapBoth(acceptAt(node, undefined), {

@@ -4,6 +4,7 @@ import { formatHostPort } from "@coterie/membership/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect, FiberMap, Semaphore } from "effect"
 
+import { DiskUnavailable, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import type { HostDirectory } from "./directory/hostDirectory.ts"
 import { findPorts } from "./findPorts.ts"
 import { sizeOf } from "./measure.ts"
@@ -16,7 +17,7 @@ import { supervise, type Supervised } from "./supervise.ts"
 type Named = Pick<ReplicaRecord, "group" | "name">
 
 export interface Hosted extends Supervised {
-  readonly sizeBytes: Effect.Effect<number, string>
+  readonly sizeBytes: Effect.Effect<number, ReplicaFailure>
 }
 
 export type HostedReplicas = Effect.Success<ReturnType<typeof hostedReplicas>>
@@ -24,13 +25,15 @@ export type HostedReplicas = Effect.Success<ReturnType<typeof hostedReplicas>>
 /** Supervises them until the scope closes, and then leaves them running. `address` is the host that new replicas advertise. */
 export const hostedReplicas = Effect.fnUntraced(function* (
   parts: HostParts,
-  address: Effect.Effect<string, string>
+  address: Effect.Effect<string, ReplicaFailure>
 ) {
   const { add, all, drop, replace } = yield* supervisedSet(parts)
   const turn = yield* Semaphore.make(1)
   let opened: HostDirectory | undefined
   const openDirectory = Effect.flatMap(parts.disk.requireOpen, () =>
-    opened === undefined ? Effect.fail(`${parts.keys.directory} is not open`) : Effect.succeed(opened)
+    opened === undefined
+      ? Effect.fail(new DiskUnavailable({ message: `${parts.keys.directory} is not open` }))
+      : Effect.succeed(opened)
   )
 
   const prepare = Effect.fnUntraced(function* (wanted: Named & { readonly spec: ReplicaSpec | undefined }) {
@@ -41,7 +44,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
       known === undefined
         ? (directory.unreadable.get(keyOf(wanted)) ?? nameProblem(wanted))
         : `${wanted.name} belongs to another group of the name ${wanted.group}`
-    if (problem !== undefined) return yield* Effect.fail(problem)
+    if (problem !== undefined) return yield* new Refused({ message: problem })
     const held = [...all.values()].map(({ home }) => portOf(home.record()))
     const { current, freed } = parts.reserved
     const used = [...freed().flatMap((port) => [port - 1, port]), ...directory.usedPorts()]
@@ -60,7 +63,8 @@ export const hostedReplicas = Effect.fnUntraced(function* (
       if (all.get(keyOf(replica)) !== one) return
       const directory = yield* openDirectory
       const { hasHeldData, isFounding, process } = home.record()
-      if (yield* isAlive(process)) return yield* Effect.fail(`${replica.name} is running; stop it first`)
+      if (yield* isAlive(process))
+        return yield* new Refused({ message: `${replica.name} is running; stop it first` })
       const hasData = !isFounding && (hasHeldData || (yield* Effect.orElseSucceed(home.hasData, () => true)))
       yield* setAside(parts.keys, home.directory, hasData ? (isReplaced ? "replaced" : "removed") : "empty")
       yield* drop(keyOf(replica))
@@ -132,7 +136,7 @@ const newRecord = Effect.fnUntraced(function* (
   wanted: Named & Pick<ReplicaRecord, "spec">,
   host: string,
   ports: Parameters<typeof findPorts>[2]
-): Effect.fn.Return<ReplicaRecord, string> {
+): Effect.fn.Return<ReplicaRecord, ReplicaFailure> {
   const { flags } = yield* profiles.of(wanted)
   const port = yield* findPorts(keys.ports, listenAddress(keys, host), ports)
   return {

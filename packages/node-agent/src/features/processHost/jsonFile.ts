@@ -2,21 +2,27 @@
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
-import { Effect } from "effect"
-import type { Schema } from "effect"
+import { Effect, type Schema } from "effect"
 
-import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
+import { DataDamaged, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import { decodeStored } from "../../runtime/storedJson.ts"
 
 /** Undefined if the file does not exist. */
-export const readJson = <A>(path: string, schema: Schema.Codec<A>): Effect.Effect<A | undefined, string> =>
+export const readJson = <A>(
+  path: string,
+  schema: Schema.Codec<A>
+): Effect.Effect<A | undefined, ReplicaFailure> =>
   Effect.flatMap(
-    attempt(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(undefined))),
+    tryTo(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(undefined))),
     (text) =>
       text === undefined
         ? Effect.undefined
-        : Effect.mapError(decodeStored(schema, text), () => `${path} is damaged`)
+        : Effect.mapError(
+            decodeStored(schema, text),
+            () => new DataDamaged({ message: `${path} is damaged` })
+          )
   )
 
-export const writeJson = (path: string, value: object): Effect.Effect<void, string> =>
-  Effect.uninterruptible(attempt(`write ${path}`, () => replaceFile(path, `${JSON.stringify(value)}\n`)))
+export const writeJson = (path: string, value: object): Effect.Effect<void, ReplicaFailure> =>
+  Effect.uninterruptible(tryTo(`write ${path}`, () => replaceFile(path, `${JSON.stringify(value)}\n`)))

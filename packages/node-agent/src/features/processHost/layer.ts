@@ -5,7 +5,7 @@ import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { isWildcard } from "@coterie/membership/hostPort"
 import { type Replica, ReplicaHost } from "@coterie/rebalancer"
-import { Cause, Effect, FiberSet, Layer } from "effect"
+import { Effect, FiberSet, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
@@ -14,6 +14,7 @@ import { hostOf } from "../../core/hostOf.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
+import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { localBackups } from "./backups/localBackups.ts"
@@ -23,11 +24,11 @@ import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
-import { groupPorts, type GroupPorts } from "./forwarder/groupPorts.ts"
+import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
-import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
+import { type Hosted, type HostedReplicas, hostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
 import { isSuspended } from "./processes.ts"
@@ -47,20 +48,24 @@ export const hostLayer = (config: HostConfig) =>
       const ports = yield* groupPorts(parts, replicas, address, yield* openStateFolder(config))
       const { acceptDisk } = yield* Effect.mapError(
         followDirectory(parts, replicas, owner, yield* openStateFolder(config)),
-        (detail) => new AgentFailed({ key: "replicas.host.directory", detail })
+        ({ message: detail }) => new AgentFailed({ key: "replicas.host.directory", detail })
       )
       yield* serveDisks(acceptDisk)
       yield* reportFindings(owner.node, replicas)
       yield* tendDisk(parts, replicas)
-      const runPromise = yield* FiberSet.makeRuntimePromise()
-      const run = <A>(call: Effect.Effect<A, string>) =>
-        runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
+      const run = yield* FiberSet.makeRuntimePromise()
       const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
       const checkRestart = yield* makeCheckRestart(parts)
       const restartProblem = async (replica: Replica) => {
         const home = replicas.find(replica)?.home
         return (
-          home && run(Effect.match(checkRestart(home), { onSuccess: () => undefined, onFailure: String }))
+          home &&
+          run(
+            Effect.match(checkRestart(home), {
+              onSuccess: () => undefined,
+              onFailure: ({ message }) => message
+            })
+          )
         )
       }
       return { ...replicaHost(parts, replicas, ports, run), backups, restartProblem }
@@ -104,7 +109,10 @@ const advertisedHost = Effect.fnUntraced(function* (
   ]
     .map((one) => one?.replace(/^\[|]$/g, ""))
     .find((one) => one !== undefined && !isWildcard(one))
-  return host ?? (yield* Effect.fail("this node does not know its own address; set replicas.host.address"))
+  return (
+    host ??
+    (yield* new Refused({ message: "this node does not know its own address; set replicas.host.address" }))
+  )
 })
 
 const reportFindings = (node: string, { unreadable }: HostedReplicas) => {
@@ -118,13 +126,15 @@ const replicaHost = (
   parts: HostParts,
   replicas: HostedReplicas,
   ports: GroupPorts,
-  run: <A>(call: Effect.Effect<A, string>) => Promise<A>
+  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts
   const cpu = makeCpuMeter()
   const known = (replica: Replica) =>
     Effect.suspend(() => Effect.fromNullishOr(replicas.find(replica))).pipe(
-      Effect.mapError(() => `this node has no replica ${replica.name} of ${replica.group}`)
+      Effect.mapError(
+        () => new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` })
+      )
     )
   return {
     suppliesSettings: true,
@@ -201,7 +211,7 @@ const listed = Effect.fnUntraced(function* (
     versionProblem: isOutdated
       ? yield* Effect.match(checkVersion(parts, home, profile), {
           onSuccess: () => undefined,
-          onFailure: String
+          onFailure: ({ message }) => message
         })
       : undefined,
     process: isRunning ? yield* processOf(parts, home) : undefined,

@@ -6,19 +6,20 @@ import { pipeline } from "node:stream/promises"
 
 import { Effect } from "effect"
 
-import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
+import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 
 const logBytesMax = 8 * 2 ** 20
 
-export const logSize = (log: string): Effect.Effect<number, string> =>
-  attempt(`read ${log}`, () => stat(log).then(({ size }) => size, ifMissing(0)))
+export const logSize = (log: string): Effect.Effect<number, ReplicaFailure> =>
+  tryTo(`read ${log}`, () => stat(log).then(({ size }) => size, ifMissing(0)))
 
 /** Moves the end of a log that has grown too large to `log.1`. It empties the log even if the disk has no room for that copy. */
 export const boundLog = Effect.fnUntraced(function* (log: string) {
   const size = yield* logSize(log)
   if (size <= logBytesMax) return
   const end = () => createReadStream(log, { start: size - logBytesMax, end: size - 1 })
-  yield* attempt(`rotate ${log}`, async () => {
+  yield* tryTo(`rotate ${log}`, async () => {
     try {
       await pipeline(end(), createWriteStream(`${log}.1`, { mode: 0o600 }))
     } finally {
@@ -30,5 +31,5 @@ export const boundLog = Effect.fnUntraced(function* (log: string) {
 /** At most the last 16 KiB that were written after `offset`. */
 export const logSince = Effect.fnUntraced(function* (log: string, offset: number) {
   const start = Math.max(offset, (yield* logSize(log)) - 16 * 1024)
-  return yield* attempt(`read ${log}`, () => text(createReadStream(log, { start })))
+  return yield* tryTo(`read ${log}`, () => text(createReadStream(log, { start })))
 })

@@ -5,7 +5,8 @@ import { join } from "node:path"
 
 import type { Effect } from "effect"
 
-import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
+import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 
 export interface Disk {
   readonly totalBytes: number
@@ -18,12 +19,12 @@ export const readDisk = async (directory: string): Promise<Disk> => {
   return { totalBytes: (blocks - bfree + bavail) * bsize, freeBytes: bavail * bsize }
 }
 
-export const diskOf = (directory: string): Effect.Effect<Disk, string> =>
-  attempt(`measure the disk of ${directory}`, () => readDisk(directory))
+export const diskOf = (directory: string): Effect.Effect<Disk, ReplicaFailure> =>
+  tryTo(`measure the disk of ${directory}`, () => readDisk(directory))
 
 /** The bytes that a directory takes on the disk. Its files may come and go meanwhile. */
-export const sizeOf = (directory: string): Effect.Effect<number, string> =>
-  attempt(`measure ${directory}`, () => bytesBelow(directory))
+export const sizeOf = (directory: string): Effect.Effect<number, ReplicaFailure> =>
+  tryTo(`measure ${directory}`, () => bytesBelow(directory))
 
 const bytesBelow = async (path: string): Promise<number> => {
   const file = await lstat(path).catch(ifMissing(undefined))

@@ -8,7 +8,8 @@ import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
 
-import { attempt, codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
+import { codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
+import { Failed, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import { refusesWrites } from "./directory/writeProbe.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
@@ -33,9 +34,9 @@ const gate = 'read -r line && exec "$@" </dev/null'
 /** Runs the command once `record` has stored its id. Returns an effect that waits for its exit code, or for the name of a signal. */
 export const spawnRecorded = Effect.fnUntraced(function* (
   { args, directory, environment, log, program }: Command,
-  record: (id: ProcessId) => Effect.Effect<void, string>
+  record: (id: ProcessId) => Effect.Effect<void, ReplicaFailure>
 ) {
-  const { child, exit } = yield* attempt(`start ${program}`, async () => {
+  const { child, exit } = yield* tryTo(`start ${program}`, async () => {
     const output = await open(log, "a", 0o600)
     try {
       const child = spawn("/bin/sh", ["-c", gate, "sh", program, ...args], {
@@ -58,14 +59,16 @@ export const spawnRecorded = Effect.fnUntraced(function* (
   const { pid = 0, stdin } = child
   yield* birthOf(pid).pipe(
     Effect.flatMap((birth) =>
-      birth === undefined ? Effect.fail(`${program} was killed as it started`) : record({ pid, birth })
+      birth === undefined
+        ? Effect.fail(new Failed({ message: `${program} was killed as it started` }))
+        : record({ pid, birth })
     ),
     Effect.onExit(({ _tag }) => Effect.sync(() => stdin?.end(_tag === "Success" ? "\n" : "")))
   )
   return { exit: Effect.promise(() => exit), outcome: () => child.signalCode ?? child.exitCode }
 }, Effect.uninterruptible)
 
-export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, string> =>
+export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, ReplicaFailure> =>
   id === undefined ? Effect.succeed(false) : Effect.map(birthOf(id.pid), (birth) => birth === id.birth)
 
 /** Far cheaper than `isAlive`, but also true for a zombie, and for another process with the same PID. */
@@ -125,20 +128,20 @@ export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =
 const gracePeriod = "10 seconds"
 
 /** Returns once the process has ended. */
-export const endProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
+export const endProcess = (id: ProcessId | undefined): Effect.Effect<void, ReplicaFailure> =>
   isSuspended(id).pipe(
     Effect.flatMap((cannotExit) => signalAndWait(id, cannotExit ? "SIGKILL" : "SIGTERM")),
     Effect.timeoutOrElse({ duration: gracePeriod, orElse: () => killProcess(id) })
   )
 
-export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
+export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, ReplicaFailure> =>
   signalAndWait(id, "SIGKILL")
 
 const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, signal: NodeJS.Signals) {
   if (id === undefined || !(yield* isAlive(id))) return
   // Its whole group gets the signal, because the program may be a script around the server.
   const send = (one: NodeJS.Signals) =>
-    attempt(`signal process ${id.pid}`, async () => process.kill(-id.pid, one))
+    tryTo(`signal process ${id.pid}`, async () => process.kill(-id.pid, one))
   const sent = yield* Effect.result(send(signal))
   while (yield* isAlive(id)) yield* Effect.andThen(Effect.fromResult(sent), Effect.sleep("25 millis"))
   // A script may end before its server, which nothing could find later. The PID is not reused while its group has a member.
@@ -146,8 +149,8 @@ const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, si
 })
 
 /** Undefined if no process has that PID. */
-const birthOf = (pid: number): Effect.Effect<string | undefined, string> =>
-  attempt(`inspect process ${pid}`, () => (process.platform === "linux" ? birthInProc(pid) : birthByPs(pid)))
+const birthOf = (pid: number): Effect.Effect<string | undefined, ReplicaFailure> =>
+  tryTo(`inspect process ${pid}`, () => (process.platform === "linux" ? birthInProc(pid) : birthByPs(pid)))
 
 let bootId: string | undefined
 

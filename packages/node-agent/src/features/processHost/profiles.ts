@@ -7,6 +7,7 @@ import { Cache, Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import type { Profile } from "./config.ts"
 import { flagsFor } from "./core/flags.ts"
 import { cachedVersions } from "./programVersions.ts"
@@ -34,16 +35,16 @@ export const makeProfiles = Effect.fnUntraced(function* (
   const locate = Effect.fnUntraced(function* (name: string) {
     const profile = current().get(name)
     if (profile === undefined)
-      return yield* Effect.fail(`this node has no profile ${name} in replicas.profiles`)
+      return yield* new Refused({ message: `this node has no profile ${name} in replicas.profiles` })
     const { program = engine.program } = profile
     const found = yield* findProgram(program)
     if (found === undefined)
-      return yield* Effect.fail(
-        `cannot find ${program}; install it, or set replicas.profiles.${name}.program`
-      )
+      return yield* new Refused({
+        message: `cannot find ${program}; install it, or set replicas.profiles.${name}.program`
+      })
     return { profile, found }
   })
-  const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, string> {
+  const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, ReplicaFailure> {
     const { found, profile } = yield* locate(name)
     const version = createHash("sha256")
       .update(JSON.stringify([found, profile.flags]))
@@ -74,14 +75,14 @@ export const makeProfiles = Effect.fnUntraced(function* (
   }
 })
 
-const profileFrom = (runnable: (name: string) => Effect.Effect<Runnable, string>) =>
+const profileFrom = (runnable: (name: string) => Effect.Effect<Runnable, ReplicaFailure>) =>
   Effect.fnUntraced(function* (replica: Pick<ReplicaRecord, "group" | "spec">) {
     const { group, spec } = replica
     const profile = yield* runnable(profileNameOf(replica))
     if (spec === undefined && profile.flags.some((flag) => flag.includes("{id}")))
-      return yield* Effect.fail(
-        `the profile default uses {id}, but group ${group} is not in the agents' list`
-      )
+      return yield* new Refused({
+        message: `the profile default uses {id}, but group ${group} is not in the agents' list`
+      })
     return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
   })
 

@@ -4,7 +4,8 @@ import { basename, join } from "node:path"
 
 import { Clock, Duration, Effect } from "effect"
 
-import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
+import { tryTo } from "../../runtime/replicaFailure.ts"
 import type { HostKeys } from "./config.ts"
 import { diskOf } from "./measure.ts"
 
@@ -15,14 +16,14 @@ export const removedIn = ({ directory }: HostKeys): string => join(directory, "r
 
 export const setAside = Effect.fnUntraced(function* (keys: HostKeys, directory: string, cause: Cause) {
   const target = join(removedIn(keys), `${basename(directory)}@${yield* Clock.currentTimeMillis}.${cause}`)
-  yield* attempt(`move ${directory} to ${target}`, async () => {
+  yield* tryTo(`move ${directory} to ${target}`, async () => {
     await mkdir(removedIn(keys), { recursive: true })
     await rename(directory, target).catch(ifMissing(undefined))
   })
   if (cause === "empty") yield* remove(target)
 })
 
-const remove = (path: string) => attempt(`delete ${path}`, () => rm(path, { recursive: true, force: true }))
+const remove = (path: string) => tryTo(`delete ${path}`, () => rm(path, { recursive: true, force: true }))
 
 /** Below the 90 % at which a node gets no more replicas, so that old data does not keep new replicas away. */
 const shortShare = 0.85
@@ -30,7 +31,7 @@ const shortShare = 0.85
 /** Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest first. */
 export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys) {
   const directory = removedIn(keys)
-  const names = yield* attempt(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
+  const names = yield* tryTo(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
   const oldestFirst = names
     .flatMap((name) => {
       const [, since, cause] = /@(\d+)\.(empty|removed|replaced)$/.exec(name) ?? []

@@ -7,8 +7,9 @@ import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
-import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
+import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import type { HostKeys } from "./config.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
 import type { ReservedPorts } from "./forwarder/reservedPorts.ts"
@@ -44,7 +45,7 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
       return Effect.map(writeJson(pathOf("record"), next), () => void (record = next))
     }).pipe(Effect.uninterruptible)
   const write = (change: () => Promise<unknown>) =>
-    Effect.asVoid(Effect.andThen(disk.requireOpen, attempt(`write to ${directory}`, change)))
+    Effect.asVoid(Effect.andThen(disk.requireOpen, tryTo(`write to ${directory}`, change)))
   const hasData = exists(join(pathOf("data"), engine.dataMarker))
   const placed = (flags: ReadonlyArray<string>) => placedWith(parts, record, flags)
   /** `change` is stored together with the id of the process. */
@@ -122,8 +123,8 @@ const placedWith = (
   token: `${record.spec?.id ?? record.group}-${record.name}`
 })
 
-const exists = (path: string): Effect.Effect<boolean, string> =>
-  attempt(`read ${path}`, () => stat(path).then(() => true, ifMissing(false)))
+const exists = (path: string): Effect.Effect<boolean, ReplicaFailure> =>
+  tryTo(`read ${path}`, () => stat(path).then(() => true, ifMissing(false)))
 
 /** The IP address on which a replica with this advertised host listens. */
 export const listenAddress = ({ listen }: HostKeys, host: string): string => {

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 
 import { seriesOf } from "../../core/releases.ts"
+import { Refused } from "../../runtime/replicaFailure.ts"
 import { versionProblem } from "./core/versionProblem.ts"
 import { profileNameOf, type Runnable } from "./profiles.ts"
 import { readVersion } from "./programVersions.ts"
@@ -21,7 +22,7 @@ export const checkVersion = Effect.fnUntraced(function* (
   const accepted = versions.accepts(program, peers.length > 0 ? "join" : "restart")
   const problem = versionProblem({ program, accepted, last, group })
   const key = `replicas.profiles.${profileNameOf(home.record())}.skipVersionCheck`
-  if (problem !== undefined) return yield* Effect.fail(`${problem}, or set ${key}`)
+  if (problem !== undefined) return yield* new Refused({ message: `${problem}, or set ${key}` })
 })
 
 /** A new program counts once it has stayed up. If it has failed to start, the way back to the earlier one stays open. */

@@ -5,16 +5,16 @@ import { resolve } from "node:path"
 
 import { Effect } from "effect"
 
-import { attempt } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 
 /** `directory` is the replica's, in which its process runs. */
 export const startFiles = (engine: EngineProcesses, directory: string, flags: ReadonlyArray<string>) => {
   const { listeners = [], settings = [], users } = engine.filesIn?.(flags) ?? {}
-  const read = (path: string | undefined): Effect.Effect<string, string> =>
+  const read = (path: string | undefined): Effect.Effect<string, ReplicaFailure> =>
     path === undefined
       ? Effect.succeed("")
-      : attempt(`read ${path}`, () => readFile(resolve(directory, path), "utf8"))
+      : tryTo(`read ${path}`, () => readFile(resolve(directory, path), "utf8"))
   const readOnce = new Set(
     [...listeners.map(({ ca }) => ca), users, ...settings].filter((path) => path !== undefined)
   )

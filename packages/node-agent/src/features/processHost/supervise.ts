@@ -2,6 +2,13 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
+import {
+  DataDamaged,
+  Failed,
+  failureFrom,
+  Refused,
+  type ReplicaFailure
+} from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
 import {
   afterFailure,
@@ -29,7 +36,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
   const turn = yield* Semaphore.make(1)
   const exits = countExits(home)
   const runner = makeRunner(parts, home, exits.note, yield* followVersions(parts, home))
-  let founding: Fiber.Fiber<unknown, string> | undefined
+  let founding: Fiber.Fiber<unknown, ReplicaFailure> | undefined
   let polledAt = -Infinity
   const poll = Effect.flatMap(monotonicMillis, (now) => {
     polledAt = now
@@ -64,18 +71,19 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
       )
     ),
     /** Runs a founding, with the replica to itself. */
-    found: Effect.fnUntraced(function* <A>(steps: Effect.Effect<A, string>) {
+    found: Effect.fnUntraced(function* <A>(steps: Effect.Effect<A, ReplicaFailure>) {
       const { name } = home.record()
-      if (founding !== undefined) return yield* Effect.fail(`${name} has begun to found a group already`)
+      if (founding !== undefined)
+        return yield* new Refused({ message: `${name} has begun to found a group already` })
       const fiber = yield* Effect.forkChild(turn.withPermit(steps))
       founding = fiber
       const exit = yield* Fiber.await(fiber)
       founding = undefined
       return yield* Exit.hasInterrupts(exit)
-        ? Effect.fail(`${name} was stopped while it founded its group`)
+        ? Effect.fail(new Failed({ message: `${name} was stopped while it founded its group` }))
         : exit
     }),
-    exclusively: <A>(work: Effect.Effect<A, string>) => turn.withPermit(work)
+    exclusively: <A>(work: Effect.Effect<A, ReplicaFailure>) => turn.withPermit(work)
   }
 })
 
@@ -109,8 +117,11 @@ const conditionsOf = (parts: HostParts, home: ReplicaHome) => {
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
   const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
-    if (home.record().isFounding) return yield* Effect.fail(`${name} has not finished founding its group`)
-    yield* Effect.mapError(requireData(parts, home), (why) => `${name} cannot start, because ${why}`)
+    if (home.record().isFounding)
+      return yield* new Refused({ message: `${name} has not finished founding its group` })
+    yield* Effect.mapError(requireData(parts, home), (failure) =>
+      failureFrom(failure, (why) => `${name} cannot start, because ${why}`)
+    )
     return yield* Effect.tap(parts.profiles.of(home.record()), (one) => checkVersion(parts, home, one, peers))
   })
   return { isRunning, shouldRun, runnable }
@@ -144,7 +155,7 @@ const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
   noteState: ReturnType<typeof countExits>["note"],
-  noteVersions: Effect.Effect<void, string>
+  noteVersions: Effect.Effect<void, ReplicaFailure>
 ) => {
   let restarts = noFailures
   const { group, name } = home.record()
@@ -155,7 +166,9 @@ const makeRunner = (
     const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
     const now = yield* monotonicMillis
     restarts =
-      result._tag === "Success" ? afterStart(restarts, now) : afterFailure(restarts, now, result.failure)
+      result._tag === "Success"
+        ? afterStart(restarts, now)
+        : afterFailure(restarts, now, result.failure.message)
     yield* Effect.fromResult(result)
   })
   return {
@@ -182,13 +195,14 @@ const makeRunner = (
       if (yield* isRunning) return yield* home.enable
       if (peers.length > 0) yield* home.save({ member: { role, peers } })
       else if (command.length > 0 || home.record().member === undefined)
-        return yield* Effect.fail(`the command for ${name} names no peers to join`)
+        return yield* new Refused({ message: `the command for ${name} names no peers to join` })
       yield* home.enable
       yield* launch(peers.length > 0 ? "join" : "restart", profile)
     }),
     restart: Effect.gen(function* () {
       const profile = yield* Effect.tap(runnable(), parts.disk.requireWritable)
-      if (!(yield* shouldRun)) return yield* Effect.fail(`${name} is stopped, so it cannot be restarted`)
+      if (!(yield* shouldRun))
+        return yield* new Refused({ message: `${name} is stopped, so it cannot be restarted` })
       yield* endProcess(home.record().process)
       restarts = noFailures
       yield* launch("restart", profile)
@@ -208,11 +222,11 @@ const makeRunner = (
 const requireData = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {
   yield* disk.requireOpen
   if (yield* home.isStale)
-    return yield* Effect.fail(
-      `${home.directory} is a stale copy, which lacks the later writes of its original`
-    )
+    return yield* new DataDamaged({
+      message: `${home.directory} is a stale copy, which lacks the later writes of its original`
+    })
   if (!(yield* home.hasData) && home.record().hasHeldData)
-    return yield* Effect.fail(`its data in ${home.pathOf("data")} is gone`)
+    return yield* new DataDamaged({ message: `its data in ${home.pathOf("data")} is gone` })
 })
 
 /** `whyBroken` is set for a replica that cannot run. */
@@ -228,7 +242,7 @@ const stateOf = Effect.fnUntraced(function* (
   // Data that cannot be read must not fail the list of all replicas.
   const whyBroken = yield* Effect.match(requireData(parts, home), {
     onSuccess: () => failing,
-    onFailure: (why) => why
+    onFailure: ({ message }) => message
   })
   return { isRunning: false, whyBroken }
 })

@@ -21,7 +21,7 @@ it.effect("a directory that hangs blocks only one thread, and is read again once
     for (let polls = 0; polls < 3; polls++) {
       const listing = yield* Effect.forkChild(Effect.flip(index.files))
       yield* TestClock.adjust("30 seconds")
-      assert.match(yield* Fiber.join(listing), /has not responded/)
+      assert.match(String(yield* Fiber.join(listing)), /^DiskUnavailable: .*has not responded/)
     }
     assert.lengthOf(readdir.mock.calls, 1)
     mount.resolve([])

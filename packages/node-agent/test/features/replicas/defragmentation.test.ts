@@ -61,7 +61,9 @@ it.effect.each([
 it.effect("soon repeats a failed attempt while the group refuses writes", () =>
   Effect.gen(function* () {
     const { attempt, stateOf } = yield* watching(full(5))
-    yield* Effect.ignore(attempt({ ...replica, action: "defragment" }, Effect.fail("no leader")))
+    yield* Effect.ignore(
+      attempt({ ...replica, action: "defragment" }, Effect.fail({ _tag: "Failed", message: "no leader" }))
+    )
     assert.strictEqual(yield* stateOf(replica), "failing")
     yield* TestClock.adjust(Duration.seconds(31))
     assert.strictEqual(yield* stateOf(replica), "fragmented")

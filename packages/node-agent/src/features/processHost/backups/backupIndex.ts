@@ -5,6 +5,7 @@ import { dirname, join } from "node:path"
 import { Effect, Schema, Semaphore } from "effect"
 
 import { parseName } from "../../../runtime/backups/backupName.ts"
+import { DiskUnavailable, type ReplicaFailure, warnOf } from "../../../runtime/replicaFailure.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 
 /** A later version may only add fields, and they must be optional. */
@@ -36,9 +37,7 @@ export const openBackupIndex = Effect.fnUntraced(function* (
   directories: () => ReadonlyArray<string>
 ) {
   const stored = yield* readJson(file, Content).pipe(
-    Effect.tapError((detail) =>
-      Effect.logWarning("earlier backups will be neither copied nor deleted", { detail })
-    ),
+    Effect.tapError(warnOf("earlier backups will be neither copied nor deleted")),
     Effect.orElseSucceed(() => undefined)
   )
   const entries = new Map(Object.entries(stored?.files ?? {}))
@@ -78,7 +77,7 @@ export const openBackupIndex = Effect.fnUntraced(function* (
 const hangSeconds = 20
 
 /** A mount that hangs blocks a thread with each call. Node has only four for files, and the election needs them too. */
-const oneAtATime = <A>(read: () => Promise<A>): Effect.Effect<A, string> => {
+const oneAtATime = <A>(read: () => Promise<A>): Effect.Effect<A, ReplicaFailure> => {
   let running: Promise<A> | undefined
   const next: Effect.Effect<A> = Effect.suspend(() =>
     running === undefined
@@ -90,7 +89,8 @@ const oneAtATime = <A>(read: () => Promise<A>): Effect.Effect<A, string> => {
   )
   return Effect.timeoutOrElse(next, {
     duration: `${hangSeconds} seconds`,
-    orElse: () => Effect.fail(`backup.directory has not responded for ${hangSeconds} s`)
+    orElse: () =>
+      Effect.fail(new DiskUnavailable({ message: `backup.directory has not responded for ${hangSeconds} s` }))
   })
 }
 

@@ -9,7 +9,14 @@ import { Clock, Duration, Effect, Semaphore, Struct } from "effect"
 
 import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
 import { describeContent } from "../../../runtime/backups/describeBackup.ts"
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import {
+  failureFrom,
+  Refused,
+  type ReplicaFailure,
+  toSentence,
+  tryTo,
+  warnOf
+} from "../../../runtime/replicaFailure.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
@@ -40,7 +47,7 @@ const draftIn = (directory: string, { cluster, node }: Owner): string =>
 export const localBackups = Effect.fnUntraced(function* (
   parts: BackupParts,
   stateDirectory: string,
-  run: <A>(call: Effect.Effect<A, string>) => Promise<A>
+  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
 ) {
   const configured = () =>
     [...parts.profiles.current()].flatMap(([profile, { backup }]) => (backup ? { profile, backup } : []))
@@ -98,13 +105,13 @@ const verify = Effect.fnUntraced(function* (
     const tools = { ...profile, restoreProgram: restoreProgramOf(profile, record) }
     return engine.backup?.findDamage?.(draft, tools) ?? Effect.undefined
   })
-  const file = yield* Effect.match(check, {
+  const file = yield* Effect.match(toSentence(check), {
     onSuccess: (damage) => (damage === undefined ? {} : { damage }),
     onFailure: (unchecked) => ({ unchecked })
   })
   return yield* Effect.tryPromise({
     try: async () => approve?.(file),
-    catch: (cause) => (cause instanceof Error ? cause.message : String(cause))
+    catch: (cause) => failureFrom(cause)
   })
 })
 
@@ -118,10 +125,10 @@ const take = Effect.fnUntraced(function* (
   const home = replicas.find(replica)?.home
   const spec = home?.record().spec
   if (home === undefined || spec === undefined || engine.backup === undefined)
-    return yield* Effect.fail(`this node cannot back up ${replica.name} of ${replica.group}`)
+    return yield* new Refused({ message: `this node cannot back up ${replica.name} of ${replica.group}` })
   const keys = keysOf(parts, spec.profile)
   if (keys === undefined)
-    return yield* Effect.fail(`backups are off; set replicas.profiles.${spec.profile}.backup`)
+    return yield* new Refused({ message: `backups are off; set replicas.profiles.${spec.profile}.backup` })
   // The directory may be on the replicas' disk, and nothing must be created in its place.
   yield* parts.disk.requireOpen
   let expectedBytes = 0
@@ -143,7 +150,7 @@ const take = Effect.fnUntraced(function* (
   const entry = { profile: spec.profile, sizeBytes, replica: replica.name, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
-  yield* attempt(`write a backup to ${keys.directory}`, () =>
+  yield* tryTo(`write a backup to ${keys.directory}`, () =>
     rename(draft, path).then(() => syncFolder(keys.directory))
   )
   return { ...about, ...entry, name, path }
@@ -176,9 +183,9 @@ const prune = Effect.fnUntraced(function* (
     return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
   for (const { path } of expiredAmong(own, new Set(superseded), now))
-    yield* attempt(`delete ${path}`, () => rm(path, { force: true })).pipe(
+    yield* tryTo(`delete ${path}`, () => rm(path, { force: true })).pipe(
       Effect.map(() => gone.push(path)),
-      Effect.catch((detail) => Effect.logWarning("an expired backup is still there", { detail }))
+      Effect.catch(warnOf("an expired backup is still there"))
     )
   for (const path of gone) index.entries.delete(path)
   if (justEnded.length + misdated.length + gone.length > 0) yield* index.save

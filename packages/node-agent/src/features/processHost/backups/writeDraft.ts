@@ -5,7 +5,7 @@ import { pipeline } from "node:stream/promises"
 
 import { Effect, type Scope } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { DiskFull, Failed, fromSentence, tryTo } from "../../../runtime/replicaFailure.ts"
 import { readDisk } from "../measure.ts"
 
 /** The rest of the disk is left to the replicas. */
@@ -18,7 +18,7 @@ const bytesPerSync = 32 * 1024 * 1024
 const stallMinutes = 2
 
 export const removeDraft = (path: string): Effect.Effect<void> =>
-  Effect.ignore(attempt(`delete ${path}`, () => rm(path, { force: true })))
+  Effect.ignore(tryTo(`delete ${path}`, () => rm(path, { force: true })))
 
 /** Returns its size once it is whole and durable. The draft is deleted with the scope, unless it has been renamed. */
 export const writeDraft = Effect.fnUntraced(function* (
@@ -30,19 +30,19 @@ export const writeDraft = Effect.fnUntraced(function* (
   const what = `write a backup to ${directory}`
   yield* Effect.acquireRelease(removeDraft(path), () => removeDraft(path))
   const file = yield* Effect.acquireRelease(
-    attempt(what, async () => {
+    tryTo(what, async () => {
       await mkdir(directory, { recursive: true, mode: 0o700 })
       await requireRoom(directory, expectedBytes)
       return open(path, "wx", 0o600)
     }),
-    (opened) => Effect.ignore(attempt(what, () => opened.close()))
+    (opened) => Effect.ignore(tryTo(what, () => opened.close()))
   )
   const output = yield* Effect.acquireRelease(
     Effect.sync(() => file.createWriteStream({ highWaterMark: 1024 * 1024, autoClose: false })),
     (opened) => Effect.sync(() => opened.destroy())
   )
-  const write = Effect.flatMap(source, (chunks) =>
-    attempt("finish the backup", async (signal) => {
+  const write = Effect.flatMap(fromSentence(source), (chunks) =>
+    tryTo("finish the backup", async (signal) => {
       await pipeline(syncing(chunks, file, directory), output, { signal })
       await file.sync()
     })
@@ -50,7 +50,7 @@ export const writeDraft = Effect.fnUntraced(function* (
   const stalled = Effect.gen(function* () {
     for (let seen = -1; seen < output.bytesWritten; yield* Effect.sleep(`${stallMinutes} minutes`))
       seen = output.bytesWritten
-    return yield* Effect.fail(`the backup has made no progress for ${stallMinutes} minutes`)
+    return yield* new Failed({ message: `the backup has made no progress for ${stallMinutes} minutes` })
   })
   yield* Effect.raceFirst(Effect.scoped(write), stalled)
   return output.bytesWritten
@@ -60,7 +60,7 @@ export const requireRoom = async (directory: string, bytes: number): Promise<voi
   const { freeBytes, totalBytes } = await readDisk(directory)
   // Some network file systems report no size.
   if (totalBytes > 0 && totalBytes - freeBytes + bytes > (totalBytes * percentMax) / 100)
-    throw new Error(`its disk would be more than ${percentMax} % full`)
+    throw new DiskFull({ message: `its disk would be more than ${percentMax} % full` })
 }
 
 /** Each sync runs while the next part arrives. */

@@ -4,7 +4,8 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
-import { attempt, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../../runtime/engines/attempt.ts"
+import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
 import { diskOf } from "../measure.ts"
 import { writeProbe } from "./writeProbe.ts"
 
@@ -21,10 +22,12 @@ export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   const { hangs, probeAfter, requireResponsive } = yield* writeProbe(directory)
-  let opened: Found | string = `${directory} has not been opened yet`
+  let opened: Found | ReplicaFailure = new DiskUnavailable({
+    message: `${directory} has not been opened yet`
+  })
   const read = Effect.andThen(
     requireResponsive,
-    attempt(`read ${directory}`, async (): Promise<Found> => ({
+    tryTo(`read ${directory}`, async (): Promise<Found> => ({
       id: (await readFile(join(directory, idFile), "utf8").catch(ifMissing(undefined)))?.trim(),
       inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
     }))
@@ -32,10 +35,10 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   let wasOpen = false
   const requireOpen = Effect.gen(function* () {
     const expected = opened
-    if (typeof expected === "string") return yield* Effect.fail(expected)
+    if ("_tag" in expected) return yield* expected
     const { id, inode } = yield* read
     if (id !== expected.id || inode !== expected.inode)
-      return yield* Effect.fail(`${directory} has been unmounted or replaced`)
+      return yield* new DiskUnavailable({ message: `${directory} has been unmounted or replaced` })
   }).pipe(Effect.onExit(({ _tag }) => Effect.sync(() => void (wasOpen = _tag === "Success"))))
   return {
     read,
@@ -48,7 +51,7 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
     /** A full disk passes, because the host must still be asked to delete replicas there. */
     requireWritable: probeAfter(requireOpen),
     setOpen: (found: Found): void => void (opened = found),
-    setClosed: (why: string): void => void (opened = why)
+    setClosed: (why: ReplicaFailure): void => void (opened = why)
   }
 })
 

@@ -7,7 +7,8 @@ import { fewOf } from "@coterie/election/rules"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Result, Semaphore } from "effect"
 
-import { attempt, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../../runtime/engines/attempt.ts"
+import { DataDamaged, DiskUnavailable, Refused, tryTo } from "../../../runtime/replicaFailure.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive } from "../processes.ts"
 import type { HostParts } from "../replicaHome.ts"
@@ -38,7 +39,8 @@ export const followDirectory = Effect.fnUntraced(function* (
     function* (last: LastDirectory) {
       const { directory, found, pids } = yield* openOwn(parts, owner, last)
       originals = pids
-      if (pids.length > 0) return yield* Effect.fail(copiedWhileRunning(keys.directory, pids))
+      if (pids.length > 0)
+        return yield* new DataDamaged({ message: copiedWhileRunning(keys.directory, pids) })
       yield* replicas.load(directory.records, directory)
       disk.setOpen(found)
       place = { id: found.id, path: keys.directory }
@@ -72,9 +74,9 @@ export const followDirectory = Effect.fnUntraced(function* (
       const lost = current().replicas
       const running = yield* Effect.filter(lost, ({ process }) => isAlive(process))
       if (running.length > 0)
-        return yield* Effect.fail(
-          `replicas are still running on the old disk; bring it back, or end their processes: ${fewOf(running.map(({ process }) => String(process?.pid)))}`
-        )
+        return yield* new Refused({
+          message: `replicas are still running on the old disk; bring it back, or end their processes: ${fewOf(running.map(({ process }) => String(process?.pid)))}`
+        })
       yield* open({ ...place, replicas: [] })
       yield* store(current())
       return lost
@@ -89,23 +91,23 @@ const copiedWhileRunning = (directory: string, pids: ReadonlyArray<number>) =>
 const openOwn = Effect.fnUntraced(function* ({ disk, keys }: HostParts, owner: Owner, last: LastDirectory) {
   const path = keys.directory
   const before = yield* disk.read
-  const names = yield* attempt(`read ${path}`, () => readdir(path).catch(ifMissing<Array<string>>([])))
+  const names = yield* tryTo(`read ${path}`, () => readdir(path).catch(ifMissing<Array<string>>([])))
   const isOwn =
     (last.id !== undefined && before.id === last.id) ||
     last.replicas.some((one) => names.includes(keyOf(one)))
   if (!isOwn && last.replicas.length > 0)
-    return yield* Effect.fail(
-      `the replicas' data is missing from ${path}; ${last.path === path ? "mount its disk" : `it was in ${last.path}, so move it`}, or run coterie accept-disk ${owner.node} if the disk is new`
-    )
+    return yield* new DiskUnavailable({
+      message: `the replicas' data is missing from ${path}; ${last.path === path ? "mount its disk" : `it was in ${last.path}, so move it`}, or run coterie accept-disk ${owner.node} if the disk is new`
+    })
   const directory = yield* openHostDirectory(keys, owner)
   const pids = yield* markStaleCopies(path, directory.records, last)
   // On a full disk, the names of the replicas identify the directory.
   if (before.id === undefined)
     yield* Effect.ignore(
-      attempt(`write to ${path}`, () => replaceFile(join(path, idFile), `${randomUUID()}\n`))
+      tryTo(`write to ${path}`, () => replaceFile(join(path, idFile), `${randomUUID()}\n`))
     )
   const found = yield* disk.read
   if (before.inode !== undefined && found.inode !== before.inode)
-    return yield* Effect.fail(`${path} was replaced while the host was reading it`)
+    return yield* new DiskUnavailable({ message: `${path} was replaced while the host was reading it` })
   return { directory, found, pids }
 })

@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { Effect, Result, Schema } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { failureFrom, Refused, tryTo } from "../../../runtime/replicaFailure.ts"
 import type { HostKeys } from "../config.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { removedIn } from "../removedReplicas.ts"
@@ -28,16 +28,15 @@ export type HostDirectory = Effect.Success<ReturnType<typeof openHostDirectory>>
 /** Fails if it belongs to another agent, which would take these replicas for its own. */
 export const openHostDirectory = Effect.fnUntraced(function* (keys: HostKeys, owner: Owner) {
   const { directory } = keys
-  yield* attempt(`create ${directory}`, () => mkdir(removedIn(keys), { recursive: true, mode: 0o700 }))
+  yield* tryTo(`create ${directory}`, () => mkdir(removedIn(keys), { recursive: true, mode: 0o700 }))
   const file = join(directory, "host.json")
-  const stored = yield* Effect.mapError(
-    readJson(file, HostRecord),
-    (why) => `${why}; restore it, or delete it`
+  const stored = yield* Effect.mapError(readJson(file, HostRecord), (failure) =>
+    failureFrom(failure, (why) => `${why}; restore it, or delete it`)
   )
   if (stored !== undefined && describe(stored) !== describe(owner))
-    return yield* Effect.fail(
-      `${directory} holds ${describe(stored)}; give this agent a directory of its own`
-    )
+    return yield* new Refused({
+      message: `${directory} holds ${describe(stored)}; give this agent a directory of its own`
+    })
   let record = stored ?? { schema: "replica-host/v1", ...owner, usedPorts: [] }
   if (stored === undefined) yield* writeJson(file, record)
   return {
@@ -53,16 +52,16 @@ export const openHostDirectory = Effect.fnUntraced(function* (keys: HostKeys, ow
 
 /** One damaged record must not keep the other replicas from running. */
 const readReplicas = Effect.fnUntraced(function* (directory: string) {
-  const names = yield* attempt(`read ${directory}`, () => readdir(directory))
+  const names = yield* tryTo(`read ${directory}`, () => readdir(directory))
   const records: Array<ReplicaRecord> = []
   const unreadable = new Map<string, string>()
   for (const name of names.filter((one) => one.includes("@"))) {
     const file = join(directory, name, replicaFiles.record)
     const read = yield* Effect.result(readJson(file, ReplicaRecord))
-    if (Result.isFailure(read)) unreadable.set(name, read.failure)
+    if (Result.isFailure(read)) unreadable.set(name, read.failure.message)
     else if (read.success === undefined) {
       // A crash in `prepare` leaves a directory without a record, and without data.
-      const files = yield* attempt(`read ${name}`, () => readdir(join(directory, name)))
+      const files = yield* tryTo(`read ${name}`, () => readdir(join(directory, name)))
       if (files.includes(replicaFiles.data)) unreadable.set(name, `${file} is missing`)
     } else if (keyOf(read.success) === name) records.push(read.success)
     else unreadable.set(name, `${file} belongs to another directory`)

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { syncFolder } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { tryTo } from "../../../runtime/replicaFailure.ts"
 import { runsElsewhere } from "../processes.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "../replicaRecord.ts"
 import type { LastDirectory } from "./lastDirectory.ts"
@@ -28,7 +28,7 @@ export const markStaleCopies = Effect.fnUntraced(function* (
       (record.starts ?? starts) < starts ||
       (yield* Effect.promise(() => isBehind(home, join(last.path, keyOf(record))).catch(() => false)))
     if (isStale)
-      yield* attempt(`mark ${home} as a stale copy`, () =>
+      yield* tryTo(`mark ${home} as a stale copy`, () =>
         writeFile(join(home, replicaFiles.stale), "").then(() => syncFolder(home))
       )
   }

@@ -3,6 +3,7 @@ import { join } from "node:path"
 
 import { Effect, Option, Schedule } from "effect"
 
+import { warnOf } from "../../../runtime/replicaFailure.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
 import { deleteExpired } from "../removedReplicas.ts"
@@ -19,9 +20,7 @@ export const tendDisk = (parts: HostParts, replicas: HostedReplicas) =>
 
 const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts) {
   if (yield* Effect.isSuccess(disk.requireWritable))
-    yield* deleteExpired(keys).pipe(
-      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
-    )
+    yield* deleteExpired(keys).pipe(Effect.catch(warnOf("the data of a removed replica is still there")))
 })
 
 /** A follower that can store nothing may keep responding, and would then never be rebuilt. */

@@ -5,7 +5,8 @@ import { access, constants, stat, utimes } from "node:fs/promises"
 
 import { Effect, Fiber, Latch, Semaphore } from "effect"
 
-import { attempt, codeOf } from "../../../runtime/engines/attempt.ts"
+import { codeOf } from "../../../runtime/engines/attempt.ts"
+import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
 
 /** A dead disk still serves reads from the cache, so this writes the directory's times, which needs no free space. */
 export const refusesWrites = (directory: string): Promise<boolean> =>
@@ -25,7 +26,7 @@ const seconds = (count: number) => Effect.repeat(Effect.sleep("1 second"), { tim
 /** The same write, by another process. It ends with that process, however the write has gone. */
 const writeElsewhere = (directory: string) =>
   Effect.ignore(
-    attempt(`write to ${directory}`, () => {
+    tryTo(`write to ${directory}`, () => {
       const child = spawn("touch", ["-c", "-r", directory, directory], { stdio: "ignore" })
       child.unref()
       return once(child, "exit")
@@ -42,12 +43,17 @@ const untilHung = (directory: string) =>
 /** Each write to a disk that hangs blocks one of Node's few threads for files. So one probe runs at a time, and others must not write meanwhile. */
 export const writeProbe = Effect.fnUntraced(function* (directory: string) {
   const [turn, hung, scope] = [yield* Semaphore.make(1), yield* Latch.make(), yield* Effect.scope]
-  const failure = Effect.fail(`the disk of ${directory} has not completed a write for ${hangSeconds} s`)
-  const write = attempt(`write to ${directory}`, async () => {
+  const failure = Effect.fail(
+    new DiskUnavailable({
+      message: `the disk of ${directory} has not completed a write for ${hangSeconds} s`
+    })
+  )
+  const write = tryTo(`write to ${directory}`, async () => {
     await access(directory, constants.W_OK)
-    if (await refusesWrites(directory)) throw new Error("its disk has failed, or is read-only")
+    if (await refusesWrites(directory))
+      throw new DiskUnavailable({ message: "its disk has failed, or is read-only" })
   })
-  const watched = (work: Effect.Effect<void, string>) =>
+  const watched = (work: Effect.Effect<void, ReplicaFailure>) =>
     work.pipe(
       Effect.raceFirst(untilHung(directory).pipe(Effect.andThen(hung.open), Effect.andThen(Effect.never))),
       Effect.ensuring(hung.close),
@@ -58,7 +64,7 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
     hangs: (): boolean => hung.isOpen(),
     requireResponsive,
     /** The time runs during `first` too, because a read can hang just as well. */
-    probeAfter: (first: Effect.Effect<void, string>) =>
+    probeAfter: (first: Effect.Effect<void, ReplicaFailure>) =>
       requireResponsive.pipe(
         Effect.andThen(Effect.forkIn(watched(Effect.andThen(first, write)), scope)),
         Effect.flatMap((writing) =>

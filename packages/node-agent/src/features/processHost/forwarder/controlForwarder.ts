@@ -11,7 +11,7 @@ import { Effect, Schedule, Schema } from "effect"
 
 import { environment } from "../../../cli/process/environment.ts"
 import { nodeCommand, runningFile } from "../../../cli/process/nodeCommand.ts"
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { Failed, tryTo } from "../../../runtime/replicaFailure.ts"
 import { afterFailure, noFailures } from "../core/restarts.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { boundLog } from "../logFile.ts"
@@ -45,13 +45,17 @@ export const controlForwarder = Effect.fnUntraced(function* (directory: string) 
       const { lines, socket } = channel
       socket.write(`${JSON.stringify(routes)}\n`)
       const line = yield* Effect.raceFirst(
-        attempt("reach the forwarder", () => lines.next()),
+        tryTo("reach the forwarder", () => lines.next()),
         Effect.as(patience, undefined)
       )
-      if (line === undefined) return yield* Effect.andThen(kill, Effect.fail("the forwarder did not respond"))
+      if (line === undefined)
+        return yield* Effect.andThen(
+          kill,
+          Effect.fail(new Failed({ message: "the forwarder did not respond" }))
+        )
       return yield* Effect.mapError(
         Schema.decodeUnknownEffect(States)(line.value),
-        () => "the forwarder has exited"
+        () => new Failed({ message: "the forwarder has exited" })
       )
     },
     Effect.onError(() => disconnect)
@@ -62,7 +66,7 @@ export const controlForwarder = Effect.fnUntraced(function* (directory: string) 
 type Channel = Effect.Success<ReturnType<typeof openChannel>>
 
 const openChannel = (directory: string) =>
-  attempt("reach the forwarder", async () => {
+  tryTo("reach the forwarder", async () => {
     const handle = await open(directory)
     try {
       // A socket's address holds only about 100 bytes.
@@ -86,20 +90,23 @@ const forwarderIn = Effect.fnUntraced(function* (directory: string) {
     Effect.flatMap(kill, () => Effect.ignore(writeJson(record, (current = next))))
   const launch = Effect.gen(function* () {
     const command = { ...(yield* forwarderCommand), directory, log }
-    yield* attempt(`create ${directory}`, () => mkdir(directory, { recursive: true, mode: 0o700 }))
+    yield* tryTo(`create ${directory}`, () => mkdir(directory, { recursive: true, mode: 0o700 }))
     yield* Effect.ignore(boundLog(log))
     yield* Effect.logInfo("starting the forwarder", { event: "replicas.forwarder" })
     const { exit } = yield* spawnRecorded(command, replaceWith)
     return yield* Effect.raceFirst(
       Effect.retry(openChannel(directory), { schedule: Schedule.spaced("25 millis"), times: 400 }),
-      Effect.flatMap(exit, (code) => Effect.fail(`the forwarder has exited with ${code}; see ${log}`))
+      Effect.flatMap(exit, (code) =>
+        Effect.fail(new Failed({ message: `the forwarder has exited with ${code}; see ${log}` }))
+      )
     )
   })
   const start = Effect.gen(function* () {
     const now = yield* monotonicMillis
-    if (restarts.cause !== undefined && now < restarts.notBefore) return yield* Effect.fail(restarts.cause)
+    if (restarts.cause !== undefined && now < restarts.notBefore)
+      return yield* new Failed({ message: restarts.cause })
     const result = yield* Effect.result(launch)
-    restarts = result._tag === "Success" ? noFailures : afterFailure(restarts, now, result.failure)
+    restarts = result._tag === "Success" ? noFailures : afterFailure(restarts, now, result.failure.message)
     return yield* Effect.fromResult(result)
   })
   return { kill, start }
@@ -110,7 +117,9 @@ const forwarderCommand = Effect.suspend(() => {
   const script = join(import.meta.dirname, `forwarderProcess${extname(import.meta.filename)}`)
   if (!existsSync(script))
     return Effect.fail(
-      `${script} is missing; a bundle needs dist/program/forwarderProcess.js of @coterie/node-agent there`
+      new Failed({
+        message: `${script} is missing; a bundle needs dist/program/forwarderProcess.js of @coterie/node-agent there`
+      })
     )
   const { args, executable } = nodeCommand(script)
   // A shell starts it, to which "self" means the shell.

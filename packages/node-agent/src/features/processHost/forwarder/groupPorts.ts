@@ -5,6 +5,7 @@ import { monotonicMillis } from "@coterie/membership"
 import type { GroupPort, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
+import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive } from "../processes.ts"
@@ -21,7 +22,7 @@ export type GroupPorts = Effect.Success<ReturnType<typeof groupPorts>>
 export const groupPorts = Effect.fnUntraced(function* (
   parts: HostParts,
   replicas: HostedReplicas,
-  address: Effect.Effect<string, string>,
+  address: Effect.Effect<string, ReplicaFailure>,
   stateDirectory: string
 ) {
   const forwarder = yield* controlForwarder(join(stateDirectory, "forwarder"))
@@ -48,7 +49,9 @@ export const groupPorts = Effect.fnUntraced(function* (
     const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
     const replies = yield* forwarder
       .send(living.map(({ route }) => route))
-      .pipe(Effect.catch((problem) => Effect.succeed(living.map(() => ({ isOpen: false, problem })))))
+      .pipe(
+        Effect.catch(({ message: problem }) => Effect.succeed(living.map(() => ({ isOpen: false, problem }))))
+      )
     states = living.map(({ group, route }, index) =>
       Object.assign({ group, port: route.listen.port, isOpen: false }, replies[index])
     )
@@ -65,7 +68,7 @@ export const groupPorts = Effect.fnUntraced(function* (
         return update
       }),
     /** Stops accepting before the work begins. A forwarder that hangs does not hold the work up. */
-    closedDuring: <A>(replica: Replica, work: Effect.Effect<A, string>) =>
+    closedDuring: <A>(replica: Replica, work: Effect.Effect<A, ReplicaFailure>) =>
       Effect.sync(() => stopping.add(replica)).pipe(
         Effect.andThen(Effect.forkIn(update, scope)),
         Effect.flatMap((closing) => Effect.timeoutOption(Fiber.await(closing), "1 second")),

@@ -29,7 +29,7 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
     const tell = (hasFailed: boolean) =>
       coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
     const restoring = nodes.restore(order, backup).pipe(
-      Effect.mapError((why) => refuse(`nothing was restored: ${why}`)),
+      Effect.mapError(({ message }) => refuse(`nothing was restored: ${message}`)),
       Effect.onError(() => Effect.ignore(tell(true))),
       // The next coordinator finds the replica by itself.
       Effect.tap(() => Effect.catchTag(tell(false), "LeaderUnavailable", () => Effect.void))
@@ -43,7 +43,9 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
     const change = yield* coordinator.restore({ ...request, node: self, from: { _tag: "Upload", key } })
     if (change.isDone) return change
     // The upload may outlast the coordinator's response.
-    const warnings = yield* Effect.mapError(built, (why) => refuse(`nothing was restored: ${why}`))
+    const warnings = yield* Effect.mapError(built, ({ message }) =>
+      refuse(`nothing was restored: ${message}`)
+    )
     return { ...change, sentences: [...change.sentences, ...warnings] }
   }, Effect.scoped)
   const fromListed = Effect.fnUntraced(function* (request: Wanted, name: string, http: HttpServerRequest) {

@@ -14,6 +14,7 @@ import {
 import { serve } from "../../../api/Routes.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { type ReplicaFailure, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Turns } from "../../drain/Turns.ts"
 import type { CheckedHost, Listed } from "../node/checkedHost.ts"
@@ -58,7 +59,7 @@ const outdatedOn = Effect.fnUntraced(function* (host: CheckedHost) {
 export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
-  const outdated = outdatedOn(host)
+  const outdated = toSentence(outdatedOn(host))
   const restart = (names: ReadonlyArray<string>) =>
     Effect.provideContext(restartHere(host, self, names), services)
   yield* outdatedCall.serve(calls, () => outdated)
@@ -110,7 +111,7 @@ const restartHere = Effect.fnUntraced(function* (
   names: ReadonlyArray<string>
 ) {
   const orFail = Effect.mapError(
-    (detail: string) => new ReplicaRestartFailed({ detail: `${self}: ${detail}` })
+    ({ message }: ReplicaFailure) => new ReplicaRestartFailed({ detail: `${self}: ${message}` })
   )
   const { restart } = host
   if (restart === undefined)

@@ -2,6 +2,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect, Result } from "effect"
 
+import { DataDamaged, Refused } from "../../../runtime/replicaFailure.ts"
 import { isCorruptEverywhere, judgeData } from "../health/core/judgeData.ts"
 import { type InspectingNode, isOverruled } from "../health/Inspector.ts"
 import { markOf } from "../model/core/marks.ts"
@@ -32,7 +33,7 @@ const isOwnFault = Effect.fnUntraced(function* (
   return backups.some((one) => one.id === spec?.id && one.node !== node && one.isChecked === true)
 })
 
-/** Fails with a sentence if the file must go. A check that cannot run never stops all backups of a group. */
+/** Fails if the file must go. A check that cannot run never stops all backups of a group. */
 export const approveBackup = Effect.fnUntraced(function* (
   node: InspectingNode,
   replica: ReportedReplica,
@@ -45,17 +46,17 @@ export const approveBackup = Effect.fnUntraced(function* (
   if (damage !== undefined && (yield* isOwnFault(replica, reading, backupsOf)))
     yield* inspector.mark({ ...replica, reason: damage }, reading)
   const reason = damage ?? markOf(marks.current(), replica)?.reason
-  if (reason !== undefined) return yield* Effect.fail(`the replica is damaged: ${reason}`)
+  if (reason !== undefined) return yield* new DataDamaged({ message: `the replica is damaged: ${reason}` })
   if (engine.session().inspect === undefined) return { unchecked }
   const verdict = reading
     ? judgeData(inspector.withHealth(reading), replica, marks.current())
     : ({ _tag: "Unknown" } as const)
   if (verdict._tag === "Unknown" && (yield* shouldDefer(node, replica)))
-    return yield* Effect.fail(
-      "the replica's disk was full, and no comparison has shown yet that it lost no write"
-    )
-  if (Result.isFailure(result)) return { unchecked: `cannot inspect its group: ${result.failure}` }
+    return yield* new Refused({
+      message: "the replica's disk was full, and no comparison has shown yet that it lost no write"
+    })
+  if (Result.isFailure(result)) return { unchecked: `cannot inspect its group: ${result.failure.message}` }
   if ("reason" in verdict && !isOverruled(marks.current(), replica, reading))
-    return yield* Effect.fail(`the replica may be damaged: ${verdict.reason}`)
+    return yield* new DataDamaged({ message: `the replica may be damaged: ${verdict.reason}` })
   return { unchecked, isVerified: unchecked === undefined && verdict._tag === "Clean" }
 })

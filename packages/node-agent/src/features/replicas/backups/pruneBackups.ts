@@ -1,6 +1,7 @@
 /** Tells the host what it must know before it deletes its last backup of an id. */
 import { Clock, Effect } from "effect"
 
+import { warnOf } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import { latestById, localBackupsOf } from "../node/listBackups.ts"
@@ -43,7 +44,7 @@ export const pruneBackups = Effect.fnUntraced(function* (
   })
   let polls = 0
   yield* Effect.suspend(() => prune(polls++ % pollsPerRequest === 0)).pipe(
-    Effect.catch((detail) => Effect.logWarning("cannot delete expired backups", { detail })),
+    Effect.catch(warnOf("cannot delete expired backups")),
     afterEachPoll
   )
 })

@@ -2,6 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"
 
+import { warnOf } from "../../../runtime/replicaFailure.ts"
 import type { BackupSummary } from "../model/backupCalls.ts"
 import { healthOf, isUsable } from "../model/core/replicaHealth.ts"
 import type { ReplicaHealth } from "../model/responses.ts"
@@ -42,7 +43,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     const { copyProblem, schedules } = yield* backups.status
     const listing = yield* Effect.result(localBackupsOf(node))
     if (Result.isSuccess(listing)) files = listing.success
-    const problem = Result.isFailure(listing) ? listing.failure : undefined
+    const problem = Result.isFailure(listing) ? listing.failure.message : undefined
     const replicas = schedules.length === 0 ? [] : yield* voters
     const now = yield* Clock.currentTimeMillis
     const [latest, before] = [latestById(files, now), new Map(scheduled)]
@@ -69,9 +70,13 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     const result = yield* Effect.result(takeHere(replica))
     if (result._tag === "Success") failures.delete(id)
     else {
-      const [problem, pause] = [result.failure, Math.min(2000 * 2 ** count, 60_000)]
+      const [problem, pause] = [result.failure.message, Math.min(2000 * 2 ** count, 60_000)]
       failures.set(id, { count: count + 1, problem, retryAt: (yield* monotonicMillis) + pause })
-      yield* Effect.logWarning("a backup failed", { group: replica.group, detail: problem })
+      yield* Effect.logWarning("a backup failed", {
+        group: replica.group,
+        failure: result.failure._tag,
+        detail: problem
+      })
     }
     return true
   })
@@ -81,7 +86,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   yield* poll.pipe(
     Effect.andThen(Effect.raceFirst(takeDue, keepPolling)),
     Effect.flatMap((tried) => (tried.includes(true) ? Effect.void : pause)),
-    Effect.catch((detail) => Effect.andThen(Effect.logWarning("cannot list the backups", { detail }), pause)),
+    Effect.catch((failure) => Effect.andThen(warnOf("cannot list the backups")(failure), pause)),
     Effect.forever,
     Effect.forkScoped
   )

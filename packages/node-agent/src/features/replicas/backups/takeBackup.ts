@@ -3,12 +3,12 @@ import { Membership } from "@coterie/membership"
 import { Clock, Effect, FiberSet, Schedule, Semaphore } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Failed, Refused, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { takeBackupCall } from "../model/backupCalls.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import { describeHealth, healthOf, isUsable } from "../model/core/replicaHealth.ts"
-import { messageOf } from "../model/errors.ts"
 import { asListed } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
@@ -38,13 +38,13 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
   )
   const takeHere = Effect.fnUntraced(function* (named: Named) {
     const { backups } = node.host
-    if (backups === undefined) return yield* Effect.fail("the host takes no backups")
+    if (backups === undefined) return yield* new Refused({ message: "the host takes no backups" })
     // The driver reads only the replica that has a view.
     const replica = (yield* voters).find(isSame(named))
     if (replica?.view === undefined)
-      return yield* Effect.fail("the replica does not respond, or may not serve")
+      return yield* new Refused({ message: "the replica does not respond, or may not serve" })
     const health = healthOf(replica, node.marks.current())
-    if (!isUsable(health)) return yield* Effect.fail(describeHealth("the replica", health))
+    if (!isUsable(health)) return yield* new Refused({ message: describeHealth("the replica", health) })
     yield* catchUp(node, replica.group)
     const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft, calls)))
     yield* Effect.logInfo("took a backup", { event: "replicas.backup", group: file.group, backup: file.name })
@@ -55,7 +55,7 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
     voters,
     takeHere,
     // Without keys anyone could send the call, so it is refused wherever a drain is.
-    takeAt: yield* delegate(takeBackupCall, (named) => Effect.andThen(required, takeHere(named)))
+    takeAt: yield* delegate(takeBackupCall, (named) => Effect.andThen(required, toSentence(takeHere(named))))
   }
 })
 
@@ -64,13 +64,18 @@ const catchUp = Effect.fnUntraced(
   function* ({ engine }: LocalNode, group: string) {
     const { confirmed, readable } = engine.session().groups ?? {}
     if (confirmed === undefined || readable === undefined)
-      return yield* Effect.fail("the engine does not say")
+      return yield* new Failed({ message: "the engine does not say" })
     const wanted = yield* confirmed(group)
     yield* Effect.repeat(readable(group), {
       until: ({ position = -1 }) => position >= wanted,
       schedule: Schedule.spaced("20 millis")
     })
   },
-  Effect.mapError((why) => `cannot confirm that the replica has caught up: ${messageOf(why)}`),
-  Effect.timeoutOrElse({ duration: "15 seconds", orElse: () => Effect.fail("the replica has not caught up") })
+  Effect.mapError(
+    (why) => new Failed({ message: `cannot confirm that the replica has caught up: ${why.message}` })
+  ),
+  Effect.timeoutOrElse({
+    duration: "15 seconds",
+    orElse: () => Effect.fail(new Failed({ message: "the replica has not caught up" }))
+  })
 )

@@ -23,7 +23,7 @@ export const followWanted = Effect.fnUntraced(function* (
   const ask = Effect.gen(function* () {
     const result = yield* Effect.result(host.wanted)
     if (Result.isFailure(result)) {
-      wanted = { groups: wanted?.groups ?? new Map(), problem: result.failure }
+      wanted = { groups: wanted?.groups ?? new Map(), problem: result.failure.message }
       yield* loopMetrics.failed("wanted")
     } else {
       const valid = result.success.filter(({ replicas }) => isValidCount(replicas))

@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { livingAgents } from "../../../runtime/peers/gather.ts"
+import { Failed } from "../../../runtime/replicaFailure.ts"
 import { markKey, markOf, type Marks } from "../model/core/marks.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import { healthOf } from "../model/core/replicaHealth.ts"
@@ -34,7 +35,7 @@ export const makeInspector = Effect.fnUntraced(function* (
   const read = (group: string) =>
     Effect.mapError(
       inspectWithin(engine.session, { readsData: true, groups: [group] }),
-      ({ detail }) => detail
+      ({ detail }) => new Failed({ message: detail })
     )
   const provenIn = (reading: EngineReading, group: string) =>
     reading.members.flatMap(({ name }) => {
@@ -57,7 +58,7 @@ export const makeInspector = Effect.fnUntraced(function* (
   })
   return {
     mark,
-    /** Fails with a sentence if the group cannot be read. */
+    /** Fails if the group cannot be read. */
     inspect: Effect.fnUntraced(function* (group: string) {
       const first = yield* read(group)
       if (!observed().some((one) => one.group === group && one.spec !== undefined)) return first

@@ -3,6 +3,7 @@ import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"
 
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { markKey, type MarkKind, type Marks, mergeMarks } from "../model/core/marks.ts"
 import { Mark } from "../model/Mark.ts"
@@ -32,7 +33,9 @@ export const openMarkStore = Effect.fnUntraced(function* (path: string) {
   const { current, learn, nextChange, save } = yield* openMarkFile(path)
   yield* listCall.serve(calls, () => Effect.sync(() => [...current().values()]))
   // Without keys anyone could send marks, so they are refused wherever a drain is.
-  yield* storeCall.serve(calls, (marks) => required.pipe(Effect.andThen(learn(marks)), Effect.andThen(save)))
+  yield* storeCall.serve(calls, (marks) =>
+    required.pipe(Effect.andThen(learn(marks)), Effect.andThen(save), toSentence)
+  )
   const storedAt = new Map<string, Marks>()
   const storeAt = Effect.fnUntraced(function* (agent: string) {
     if (agent === self) return yield* Effect.timeout(save, limits.timeout)

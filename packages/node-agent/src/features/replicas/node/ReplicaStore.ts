@@ -1,6 +1,7 @@
 /** This is the node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
+import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { Records, StartRecord } from "../model/records.ts"
 import { readState, stateWriter } from "./stateFile.ts"
 
@@ -28,14 +29,14 @@ export interface ReplicaStore {
   readonly records: () => Records
   readonly starts: () => ReadonlyArray<StartRecord>
   /**
-   * Fails with a sentence if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
+   * Fails if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
    * when it returns.
    */
-  admit(token: number, change?: StoreChange): Effect.Effect<void, string>
+  admit(token: number, change?: StoreChange): Effect.Effect<void, ReplicaFailure>
   /** Whether `admit` would refuse the token. It needs no write, so it also works on a full disk. */
   isDeposed(token: number): boolean
   /** As `admit`, for a change that no coordinator has asked for. */
-  update(change: StoreChange): Effect.Effect<void, string>
+  update(change: StoreChange): Effect.Effect<void, ReplicaFailure>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
@@ -44,9 +45,9 @@ export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor
   const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]
   const admit = Effect.fnUntraced(function* (token: number, change?: StoreChange) {
     if (token < content.token)
-      return yield* Effect.fail(
-        `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
-      )
+      return yield* new Refused({
+        message: `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
+      })
     if (token === content.token && change === undefined) return
     const next = { ...content, ...change?.(content), token }
     if (JSON.stringify(next) !== JSON.stringify(content)) yield* write(next)
@@ -60,7 +61,11 @@ export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor
     admit: (token, change) =>
       withLock(() =>
         token < floor()
-          ? Effect.fail("the coordinator was elected by voters that coterie recover-quorum has given up")
+          ? Effect.fail(
+              new Refused({
+                message: "the coordinator was elected by voters that coterie recover-quorum has given up"
+              })
+            )
           : admit(token, change)
       ),
     isDeposed: (token) => token < Math.max(floor(), content.token),

@@ -5,6 +5,7 @@
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
+import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import { isSame, without } from "../model/core/membershipRecord.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
@@ -16,7 +17,7 @@ import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 export type Backup = Extract<FoundingSource, { readonly _tag: "backup" }>
 
-type Building = Fiber.Fiber<ReadonlyArray<string>, string>
+type Building = Fiber.Fiber<ReadonlyArray<string>, ReplicaFailure>
 
 export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const [scope, lock] = [yield* Effect.scope, yield* Semaphore.make(1)]
@@ -60,7 +61,8 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       const building = commands.get(copies().find((one) => one.id === id)?.name ?? "")
       if (building !== undefined) yield* Fiber.await(building.fiber)
       // This check needs no write, so the survivor also runs again if the copy has filled the disk.
-      if (node.store.isDeposed(token)) return yield* Effect.fail("a later coordinator has been here")
+      if (node.store.isDeposed(token))
+        return yield* new Refused({ message: "a later coordinator has been here" })
       const release = lock.withPermit(releaseReplicas(outcome, node, local))
       // The old voter also runs again if the copy's end cannot be stored.
       const ending = Effect.tapError(end(id, isCommitted ? commit : abort), () => Effect.ignore(release))
@@ -106,7 +108,8 @@ const buildCopy = Effect.fnUntraced(function* (
   const { group, name, spec, survivor, token, voids = [] } = command
   const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
   const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
-  if (source === undefined) return yield* Effect.fail(`list() omits ${survivor} of group ${group}`)
+  if (source === undefined)
+    return yield* new Failed({ message: `list() omits ${survivor} of group ${group}` })
   const copy = { group, name, id: spec.id, survivor, voids: union(voids, own?.spec ? [own.spec.id] : []) }
   const save = (next: PendingCopy) =>
     store.admit(token, ({ copies = [] }) => ({ copies: [...without(copies, copy), next] }))

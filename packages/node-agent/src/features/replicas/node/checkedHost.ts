@@ -1,8 +1,9 @@
-/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
+/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure's message names the method. */
 import type { BackupStore, FoundingSource, GroupPort, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
+import { failureFrom, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { Settings } from "../config.ts"
 import { Exits, PortRange, Programs } from "../model/nodeCalls.ts"
 import { Names, ReplicaSpec } from "../model/records.ts"
@@ -116,11 +117,13 @@ const timeoutsLocked = 4
 
 /** `thrown` is the host's own error. It is absent after a timeout or an invalid result. */
 export interface HostFailure {
-  readonly message: string
+  readonly failure: ReplicaFailure
   readonly thrown?: string
 }
 
-const failureOf = (method: string, what: string): HostFailure => ({ message: `${method}() ${what}` })
+const failureOf = (method: string, what: string, cause?: unknown): HostFailure => ({
+  failure: failureFrom(cause, () => `${method}() ${what}`)
+})
 
 interface CallOptions {
   readonly timeouts?: number
@@ -140,7 +143,7 @@ const boundedCalls = (settings: Settings) => {
         try: async () => run(),
         catch: (cause) => {
           const thrown = shortened(hide(String(cause instanceof Error ? cause.message : cause)))
-          return { ...failureOf(method, `failed: ${thrown}`), thrown }
+          return { ...failureOf(method, `failed: ${thrown}`, cause), thrown }
         }
       }).pipe(
         Effect.timeoutOrElse({
@@ -155,7 +158,7 @@ const boundedCalls = (settings: Settings) => {
       )
     })
   const ask = <A>(...given: Parameters<typeof attempt<A>>) =>
-    Effect.mapError(attempt(...given), ({ message }) => message)
+    Effect.mapError(attempt(...given), ({ failure }) => failure)
   const call = (method: string, run: () => Promise<unknown>, timeouts = 1, hide = (text: string) => text) =>
     ask(method, Schema.Unknown, run, { hide, timeouts })
   return { ask, attempt, call }
@@ -169,7 +172,7 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
     take: (replica: Replica, approve: Parameters<BackupStore["take"]>[1]) =>
       Effect.tryPromise({
         try: () => backups.take(only(replica), approve).then(Schema.decodeUnknownSync(HostedBackup)),
-        catch: (cause) => shortened(cause instanceof Error ? cause.message : cause)
+        catch: (cause) => failureFrom(cause, shortened)
       }),
     describe: (file: string) =>
       ask("backups.describe", Schema.UndefinedOr(Names), async () => backups.describe?.(file)),
@@ -224,7 +227,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     found: (replica: Replica, source: FoundingSource) =>
       Effect.tryPromise({
         try: async () => (await (host.founder ?? noFounder).found(only(replica), source)) ?? [],
-        catch: (cause) => shortened(cause instanceof Error ? cause.message : cause, 600)
+        catch: (cause) => failureFrom(cause, (text) => shortened(text, 600))
       }),
     lastEntry: (replica: Replica) =>
       ask("lastEntry", Schema.UndefinedOr(LastEntry), async () => host.founder?.lastEntry(only(replica))),

@@ -2,6 +2,7 @@
 import type { Replica } from "@coterie/rebalancer"
 import { Effect, FiberHandle } from "effect"
 
+import { warnOf } from "../../../runtime/replicaFailure.ts"
 import { isDeleted } from "../model/core/groupIds.ts"
 import { keyOf, without } from "../model/core/membershipRecord.ts"
 import type { EndedIds } from "../model/RegistryEntry.ts"
@@ -17,7 +18,7 @@ export const makeDeleter = Effect.fnUntraced(function* (
   const remove = (replica: Replica) =>
     removeReplica(replica, node, local).pipe(
       Effect.andThen(Effect.logInfo("a replica of a deleted group was removed")),
-      Effect.catch((detail) => Effect.logWarning("a replica of a deleted group is still there", { detail })),
+      Effect.catch(warnOf("a replica of a deleted group is still there")),
       Effect.annotateLogs({ event: "replicas.delete", group: replica.group, replica: replica.name })
     )
   const sweep = (ids: EndedIds) =>

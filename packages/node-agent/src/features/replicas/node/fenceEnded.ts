@@ -99,7 +99,7 @@ const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalRe
   const failureOfStop = (replica: Listed[number]) =>
     Effect.match(stop(replica), {
       onSuccess: () => undefined,
-      onFailure: (why) =>
+      onFailure: ({ message: why }) =>
         replica.isRunning
           ? `${replica.name} may still serve the old data of group ${replica.group}, because ${why}`
           : undefined

@@ -1,6 +1,7 @@
 /** A restore stops a group's old replicas before its commit. The node records that first, so that any coordinator can let them run again. */
 import { Effect } from "effect"
 
+import { Failed } from "../../../runtime/replicaFailure.ts"
 import { endOf } from "../model/core/groupIds.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import type { HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
@@ -12,7 +13,8 @@ export const holdReplica = Effect.fnUntraced(function* (
   local: LocalReplicas
 ) {
   const replica = (yield* local.list).find(isSame(hold))
-  if (replica === undefined) return yield* Effect.fail(`list() omits ${hold.name} of group ${hold.group}`)
+  if (replica === undefined)
+    return yield* new Failed({ message: `list() omits ${hold.name} of group ${hold.group}` })
   yield* store.admit(token, ({ held = [] }) => ({ held: [...held, hold] }))
   yield* host.stop(replica)
 })

@@ -6,6 +6,7 @@ import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
+import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { isSame, type Named, without } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
@@ -20,7 +21,8 @@ export const makeCommandHandler = Effect.fnUntraced(function* (node: LocalNode, 
   return Effect.fnUntraced(function* (request: HostCommand) {
     const { group, order } = request
     const work = Effect.suspend(() => {
-      if (busy.has(group)) return Effect.fail(`an earlier call for group ${group} has not returned`)
+      if (busy.has(group))
+        return Effect.fail(new Refused({ message: `an earlier call for group ${group} has not returned` }))
       busy.add(group)
       return Effect.ensuring(
         obey(request, node, local, hadMove),
@@ -30,7 +32,10 @@ export const makeCommandHandler = Effect.fnUntraced(function* (node: LocalNode, 
     const duration = node.settings().hostTimeout
     const late = `${methods[order._tag]} did not return within ${formatDuration(duration)}`
     const fiber = yield* Effect.forkIn(work, scope, { startImmediately: true })
-    yield* Effect.timeoutOrElse(Fiber.join(fiber), { duration, orElse: () => Effect.fail(late) })
+    yield* Effect.timeoutOrElse(Fiber.join(fiber), {
+      duration,
+      orElse: () => Effect.fail(new Failed({ message: late }))
+    })
   })
 })
 
@@ -52,7 +57,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
 interface Job extends HostCommand, Pick<LocalNode, "host"> {
   readonly own: Named
   readonly local: LocalReplicas
-  readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, string>
+  readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
 }
 
 /** `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new name. */
@@ -115,13 +120,14 @@ const atStage =
 const find = Effect.fnUntraced(function* ({ local, own }: Job) {
   const all = yield* local.list
   const replica = all.find(isSame(own))
-  if (replica === undefined) return yield* Effect.fail(`list() omits ${own.name} of group ${own.group}`)
+  if (replica === undefined)
+    return yield* new Failed({ message: `list() omits ${own.name} of group ${own.group}` })
   const twin = without(all, own).find(({ isRunning, url }) => isRunning && url === replica.url)
   return twin === undefined
     ? replica
-    : yield* Effect.fail(
-        `list() gives ${own.name} of group ${own.group} the address of ${twin.name} of group ${twin.group}`
-      )
+    : yield* new Failed({
+        message: `list() gives ${own.name} of group ${own.group} the address of ${twin.name} of group ${twin.group}`
+      })
 })
 
 const prepare = Effect.fnUntraced(function* (
@@ -165,7 +171,8 @@ const destroy = Effect.fnUntraced(function* (job: Job, { records: before = [] }:
   const isDiscarded = before.find(isSame(own))?.identity?.discarded.includes(own.name) === true
   yield* host.destroy(replica, { isReplaced: !isDiscarded })
   const left = yield* local.list
-  if (left.some(isSame(own))) return yield* Effect.fail(`list() still shows ${own.name} after destroy()`)
+  if (left.some(isSame(own)))
+    return yield* new Failed({ message: `list() still shows ${own.name} after destroy()` })
   yield* record(({ admitted, records = [], retired }) => ({
     records: without(records, own),
     retired: retired.filter((one) => left.some(isSame(one))),

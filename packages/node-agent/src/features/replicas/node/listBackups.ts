@@ -3,6 +3,7 @@ import { Membership } from "@coterie/membership"
 import { Clock, Effect, Struct } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import { toSentence } from "../../../runtime/replicaFailure.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { listBackupsCall } from "../model/backupCalls.ts"
 import { markOf } from "../model/core/marks.ts"
@@ -67,7 +68,7 @@ export const serveBackupList = Effect.fnUntraced(function* (node: LocalNode) {
           ? [...latestById(files, now).values()]
           : files.filter((one) => one.group === group)
       return wanted.map((file) => asListed(file, self, now))
-    })
+    }, toSentence)
   )
   return Effect.fnUntraced(function* (group: string | undefined) {
     const retired = yield* retiredMembers

@@ -3,13 +3,14 @@ import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
 import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import type { CheckedHost, HostFailure, Listed } from "./checkedHost.ts"
-import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
+import { roundedDisk, roundedSize, type SteadyLoad, steadyLoad } from "./core/steadyReadings.ts"
 import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
@@ -32,7 +33,7 @@ export interface LocalNode {
 
 export interface LocalReplicas {
   /** Asks the host now. */
-  readonly list: Effect.Effect<Listed, string>
+  readonly list: Effect.Effect<Listed, ReplicaFailure>
   /** Its latest list, without the copies that wait for a commit. */
   readonly last: () => Listed
   readonly symptoms: Symptoms
@@ -43,7 +44,7 @@ export interface LocalReplicas {
   /** Runs the work after each poll, until the scope closes. Work that is slow skips polls, and delays no other. */
   readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>
   readonly planStart: KeptSettings["planStart"]
-  restartHung(replica: Named): Effect.Effect<void, string>
+  restartHung(replica: Named): Effect.Effect<void, ReplicaFailure>
   noteStart(replica: Named): Effect.Effect<void>
   /** The node reports it as a problem of its host, until a call with undefined. */
   readonly noteStopFailure: (problem: string | undefined) => void
@@ -69,7 +70,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     listing.last,
     views
   )
-  let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
+  let cpu: Result.Result<number | undefined, ReplicaFailure> = Result.succeed(undefined)
   const [polled, nextPoll] = [yield* Deferred.make<void>(), yield* Latch.make()]
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
@@ -96,7 +97,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       records: records.reported(),
       replicas: observed(),
       ...listing.aboutHost(),
-      problem: failureOf(fenced) ?? listing.problem() ?? hang ?? failureOf(cpu),
+      problem: failureOf(fenced)?.message ?? listing.problem() ?? hang ?? failureOf(cpu)?.message,
       diskFailure: (Result.isSuccess(fenced) ? listing.diskFailure() : undefined) ?? hang
     }
     const version = versionOf(current)
@@ -199,7 +200,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     const space = yield* Effect.result(host.disk)
     if (host.canFound) programs = yield* Effect.orElseSucceed(host.programs, () => programs)
     if (ticket > answered) {
-      ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
+      ;[answered, problem, last] = [ticket, failureOf(result)?.message, Result.getOrElse(result, () => last)]
       diskFailure = failureOf(space)
       disk = Result.isSuccess(space) ? space.success && roundedDisk(space.success) : disk
       tellDrivers()
@@ -211,7 +212,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     tellDrivers,
     last: visible,
     noteStopFailure: (why: string | undefined) => void (stopFailure = why),
-    problem: () => stopFailure ?? problem ?? diskFailure?.message,
+    problem: () => stopFailure ?? problem ?? diskFailure?.failure.message,
     diskFailure: () => ((stopFailure ?? problem) === undefined ? diskFailure?.thrown : undefined),
     aboutHost: () => ({ disk, programs, backups }),
     reportBackups: (summary: NodeReport["backups"]) => void (backups = summary)

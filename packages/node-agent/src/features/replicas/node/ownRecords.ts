@@ -38,7 +38,7 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({
       const seen = listing.last().map(({ group, name }) => ({ group, name, view: views.of({ group, name }) }))
       return Effect.ignore(store.update(withViews(seen, new Set(all.map(({ id }) => id)), keepsRecords)))
     }),
-    /** Also admits the token. Fails with a sentence if a later coordinator has been here, or the disk fails. */
+    /** Also admits the token. Fails if a later coordinator has been here, or the disk fails. */
     assign: Effect.fnUntraced(function* (assignments: ReadonlyArray<Assignment>, token: number | undefined) {
       if (token !== undefined) yield* store.admit(token)
       if (assignments.length === 0) return

@@ -4,15 +4,22 @@ import { createHash, randomUUID } from "node:crypto"
 import { Effect, Fiber } from "effect"
 
 import { hashing } from "../../../runtime/backups/hashing.ts"
+import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { BootstrapCommand, RestoreCommand } from "../model/nodeCalls.ts"
 import type { Backup } from "./bootstrap.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
-type Build = (command: BootstrapCommand, backup: Backup) => Effect.Effect<ReadonlyArray<string>, string>
+type Build = (
+  command: BootstrapCommand,
+  backup: Backup
+) => Effect.Effect<ReadonlyArray<string>, ReplicaFailure>
 
 interface Upload {
   readonly backup: Backup
-  building?: Fiber.Fiber<{ readonly warnings: ReadonlyArray<string>; readonly source: string }, string>
+  building?: Fiber.Fiber<
+    { readonly warnings: ReadonlyArray<string>; readonly source: string },
+    ReplicaFailure
+  >
 }
 
 export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNode, build: Build) {
@@ -35,7 +42,7 @@ export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNo
   })
   const fromUpload = Effect.fnUntraced(function* (command: BootstrapCommand, upload: Upload | undefined) {
     if (upload === undefined || upload.building !== undefined)
-      return yield* Effect.fail("the upload has been interrupted; repeat the command")
+      return yield* new Failed({ message: "the upload has been interrupted; repeat the command" })
     upload.building = yield* Effect.forkIn(buildAndIdentify(command, upload.backup), scope)
     return yield* Fiber.join(upload.building)
   })
@@ -57,12 +64,12 @@ export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNo
     build: Effect.fnUntraced(function* ({ command, from }: RestoreCommand) {
       if (from._tag === "Upload") return yield* fromUpload(command, uploads.get(from.key))
       const bytes = host.backups?.read(from.name)
-      if (bytes === undefined) return yield* Effect.fail("its host keeps no backups")
+      if (bytes === undefined) return yield* new Refused({ message: "its host keeps no backups" })
       return yield* buildAndIdentify(command, { _tag: "backup", bytes, login: from.login }, from.name)
     }),
     describe: Effect.fnUntraced(function* (name: string) {
       const sentences = host.backups && (yield* host.backups.describe(name))
-      return sentences ?? (yield* Effect.fail("its host does not describe backups"))
+      return sentences ?? (yield* new Refused({ message: "its host does not describe backups" }))
     })
   }
 })

@@ -1,10 +1,12 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
+import type { PeerCall } from "@coterie/membership"
 import { Clock, Duration, Effect, Struct } from "effect"
 
 import { awaitsVote } from "../../../runtime/agents/keepList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import { type ReplicaFailure, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { describeBackupCall } from "../model/backupCalls.ts"
 import { endOf } from "../model/core/groupIds.ts"
@@ -81,11 +83,11 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     askForEnds: Effect.asVoid(askForEnds),
     ...(yield* serveBootstraps(node, bootstrapper, mayAct)),
     report: yield* delegate(reportCall, report),
-    restartHung: yield* delegate(restartHungCall, (request) =>
+    restartHung: yield* delegateWork(restartHungCall, (request) =>
       mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
     ),
     lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
-    host: yield* delegate(
+    host: yield* delegateWork(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
       (request) =>
@@ -94,6 +96,13 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     )
   }
 })
+
+/** Agents of all releases exchange a failure as its message. */
+const delegateWork = <Request, Reply>(
+  call: PeerCall<Request, Reply, string>,
+  work: (request: Request) => Effect.Effect<Reply, ReplicaFailure | string>,
+  limits?: () => { readonly timeout: Duration.Duration }
+) => delegate(call, (request) => toSentence(work(request)), limits)
 
 const profilesOf = ({ host }: LocalNode) =>
   Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)
@@ -110,20 +119,22 @@ const serveBootstraps = Effect.fnUntraced(function* (
   const limits = () => ({ timeout: node.settings().giveUpAfter })
   return {
     restore: found,
-    describeBackup: yield* delegate(describeBackupCall, ({ name }) => sources.describe(name)),
+    describeBackup: yield* delegateWork(describeBackupCall, ({ name }) => sources.describe(name)),
     offerUpload: sources.offer,
-    found: yield* delegate(
+    found: yield* delegateWork(
       foundCall,
       (order) => Effect.andThen(mayAct, isTooLate(order, node) ? Effect.succeed([]) : found(order)),
       limits
     ),
-    restoreCopy: yield* delegate(
+    restoreCopy: yield* delegateWork(
       restoreCopyCall,
       (order) => Effect.andThen(mayAct, sources.build(order)),
       limits
     ),
-    hold: yield* delegate(holdCall, (request) => Effect.andThen(mayAct, hold(request))),
-    endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome)))
+    hold: yield* delegateWork(holdCall, (request) => Effect.andThen(mayAct, hold(request))),
+    endRecovery: yield* delegateWork(endRecoveryCall, (outcome) =>
+      Effect.andThen(mayAct, endRecovery(outcome))
+    )
   }
 })
 

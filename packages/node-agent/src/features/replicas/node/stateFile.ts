@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
-import { Effect } from "effect"
-import type { Schema } from "effect"
+import { Effect, type Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
+import { DiskUnavailable, failureFrom } from "../../../runtime/replicaFailure.ts"
 import { decodeStored } from "../../../runtime/storedJson.ts"
 
 /** `loss` says what deleting the file does. */
@@ -28,7 +28,9 @@ const patience = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
 
 /** Returns the function that replaces the file. Calls must not overlap. On a hung disk they fail, so that the node keeps reporting. */
 export const stateWriter = (path: string) => {
-  const hung = Effect.fail(`cannot write ${path}: its disk has not responded for 30 s`)
+  const hung = Effect.fail(
+    new DiskUnavailable({ message: `cannot write ${path}: its disk has not responded for 30 s` })
+  )
   let isWriting = false
   const write = (content: object) =>
     Effect.tryPromise({
@@ -36,7 +38,7 @@ export const stateWriter = (path: string) => {
         isWriting = true
         return replaceFile(path, `${JSON.stringify(content)}\n`).finally(() => (isWriting = false))
       },
-      catch: (cause) => `cannot write ${path}: ${String(cause)}`
+      catch: (cause) => failureFrom(cause, () => `cannot write ${path}: ${String(cause)}`)
     })
   return (content: object) =>
     Effect.suspend(() =>

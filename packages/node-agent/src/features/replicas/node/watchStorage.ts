@@ -3,6 +3,7 @@ import type { StorageReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
+import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { StorageOrder, StorageReport } from "../model/storageCalls.ts"
 import { baselineOf, storageState } from "./core/fragmentation.ts"
@@ -57,7 +58,7 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
     /** Reads the replica now. */
     stateOf: (replica: Named) => Effect.map(read(replica), (own) => stateOf(own)?.state),
     /** Runs the work, unless another replica's is running. The work returns false if it had to wait. */
-    attempt: Effect.fnUntraced(function* (order: StorageOrder, work: Effect.Effect<boolean, string>) {
+    attempt: Effect.fnUntraced(function* (order: StorageOrder, work: Effect.Effect<boolean, ReplicaFailure>) {
       if (running !== undefined) return false
       running = order
       const before = known.get(keyOf(order))?.now
@@ -67,7 +68,7 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
       )
       const own = yield* read(order)
       if (Result.isFailure(result))
-        own.failure = { problem: result.failure, atMillis: yield* monotonicMillis }
+        own.failure = { problem: result.failure.message, atMillis: yield* monotonicMillis }
       else if (result.success && order.action === "defragment")
         own.last = before && own.now && baselineOf(before, own.now)
       return yield* Effect.fromResult(result)

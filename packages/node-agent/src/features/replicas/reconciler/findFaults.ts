@@ -5,6 +5,7 @@ import { Effect } from "effect"
 
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
+import { Failed } from "../../../runtime/replicaFailure.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 
 type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
@@ -25,7 +26,7 @@ export const findFaults = Effect.fnUntraced(
     const missed = members.find(
       ({ answers, name }) => answers && !distrusted.includes(name) && inspected(name)?.silence !== undefined
     )
-    if (missed !== undefined) return yield* Effect.fail(`${missed.name} did not respond`)
+    if (missed !== undefined) return yield* new Failed({ message: `${missed.name} did not respond` })
     const damageOf = (name: string) =>
       reading.findings.find(
         (one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name)
@@ -40,5 +41,5 @@ export const findFaults = Effect.fnUntraced(
       mayNotLead: each((name) => lastingFault([{ name: engine.name, reading }], group, name))
     } satisfies Faults
   },
-  Effect.catch((why) => Effect.succeed(`the search for damage failed: ${why}`))
+  Effect.catch(({ message: why }) => Effect.succeed(`the search for damage failed: ${why}`))
 )

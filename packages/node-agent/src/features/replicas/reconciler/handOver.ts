@@ -2,6 +2,7 @@
 import type { MembersView } from "@coterie/election"
 import { Effect } from "effect"
 
+import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { markOf } from "../model/core/marks.ts"
@@ -13,7 +14,7 @@ import { findFaults } from "./findFaults.ts"
 interface Handover {
   /** In order of preference. */
   readonly successors: ReadonlyArray<string>
-  readonly fence: Effect.Effect<void, string>
+  readonly fence: Effect.Effect<void, ReplicaFailure>
   readonly reason: string
 }
 
@@ -28,7 +29,8 @@ export const handOver = Effect.fnUntraced(function* (
   if (typeof faults === "string") return
   const successor = successors.find((name) => faults?.mayNotLead.some((one) => one.name === name) !== true)
   const member = members.find(({ name }) => name === successor)?.id
-  if (member === undefined) return yield* Effect.fail("it leads, and no other voter is fit to lead")
+  if (member === undefined)
+    return yield* new Refused({ message: "it leads, and no other voter is fit to lead" })
   const change = { _tag: "TransferLeadership", member } as const
   yield* sendChange(view, { group, change, fence, cause: { kind: "replicas", reason } }, node.observer)
 })

@@ -4,6 +4,7 @@ import type { GroupPort } from "@coterie/rebalancer"
 import { Effect, Schema } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { portAction } from "../health/core/portAction.ts"
 import { type Ends, hasBeenReady } from "../model/core/groupIds.ts"
@@ -48,8 +49,8 @@ export type ClosePort = (node: string, request: typeof CloseRequest.Type) => Eff
 export type WithPortClosed = <A>(
   replica: Named,
   forMillis: number,
-  work: Effect.Effect<A, string>
-) => Effect.Effect<A, string>
+  work: Effect.Effect<A, ReplicaFailure>
+) => Effect.Effect<A, ReplicaFailure>
 
 /** Runs until the scope closes. Returns undefined if the host has no forwarder. */
 export const servePorts = Effect.fnUntraced(function* (

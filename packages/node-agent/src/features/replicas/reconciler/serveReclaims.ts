@@ -3,6 +3,7 @@ import type { ChangeOutcome, GroupMembers, MembersView } from "@coterie/election
 import { Duration, Effect, Fiber } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Failed, fromSentence, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { storageCall, type StorageOrder } from "../model/storageCalls.ts"
@@ -21,7 +22,7 @@ export const serveReclaims = Effect.fnUntraced(function* (
   const [{ required }, scope] = [yield* Overrides, yield* Effect.scope]
   const reclaim = Effect.fnUntraced(function* (order: StorageOrder) {
     const { action, group } = order
-    const driver = yield* Effect.mapError(node.engine.members, ({ message }) => message)
+    const driver = yield* fromSentence(node.engine.members)
     if (driver?.storage === undefined) return false
     const [storage, deadline] = [driver.storage, node.settings().giveUpAfter]
     if (action === "clearAlarm") return yield* accepted(storage.clearAlarm(group))
@@ -35,7 +36,7 @@ export const serveReclaims = Effect.fnUntraced(function* (
       return false
     // The engine goes on if the coordinator goes away, so the port must stay closed too.
     return yield* Fiber.join(yield* Effect.forkIn(watched.attempt(order, reclaim(order)), scope))
-  })
+  }, toSentence)
   return yield* delegate(storageCall, obey, () => ({
     timeout: Duration.sum(node.settings().giveUpAfter, Duration.seconds(30))
   }))
@@ -43,7 +44,7 @@ export const serveReclaims = Effect.fnUntraced(function* (
 
 const accepted = (request: Effect.Effect<ChangeOutcome>) =>
   Effect.flatMap(request, (outcome) =>
-    outcome._tag === "Accepted" ? Effect.succeed(true) : Effect.fail(outcome.detail)
+    outcome._tag === "Accepted" ? Effect.succeed(true) : Effect.fail(new Failed({ message: outcome.detail }))
   )
 
 const reason = "the old leader's database is being defragmented"

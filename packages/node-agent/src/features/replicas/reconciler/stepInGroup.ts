@@ -12,6 +12,7 @@ import {
 import { Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Failed, fromSentence, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
@@ -28,12 +29,14 @@ import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
 import type { ClosePort } from "./servePorts.ts"
 
+type StepError = Exclude<StepFailure, string> | ReplicaFailure
+
 /** Fails if the group cannot be read, or the coordinator was deposed. */
 const stepInGroup = Effect.fnUntraced(function* (
   request: StepRequest,
   node: InspectingNode,
   closePort: ClosePort | undefined
-): Effect.fn.Return<StepReply, StepFailure> {
+): Effect.fn.Return<StepReply, StepError> {
   const { facts, group, token } = request
   const { store, observer } = node
   const { damaged, step, view } = yield* chooseStep(request, node)
@@ -74,10 +77,10 @@ const chooseStep = Effect.fnUntraced(function* (
   { acceptsTypedErrors, facts, group, inspects, token }: StepRequest,
   node: InspectingNode
 ) {
-  const driver = yield* Effect.mapError(node.engine.members, ({ message }) => message)
-  if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
-  const read = Effect.mapError(driver.read(group), ({ reason: { _tag, message } }): StepFailure =>
-    _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : message
+  const driver = yield* fromSentence(node.engine.members)
+  if (driver === undefined) return yield* new Refused({ message: "its engine cannot change members" })
+  const read = Effect.mapError(driver.read(group), ({ reason: { _tag, message } }): StepError =>
+    _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : new Failed({ message })
   )
   const first = yield* read
   const proposed = nextReplicaStep(facts, first.reading)
@@ -87,7 +90,7 @@ const chooseStep = Effect.fnUntraced(function* (
   })
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
   const faults = isNeeded ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
-  if (typeof faults === "string" && inspects === true) return yield* Effect.fail(faults)
+  if (typeof faults === "string" && inspects === true) return yield* new Failed({ message: faults })
   if (typeof faults !== "object")
     return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
   const view = yield* read
@@ -119,13 +122,14 @@ export const serveSteps = Effect.fnUntraced(function* (node: InspectingNode, clo
 })
 
 /** A step ends before its caller's timeout, so that it sends no change after another agent has taken over. A custom driver may also throw. */
-const bounded = <A>(step: Effect.Effect<A, StepFailure>) =>
+const bounded = <A>(step: Effect.Effect<A, StepError>) =>
   step.pipe(
-    Effect.catchDefect((defect) => Effect.fail(String(defect))),
+    Effect.catchDefect((defect) => Effect.fail(new Failed({ message: String(defect) }))),
     Effect.timeoutOrElse({
       duration: "18 seconds",
-      orElse: () => Effect.fail("the engine did not respond within 18 s")
-    })
+      orElse: () => Effect.fail(new Failed({ message: "the engine did not respond within 18 s" }))
+    }),
+    Effect.mapError((error): StepFailure => (error._tag === "Unauthorized" ? error : error.message))
   )
 
 type Facts = StepRequest["facts"]

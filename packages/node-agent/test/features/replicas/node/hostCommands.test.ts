@@ -34,7 +34,7 @@ const makeNode = Effect.gen(function* () {
         handle({ token, group: "t1", command: [], launch, order: { _tag, name, cause: "balance", ...more } }),
         {
           onSuccess: () => "ok",
-          onFailure: (failure) => failure
+          onFailure: ({ message }) => message
         }
       )
   })
