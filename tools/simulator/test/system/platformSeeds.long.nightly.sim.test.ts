@@ -34,6 +34,10 @@ it("keeps five voters when a vote moves while another voter is being added again
   assert.deepStrictEqual((await runSystem({ workload: "votes", seed: 149_004_851 })).violations, [])
 })
 
+it("gives a reinstalled spare its vote back, although no other spare is left", async () => {
+  assert.deepStrictEqual((await runSystem({ workload: "votes", seed: 62_000_035 })).violations, [])
+})
+
 it("keeps its promises when a move of tenants is cancelled just after the promotion", async () => {
   assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 3_783_923 })).violations, [])
 })

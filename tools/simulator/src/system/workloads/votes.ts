@@ -73,11 +73,13 @@ export const votes: Workload<typeof Api> = {
   }
 }
 
-/** There is always a spare, so the voters must become as sound as an ok status promises. */
+/** The voters must become as sound as an ok status promises. Once all machines vote, nothing can improve their zones. */
 const weaknessOf = (world: World, founders: ReadonlyArray<string>): string | undefined => {
   const facts = readMachines(world, founders)
   if (facts.agents.listed > founders.length) return "there is a surplus voter"
-  return findWeaknesses({ ...facts, groups: [] })[0]
+  const machines =
+    facts.machines.length > founders.length ? facts.machines : facts.machines.map(({ name }) => ({ name }))
+  return findWeaknesses({ ...facts, machines, groups: [] })[0]
 }
 
 const addMachines = (world: World) => {

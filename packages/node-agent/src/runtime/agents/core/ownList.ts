@@ -163,6 +163,8 @@ export const needsChange = (
   { isAppointed = false, isSpare = false }: Appointment = {}
 ): boolean => {
   if (list.version === 0) return part.joins && version === 0
+  // It has lost its state directory, and with it perhaps the appointment that gave it the vote.
+  if (!votes && voterIds(list).includes(part.self)) return true
   const isMissing = listsAll && !list.peers.some(({ id }) => id === part.self)
   const wants = wantsVote(part, isAppointed)
   return (

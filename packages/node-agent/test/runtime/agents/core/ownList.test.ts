@@ -63,3 +63,8 @@ it("an agent votes only from the folder that the list names, and asks for its vo
   assert.deepStrictEqual(standing({ ...part, joins: true }, undefined), [false, true])
   assert.deepStrictEqual(standing({ ...part, joins: true }, kept), [true, false])
 })
+
+it("a listed agent that has lost its directory asks for a change, although its configuration gives it no vote", () => {
+  const spare = { ...part, configured: { ...part.configured, voters: [] } }
+  assert.deepStrictEqual(standing(spare, { ...kept, folder: "a new one" }), [false, true])
+})
