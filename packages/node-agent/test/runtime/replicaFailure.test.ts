@@ -10,11 +10,11 @@ import { readJson } from "../../src/features/processHost/jsonFile.ts"
 import { checkedHost } from "../../src/features/replicas/node/checkedHost.ts"
 import { tryTo } from "../../src/runtime/replicaFailure.ts"
 
+const settings = () => ({ hostTimeout: Duration.seconds(30) })
+
 /** How `replicas` sees a host whose `list` does this work. */
-const failureOfList = (work) => {
-  const settings = () => ({ hostTimeout: Duration.seconds(30) })
-  return Effect.runPromise(Effect.flip(checkedHost({ list: () => Effect.runPromise(work) }, settings).list))
-}
+const failureOfList = (work) =>
+  Effect.runPromise(Effect.flip(checkedHost({ list: () => Effect.runPromise(work) }, settings).list))
 
 it("tells a full disk from a damaged file, also through the host's port", async () => {
   const directory = mkdtempSync(join(tmpdir(), "coterie-failure-"))

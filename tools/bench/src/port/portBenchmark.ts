@@ -143,6 +143,8 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
   }
 }
 
+const isHaproxy = (pid: number) => readFileSync(`/proc/${pid}/comm`, "utf8") === "haproxy\n"
+
 /** `seconds` is the length of one round of writes. */
 export const portBenchmark = (rounds: number, seconds: number): Promise<BenchmarkReport> =>
   Effect.gen(function* () {
@@ -151,7 +153,6 @@ export const portBenchmark = (rounds: number, seconds: number): Promise<Benchmar
     const HAProxy = yield* startHaproxy(
       (address) => `listen etcd\n mode tcp\n bind ${address}\n server etcd ${direct.host}\n`
     )
-    const isHaproxy = (pid: number) => readFileSync(`/proc/${pid}/comm`, "utf8") === "haproxy\n"
     const paths = {
       direct: { url: direct.origin },
       "the group's port": { url: `http://127.0.0.1:${forwarder.ports[0]}`, pid: forwarder.pid },

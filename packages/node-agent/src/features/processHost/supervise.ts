@@ -25,6 +25,7 @@ import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import type { ReplicaRecord } from "./replicaRecord.ts"
 import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
 
 /** A replica that keeps running needs little: its log may have to be cut, or its directory may have been deleted. */
@@ -151,6 +152,17 @@ const endProbation = Effect.fnUntraced(function* (home: ReplicaHome) {
     yield* home.save({ spec: { ...spec, isRebuilt: undefined }, servingSince: undefined })
 })
 
+/** Without a command, a replica that has joined before starts as it did then. */
+const storePeers = Effect.fnUntraced(function* (
+  home: ReplicaHome,
+  member: NonNullable<ReplicaRecord["member"]>,
+  command: ReadonlyArray<string>
+) {
+  if (member.peers.length > 0) return yield* home.save({ member })
+  if (command.length > 0 || home.record().member === undefined)
+    return yield* new Refused({ message: `the command for ${home.record().name} names no peers to join` })
+})
+
 const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
@@ -165,11 +177,9 @@ const makeRunner = (
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
     const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
     const now = yield* monotonicMillis
-    restarts =
-      result._tag === "Success"
-        ? afterStart(restarts, now)
-        : afterFailure(restarts, now, result.failure.message)
-    yield* Effect.fromResult(result)
+    if (result._tag === "Success") return void (restarts = afterStart(restarts, now))
+    restarts = afterFailure(restarts, now, result.failure.message)
+    return yield* result.failure
   })
   return {
     poll: Effect.gen(function* () {
@@ -193,9 +203,7 @@ const makeRunner = (
       const peers = parts.engine.peersIn(command)
       const profile = yield* runnable(peers)
       if (yield* isRunning) return yield* home.enable
-      if (peers.length > 0) yield* home.save({ member: { role, peers } })
-      else if (command.length > 0 || home.record().member === undefined)
-        return yield* new Refused({ message: `the command for ${name} names no peers to join` })
+      yield* storePeers(home, { role, peers }, command)
       yield* home.enable
       yield* launch(peers.length > 0 ? "join" : "restart", profile)
     }),

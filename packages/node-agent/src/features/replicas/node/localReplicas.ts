@@ -97,7 +97,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       records: records.reported(),
       replicas: observed(),
       ...listing.aboutHost(),
-      problem: failureOf(fenced)?.message ?? listing.problem() ?? hang ?? failureOf(cpu)?.message,
+      problem: problemOf(fenced) ?? listing.problem() ?? hang ?? problemOf(cpu),
       diskFailure: (Result.isSuccess(fenced) ? listing.diskFailure() : undefined) ?? hang
     }
     const version = versionOf(current)
@@ -179,6 +179,8 @@ const loadsAfter = (before: ReadonlyMap<string, SteadyLoad>, listed: Listed) =>
 const failureOf = <E>(result: Result.Result<unknown, E>) =>
   Result.isFailure(result) ? result.failure : undefined
 
+const problemOf = (result: Result.Result<unknown, ReplicaFailure>) => failureOf(result)?.message
+
 /** The host's latest list. Calls overlap, so a result counts only if no later call has returned. */
 const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
@@ -200,7 +202,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     const space = yield* Effect.result(host.disk)
     if (host.canFound) programs = yield* Effect.orElseSucceed(host.programs, () => programs)
     if (ticket > answered) {
-      ;[answered, problem, last] = [ticket, failureOf(result)?.message, Result.getOrElse(result, () => last)]
+      ;[answered, problem, last] = [ticket, problemOf(result), Result.getOrElse(result, () => last)]
       diskFailure = failureOf(space)
       disk = Result.isSuccess(space) ? space.success && roundedDisk(space.success) : disk
       tellDrivers()
