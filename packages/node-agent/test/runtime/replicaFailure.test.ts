@@ -25,7 +25,7 @@ it("tells a full disk from a damaged file, also through the host's port", async 
     [
       tryTo("write", () => writeFile("/dev/full", "x")),
       readJson(file, Schema.Json),
-      Effect.fail(new Error("no"))
+      Effect.die(new Error("no"))
     ].map(failureOfList)
   )
   assert.match(String(full), /^DiskFull: list\(\) failed: cannot write: ENOSPC/)

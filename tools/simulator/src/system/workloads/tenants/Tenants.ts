@@ -92,9 +92,12 @@ export class Tenants {
     const copy = this.#copies.get(id)
     if (copy === undefined || this.#recovered.has(id)) return
     const violate = (rule: string, why: string) =>
-      group.world.violate(rule, `${group.name} continues from ${copy.source.name}, ${why}`)
+      group.world.violate(rule, `${group.name} continues from ${copy.source?.name}, ${why}`)
     if (this.#refused.has(id)) violate("refusalTookEffect", "although that recovery has failed")
-    if ([...this.#recovered].some((one) => this.#copies.get(one)?.source === copy.source))
+    if (
+      copy.source !== undefined &&
+      [...this.#recovered].some((one) => this.#copies.get(one)?.source === copy.source)
+    )
       violate("repeatedRecovery", "for the second time")
     this.#recovered.add(id)
     if (group.clusters.indexOf(copy.cluster) > group.clusters.indexOf(group.rightful))
@@ -217,12 +220,11 @@ export class Tenants {
       world.timeline.after(random.between(0, 30), () => this.platform.powerOff(host, 3000))
     if (happens(this.platform.settings.badShare)) throw new Error("it has exited")
     world.log(process.name, `${group.name}: found ${replica.name} as ${id}, ${source._tag}`)
-    const origin = survivor ?? replica
-    const { cluster, position } = origin
+    const { cluster, position } = survivor ?? replica
     const command = foundingCommand(group, replica, [replica])
     Object.assign(replica, { isRunning: true, copyMillis: 0, cluster, position, command })
     const founded = group.found([replica], source._tag === "empty" ? "platform" : "hand")
-    if (source._tag !== "empty") this.#copies.set(id, { cluster: founded, source: origin })
+    if (source._tag !== "empty") this.#copies.set(id, { cluster: founded, source: survivor })
     else if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
   }
 }
