@@ -15,7 +15,8 @@ type Named = Pick<Replica, "group" | "name">
 /** What a recovery or restore has built. A restored replica is its own source. */
 interface Copy {
   readonly cluster: Cluster
-  readonly source: Replica
+  /** The survivor of a recovery. A restore has none. */
+  readonly source: Replica | undefined
 }
 
 /** Follows each id from its first replica to its deletion. */
