@@ -12,7 +12,7 @@ import type { Platform } from "../replicas/Platform.ts"
 
 type Named = Pick<Replica, "group" | "name">
 
-/** What a recovery or restore has built. A restored replica is its own source. */
+/** What a recovery or restore has built. */
 interface Copy {
   readonly cluster: Cluster
   /** The survivor of a recovery. A restore has none. */
