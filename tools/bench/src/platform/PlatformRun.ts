@@ -47,7 +47,10 @@ const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore:
   const busiest = Math.max(...nodes.map(({ agentCpuMillis }) => percent(agentCpuMillis, seconds)))
   return [
     unfinished !== undefined && `the ${name} did not end within ${seconds.toFixed(0)} s: ${unfinished}`,
-    term !== termBefore && `the agents elected a leader during the ${name} (term ${termBefore} to ${term})`,
+    // A join changes the list of agents, and each list needs a new term.
+    name !== "join" &&
+      term !== termBefore &&
+      `the agents elected a leader during the ${name} (term ${termBefore} to ${term})`,
     name === "rest" &&
       busiest > restPercentMax &&
       `an agent at rest took ${busiest.toFixed(1)} % of a core; the target is ${restPercentMax} %`,

@@ -18,11 +18,14 @@ describe("a platform", () => {
   })
 
   it("misses them with a busier agent, a longer join or another term, and says by how much", () => {
-    assert.deepStrictEqual(missed(phase("rest", 100, 6100), phase("join", 301, 0, { term: 3 })), [
-      "etcd: an agent at rest took 6.1 % of a core; the target is 6 %",
-      "etcd: the agents elected a leader during the join (term 1 to 3)",
-      "etcd: the join took 301 s; the target is 300 s"
-    ])
+    assert.deepStrictEqual(
+      missed(phase("rest", 100, 6100, { term: 3 }), phase("join", 301, 0, { term: 5 })),
+      [
+        "etcd: the agents elected a leader during the rest (term 1 to 3)",
+        "etcd: an agent at rest took 6.1 % of a core; the target is 6 %",
+        "etcd: the join took 301 s; the target is 300 s"
+      ]
+    )
   })
 
   it("says what an unfinished join lacks", () => {
