@@ -33,7 +33,10 @@ const startChecks = Effect.fnUntraced(function* (besideLeader = "a") {
   return Effect.fnUntraced(function* (pause: number, changes = {}, state = "alive") {
     seconds += pause
     yield* TestClock.adjust(Duration.seconds(pause))
-    yield* read([{ agents, reading: readingOf(changes) }], [{ id: besideLeader, state, metadata: { [versionLabel]: "1" } }])
+    yield* read(
+      [{ agents, reading: readingOf(changes) }],
+      [{ id: besideLeader, state, metadata: { [versionLabel]: "1" } }]
+    )
     return due
   })
 })
