@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers"
 
 import { Effect, Redacted } from "effect"
 
-import { codeOf } from "../runtime/engines/attempt.ts"
+import { codeOf, messageOf } from "../runtime/engines/attempt.ts"
 import { groupedOptions } from "./groupedOptions.ts"
 
 /** The engine's section, and its path in the configuration. */
@@ -17,7 +17,7 @@ export interface Access {
 }
 
 const describeFailure = ({ key }: Access, url: string, cause: unknown): string =>
-  `the request to ${url} failed: ${cause instanceof Error ? cause.message : String(cause)}; check ${key}.tls and the profile`
+  `the request to ${url} failed: ${messageOf(cause)}; check ${key}.tls and the profile`
 
 /** Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request is a POST. */
 export const askReplica = Effect.fnUntraced(function* (access: Access, url: string, body?: string | object) {
@@ -73,8 +73,9 @@ export const awaitResponse = (
   Effect.gen(function* () {
     const ask = askReplica(access, url).pipe(
       Effect.timeoutOrElse({ duration: "5 seconds", orElse: () => Effect.undefined }),
+      // rqlite responds with 500 until it has elected itself.
       Effect.filterOrFail(
-        (response) => response === undefined || response.status === 200 || response.status === 503,
+        (response) => response === undefined || response.status === 200 || response.status >= 500,
         (response) => `${url} responded with ${response?.status}; check the credentials in ${access.key}`
       ),
       Effect.tapError(() => Effect.sleep("100 millis")),

@@ -1,6 +1,9 @@
 /** Calls of the operating system whose failure is a sentence. */
 import { Effect, Predicate } from "effect"
 
+export const messageOf = (cause: unknown): string =>
+  String(Predicate.hasProperty(cause, "message") ? cause.message : cause)
+
 /** `what` completes "cannot ...". */
 export const attempt = <A>(
   what: string,
@@ -8,7 +11,7 @@ export const attempt = <A>(
 ): Effect.Effect<A, string> =>
   Effect.tryPromise({
     try: run,
-    catch: (cause) => `cannot ${what}: ${cause instanceof Error ? cause.message : String(cause)}`
+    catch: (cause) => `cannot ${what}: ${messageOf(cause)}`
   })
 
 /** The code of a system error, such as ENOENT. */

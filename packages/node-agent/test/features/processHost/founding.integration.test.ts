@@ -91,6 +91,13 @@ for (const engine of [...etcdVersions, rqlite])
     })
   })
 
+describe.skipIf(!rqlite.available)("a founding with a long election timeout", () => {
+  it("waits while rqlite responds with 500 for want of a leader", async () => {
+    const node = await machine(rqlite, { flags: ["-raft-timeout=4s", "-raft-election-timeout=4s"] })
+    assert.deepStrictEqual(await rqlite.members(await node.found("first")), ["first"])
+  })
+})
+
 describe.skipIf(!etcd.available)("a founding that does not succeed", () => {
   const spec = { id: "1", profile: "default" }
 
