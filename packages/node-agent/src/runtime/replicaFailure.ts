@@ -1,7 +1,7 @@
 /** How work on a node's replicas fails. Each message is a sentence for an operator; ports and calls between agents carry only that. */
 import { Data, Effect } from "effect"
 
-import { codeOf } from "./engines/attempt.ts"
+import { codeOf, messageOf } from "./engines/attempt.ts"
 
 interface Sentence {
   readonly message: string
@@ -33,14 +33,12 @@ const kindsByCode = new Map<string, ReplicaFailure["_tag"]>([
   ["EROFS", "DiskUnavailable"]
 ])
 
-const textOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause))
-
 /** A failure of the kind that the cause has, or that its system error means. */
 export const failureFrom = (cause: unknown, reword: (text: string) => string = String): ReplicaFailure => {
   const Kind =
     Object.values(kinds).find((kind) => cause instanceof kind) ??
     kinds[kindsByCode.get(codeOf(cause)) ?? "Failed"]
-  return new Kind({ message: reword(textOf(cause)) })
+  return new Kind({ message: reword(messageOf(cause)) })
 }
 
 /** Calls the operating system. `what` completes "cannot ...". */
@@ -53,7 +51,7 @@ export const tryTo = <A>(
 /** For a port, or a call between agents. */
 export const toSentence = <A, R>(
   work: Effect.Effect<A, ReplicaFailure | string, R>
-): Effect.Effect<A, string, R> => Effect.mapError(work, textOf)
+): Effect.Effect<A, string, R> => Effect.mapError(work, messageOf)
 
 /** For the result of a port. */
 export const fromSentence = <A, R>(

@@ -8,10 +8,11 @@ import { ifMissing } from "../../runtime/engines/attempt.ts"
 import { DataDamaged, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import { decodeStored } from "../../runtime/storedJson.ts"
 
-/** Undefined if the file does not exist. */
+/** Undefined if the file does not exist. `remedy` is only for a damaged file: one that cannot be read may be intact. */
 export const readJson = <A>(
   path: string,
-  schema: Schema.Codec<A>
+  schema: Schema.Codec<A>,
+  remedy?: string
 ): Effect.Effect<A | undefined, ReplicaFailure> =>
   Effect.flatMap(
     tryTo(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(undefined))),
@@ -20,7 +21,8 @@ export const readJson = <A>(
         ? Effect.undefined
         : Effect.mapError(
             decodeStored(schema, text),
-            () => new DataDamaged({ message: `${path} is damaged` })
+            () =>
+              new DataDamaged({ message: `${path} is damaged${remedy === undefined ? "" : `; ${remedy}`}` })
           )
   )
 

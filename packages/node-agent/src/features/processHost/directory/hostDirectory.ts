@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { Effect, Result, Schema } from "effect"
 
-import { failureFrom, Refused, tryTo } from "../../../runtime/replicaFailure.ts"
+import { Refused, tryTo } from "../../../runtime/replicaFailure.ts"
 import type { HostKeys } from "../config.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { removedIn } from "../removedReplicas.ts"
@@ -30,9 +30,7 @@ export const openHostDirectory = Effect.fnUntraced(function* (keys: HostKeys, ow
   const { directory } = keys
   yield* tryTo(`create ${directory}`, () => mkdir(removedIn(keys), { recursive: true, mode: 0o700 }))
   const file = join(directory, "host.json")
-  const stored = yield* Effect.mapError(readJson(file, HostRecord), (failure) =>
-    failureFrom(failure, (why) => `${why}; restore it, or delete it`)
-  )
+  const stored = yield* readJson(file, HostRecord, "restore it, or delete it")
   if (stored !== undefined && describe(stored) !== describe(owner))
     return yield* new Refused({
       message: `${directory} holds ${describe(stored)}; give this agent a directory of its own`

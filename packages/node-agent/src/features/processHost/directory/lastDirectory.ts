@@ -3,7 +3,6 @@ import { join } from "node:path"
 
 import { Effect, Schema } from "effect"
 
-import { failureFrom } from "../../../runtime/replicaFailure.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { ReplicaRecord } from "../replicaRecord.ts"
 
@@ -19,8 +18,10 @@ export type LastDirectory = Omit<typeof LastDirectory.Type, "schema">
 
 export const openLastDirectory = Effect.fnUntraced(function* (stateFolder: string) {
   const file = join(stateFolder, "data-directory.json")
-  let stored: LastDirectory | undefined = yield* Effect.mapError(readJson(file, LastDirectory), (failure) =>
-    failureFrom(failure, (why) => `${why}; make sure that the data disk is mounted, and delete that file`)
+  let stored: LastDirectory | undefined = yield* readJson(
+    file,
+    LastDirectory,
+    "make sure that the data disk is mounted, and delete that file"
   )
   return {
     atStart: stored,

@@ -3,8 +3,8 @@ import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { EngineUnavailable } from "../../../api/problems.ts"
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import type { BackupTaker } from "../backups/takeBackup.ts"
-import { messageOf } from "../model/errors.ts"
 import type { EndpointsReport } from "../model/responses.ts"
 import { BackupFailed } from "./routes.ts"
 

@@ -34,8 +34,8 @@ import { collectReports, isGone, type Reports } from "../state/collectReports.ts
 import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"
 import {
   afterStep,
-  type Backoff,
   backOff,
+  type Backoff,
   blamedReplicas,
   type GroupProgress,
   type ProgressLimits,
@@ -187,7 +187,7 @@ const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: Coordi
   publish(`${waiting}, which each new coordinator first reads from a majority of the agents' voters`)
   const opened = yield* Effect.result(openRegistry(notes))
   if (Result.isSuccess(opened)) return opened.success
-  publish(`${waiting}: ${opened.failure}`)
+  publish(`${waiting}: ${opened.failure.message}`)
   return yield* Effect.never
 })
 

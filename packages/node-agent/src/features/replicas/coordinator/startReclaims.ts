@@ -2,9 +2,9 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { Turns } from "../../drain/Turns.ts"
-import { messageOf } from "../model/errors.ts"
 import type { ActiveRound } from "../reconciler/GroupTools.ts"
 import type { ReclaimAt } from "../reconciler/serveReclaims.ts"
 import { type Reclaim, selectReclaims } from "../scheduler/core/selectReclaims.ts"

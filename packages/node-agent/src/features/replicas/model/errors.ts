@@ -21,6 +21,3 @@ export const refuse = (detail: string) => new GroupChangeRefused({ detail })
 
 export const noSuchGroup = (group: string) =>
   new NotThere({ detail: `there is no group ${group}; coterie replicas lists the groups` })
-
-export const messageOf = (failure: string | { readonly message: string }) =>
-  typeof failure === "string" ? failure : failure.message

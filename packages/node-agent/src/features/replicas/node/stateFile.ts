@@ -5,21 +5,20 @@ import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, type Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
-import { DiskUnavailable, failureFrom } from "../../../runtime/replicaFailure.ts"
+import { ifMissing } from "../../../runtime/engines/attempt.ts"
+import { DiskUnavailable, failureFrom, tryTo } from "../../../runtime/replicaFailure.ts"
 import { decodeStored } from "../../../runtime/storedJson.ts"
 
-/** `loss` says what deleting the file does. */
+/** `loss` says what deleting a damaged file does. */
 export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, loss: string) => {
-  const emptyIfMissing = (cause: unknown): string => {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(empty)
-    throw cause
-  }
-  return Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
-    Effect.flatMap((text) => decodeStored(schema, text)),
-    Effect.mapError(({ cause, message }) => {
-      const detail = `cannot read ${path}: ${cause instanceof Error ? cause.message : message}; restore it, or delete it ${loss}`
-      return new AgentFailed({ key: "node.stateFolder", detail })
-    })
+  const failure = (detail: string) => new AgentFailed({ key: "node.stateFolder", detail })
+  return tryTo(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(JSON.stringify(empty)))).pipe(
+    Effect.mapError(({ message }) => failure(message)),
+    Effect.flatMap((text) =>
+      Effect.mapError(decodeStored(schema, text), ({ message }) =>
+        failure(`cannot read ${path}: ${message}; restore it, or delete it ${loss}`)
+      )
+    )
   )
 }
 

@@ -1,9 +1,10 @@
 /** With a custom host, the operator recovers a replica with the engine's own tools. `coterie group recover` then makes its cluster the group. */
 import { Effect } from "effect"
 
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { keepsMajority, newIdentity, theVoters } from "../model/core/identity.ts"
-import { messageOf, refuse } from "../model/errors.ts"
+import { refuse } from "../model/errors.ts"
 import { confirmedBy } from "../reconciler/core/confirm.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
 import type { GroupTools } from "../reconciler/GroupTools.ts"

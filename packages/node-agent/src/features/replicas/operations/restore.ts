@@ -2,9 +2,10 @@
 import { listed } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import type { RestoreRequest } from "../model/coordinatorCalls.ts"
 import { union } from "../model/core/groupIds.ts"
-import { messageOf, refuse } from "../model/errors.ts"
+import { refuse } from "../model/errors.ts"
 import type { GroupChange } from "../model/responses.ts"
 import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"

@@ -2,6 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Random } from "effect"
 
+import { Refused } from "../../../runtime/replicaFailure.ts"
 import { isLater, type Origin } from "../model/core/identity.ts"
 import type { Assignment, GroupIdentity } from "../model/records.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"
@@ -45,7 +46,8 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({
     Effect.suspend(() => (keep(group, identity) ? wake : Effect.void))
   const confirmReading = Effect.fnUntraced(function* (reading: Reading, { status, cluster }: GroupSnapshot) {
     const identity = confirm(reading, status, cluster, yield* origin)
-    yield* typeof identity === "string" ? Effect.fail(identity) : remember(status.group, identity)
+    if (typeof identity === "string") return yield* new Refused({ message: identity })
+    yield* remember(status.group, identity)
   })
   const afterRound = Effect.fnUntraced(function* (cluster: ClusterStatus) {
     for (const group of identities.keys()) if (!cluster.wanted.has(group)) identities.delete(group)
@@ -69,7 +71,7 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({
   return {
     origin,
     remember,
-    /** Continues or begins the group's identity. Fails with a sentence if the reading is not one of this group. */
+    /** Continues or begins the group's identity. Fails if the reading is not one of this group. */
     confirm: confirmReading,
     /** Sends one group's changes, and waits for the nodes. A node that fails no longer counts as up. */
     store: ({ status, cluster }: GroupSnapshot) =>

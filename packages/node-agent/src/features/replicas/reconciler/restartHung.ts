@@ -1,8 +1,8 @@
 /** Has a node restart a voter that responds neither to its own agent nor to its group. */
 import { Effect } from "effect"
 
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { messageOf } from "../model/errors.ts"
 import type { StepReply } from "../model/nodeCalls.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import type { GroupTools } from "./GroupTools.ts"

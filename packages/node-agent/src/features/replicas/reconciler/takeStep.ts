@@ -1,9 +1,9 @@
 /** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
 import { Effect, Random, Result } from "effect"
 
+import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { movingReplica } from "../model/core/describeMove.ts"
-import { messageOf } from "../model/errors.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"

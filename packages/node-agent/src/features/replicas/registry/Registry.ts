@@ -57,7 +57,7 @@ export interface Registry {
   ): Effect.Effect<void, E | GroupChangeRefused | LeaderUnavailable, R>
 }
 
-/** Waits for a majority of the voters. Fails with a sentence if a page cannot be decoded, since writing it would lose groups. */
+/** Waits for a majority of the voters. Fails if a page cannot be decoded, since writing it would lose groups. */
 export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
   const entries = new Map<string, RegistryEntry>()
   const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
@@ -69,9 +69,7 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
     for (const [name, entry] of held) entries.set(name, entry)
     return { note, held, textOf, enqueue: yield* makeChangeQueue }
   })
-  const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" }).pipe(
-    Effect.mapError(({ message }) => message)
-  )
+  const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" })
   const change: Registry["change"] = (name, next, recheck) => {
     const page = pages[pageOf(name)]
     if (page === undefined) return Effect.die("a page of the registry is missing")

@@ -9,6 +9,8 @@ import { openBackup } from "../../../../src/features/replicas/cli/backupFile/ope
 import { describeName } from "../../../../src/runtime/backups/describeBackup.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
+const failureOf = (work) => Effect.map(Effect.flip(work), ({ message }) => message)
+
 /** The rows of the database that the command would send. */
 const rowsOf = Effect.fnUntraced(function* (path: string) {
   writeFileSync(`${path}.sent`, readFileSync((yield* openBackup(path)).file.fd))
@@ -58,7 +60,7 @@ it.effect.each([
   [/full-text.*db\/backup/, "CREATE VIRTUAL TABLE w USING fts5(k); CREATE TABLE 'w_config'(k, v);"],
   [/no table/, "BEGIN; COMMIT;"]
 ])("refuses a dump: %s", ([cause, content]) =>
-  Effect.map(Effect.flip(rowsIn(content)), (why) => assert.match(why, cause))
+  Effect.map(failureOf(rowsIn(content)), (why) => assert.match(why, cause))
 )
 
 it.effect("takes the committed rows of a -wal file, and refuses one that is compressed", () =>
@@ -71,9 +73,9 @@ it.effect("takes the committed rows of a -wal file, and refuses one that is comp
     symlinkSync(path, `${path}.link`)
     assert.deepStrictEqual(yield* rowsOf(`${path}.link`), [1])
     for (const file of [path, `${path}-wal`]) writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
-    assert.match(yield* Effect.flip(rowsOf(`${path}.gz`)), /app.db-wal.gz.*unpacked/)
+    assert.match(yield* failureOf(rowsOf(`${path}.gz`)), /app.db-wal.gz.*unpacked/)
     for (const file of [path, `${path}-wal.gz`]) rmSync(file)
-    assert.match(yield* Effect.flip(openBackup(`${path}.gz`)), /app.db-wal: .*unpacked/)
+    assert.match(yield* failureOf(openBackup(`${path}.gz`)), /app.db-wal: .*unpacked/)
     database.close()
   })
 )

@@ -10,12 +10,19 @@ import { note } from "../../../../cli/print/output.ts"
 import { unpack } from "../../../../runtime/archives/unpack.ts"
 import { isBolt } from "../../../../runtime/backups/countKeys.ts"
 import { describeContent, isSqlite, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
-import { attempt, ifMissing } from "../../../../runtime/engines/attempt.ts"
+import { ifMissing } from "../../../../runtime/engines/attempt.ts"
+import {
+  DiskFull,
+  failureFrom,
+  Refused,
+  type ReplicaFailure,
+  tryTo
+} from "../../../../runtime/replicaFailure.ts"
 import { isDump, loadDump } from "./loadDump.ts"
 
 const opened = (path: string) =>
   Effect.acquireRelease(
-    attempt(`read the backup ${path}`, () => open(path)),
+    tryTo(`read the backup ${path}`, () => open(path)),
     (file: FileHandle) => Effect.promise(() => file.close())
   )
 
@@ -27,14 +34,14 @@ const headOf = async (path: string): Promise<Buffer> => {
   return Buffer.alloc(0)
 }
 
-/** The file is open until the scope closes, and `sentences` say what it holds. Each failure is a sentence. */
+/** The file is open until the scope closes, and `sentences` say what it holds. */
 export const openBackup = Effect.fnUntraced(function* (path: string) {
   const file = yield* opened(path)
-  const kind = yield* attempt(`read the backup ${path}`, () => file.stat())
+  const kind = yield* tryTo(`read the backup ${path}`, () => file.stat())
   if (kind.isDirectory())
-    return yield* Effect.fail(
-      `${path} is a directory; give a backup, or the database in a data directory, such as member/snap/db or db.sqlite`
-    )
+    return yield* new Refused({
+      message: `${path} is a directory; give a backup, or the database in a data directory, such as member/snap/db or db.sqlite`
+    })
   if (!kind.isFile())
     return {
       file,
@@ -46,22 +53,26 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
     return yield* built(`load ${path}`, async (target, signal) =>
       loadDump(await contentOf(path), target, signal)
     )
-  const journal = isSqlite(head) ? yield* attempt(`look beside ${path}`, () => journalOf(path)) : undefined
+  const journal = isSqlite(head) ? yield* tryTo(`look beside ${path}`, () => journalOf(path)) : undefined
   if (journal === undefined) return { file, sentences: yield* describeUnpacked(path, head) }
   yield* note(`reading ${path} together with ${journal}`)
   return yield* Effect.mapError(
     built(`read ${path} with ${journal}`, (target) => copyDatabase(path, target)),
-    (why) =>
-      `${why}; put both, unpacked, into a writable directory, run sqlite3 DATABASE ".backup whole.db", and give whole.db`
+    (failure) =>
+      failureFrom(
+        failure,
+        (why) =>
+          `${why}; put both, unpacked, into a writable directory, run sqlite3 DATABASE ".backup whole.db", and give whole.db`
+      )
   )
 })
 
-const describe = (path: string) => attempt("read the backup", () => describeContent(path))
+const describe = (path: string) => tryTo("read the backup", () => describeContent(path))
 
 /** An archive is sent as it is, so a restore goes on even if this machine cannot unpack it. */
 const describeUnpacked = Effect.fnUntraced(
   function* (path: string, head: Buffer) {
-    const content = yield* attempt(`read ${path}`, () => unpack(path))
+    const content = yield* tryTo(`read ${path}`, () => unpack(path))
     if (content === undefined || !(isSqlite(head) || isBolt(head))) return yield* describe(path)
     const copy = yield* built(`unpack ${path}`, (target, signal) =>
       writeFile(target, withinRoom(content), { signal })
@@ -69,7 +80,7 @@ const describeUnpacked = Effect.fnUntraced(
     return copy.sentences
   },
   Effect.scoped,
-  Effect.catch((why) => Effect.succeed([uncheckedWarning(why)]))
+  Effect.catch(({ message }) => Effect.succeed([uncheckedWarning(message)]))
 )
 
 /** Replicas may share the disk, so half of its free space stays free. */
@@ -109,13 +120,19 @@ const copyDatabase = async (path: string, target: string): Promise<void> => {
 /** The file loses its name once it is open, so that a command that is killed later leaves no copy of the data. */
 const built = (what: string, write: (target: string, signal: AbortSignal) => Promise<void>) =>
   Effect.acquireUseRelease(
-    attempt(`write to ${tmpdir()}`, () => mkdtemp(join(tmpdir(), "coterie-"))),
+    tryTo(`write to ${tmpdir()}`, () => mkdtemp(join(tmpdir(), "coterie-"))),
     (directory) => {
       const target = join(directory, "partial")
-      return attempt(what, (signal) => write(target, signal)).pipe(
-        Effect.mapError((why) => why.replace("database or disk is full", `${tmpdir()} (TMPDIR) is full`)),
+      return tryTo(what, (signal) => write(target, signal)).pipe(
+        Effect.mapError(blameTemporaryDirectory),
         Effect.andThen(Effect.all({ file: opened(target), sentences: describe(target) }))
       )
     },
     (directory) => Effect.promise(() => rm(directory, { recursive: true, force: true }))
   )
+
+/** SQLite does not say which disk is full. */
+const blameTemporaryDirectory = (failure: ReplicaFailure): ReplicaFailure => {
+  const message = failure.message.replace("database or disk is full", `${tmpdir()} (TMPDIR) is full`)
+  return message === failure.message ? failure : new DiskFull({ message })
+}

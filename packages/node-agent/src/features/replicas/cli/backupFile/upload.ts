@@ -40,7 +40,7 @@ export const prepareUpload = Effect.fnUntraced(function* (
   const { file, sentences } =
     path === undefined
       ? { file: undefined, sentences: [] }
-      : yield* Effect.mapError(openBackup(path), usageError)
+      : yield* Effect.mapError(openBackup(path), ({ message }) => usageError(message))
   const unreadable = (cause: unknown) => usageError(`cannot read the backup ${path}: ${String(cause)}`)
   const withFile = Effect.gen(function* () {
     if (file === undefined) return client
