@@ -153,14 +153,19 @@ export const passwordsIn = ({ authorization = "" }: HttpQuestion["headers"]): Re
   ]
 }
 
+/** The timeout of a request whose caller applies one. Each timeout costs two fibers and a timer, so nested ones would cost more than the request. */
+export const callersTimeout = Duration.infinity
+
 /** Fails with `TimedOut` when the effect takes longer. */
 export const within =
   (timeout: Duration.Duration) =>
   <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E | TimedOut> =>
-    Effect.timeoutOrElse(effect, {
-      duration: timeout,
-      orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout) }))
-    })
+    timeout === callersTimeout
+      ? effect
+      : Effect.timeoutOrElse(effect, {
+          duration: timeout,
+          orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout) }))
+        })
 
 /** Nodes with open connections at a time; idle ones leave after minutes, so only a flood of addresses reaches it. */
 const linesMax = 4096

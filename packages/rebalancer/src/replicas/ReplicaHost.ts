@@ -71,6 +71,8 @@ export interface GroupPort extends Pick<Replica, "group" | "name"> {
 export interface PortForwarder {
   /** Sets all ports of this node, about twice a second. Any other port closes, together with its connections. */
   forward(ports: ReadonlyArray<GroupPort>): Promise<void>
+  /** Whether all ports are open, and no process has been replaced since the last `forward`. Unchanged ports are then set only every 3 s. */
+  isSteady?(): boolean
   /** Where clients reach this node, the range for default ports, and the state of each port whose replica is running. */
   status(): Promise<{
     readonly address: string

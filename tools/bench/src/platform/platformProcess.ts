@@ -43,7 +43,8 @@ const boot = async (id: string): Promise<Machine> => {
 const time = async (line: string): Promise<number> => {
   const startMillis = performance.now()
   const { code, output } = (await machines[0]?.coterie(line, 1000 * patienceSeconds)) ?? {}
-  if (code !== 0) throw new Error(`coterie ${line}: ${output}`)
+  // With the long election timeout, a group may find its leader after the command has given up.
+  if (code !== 0 && output?.includes("has no leader") !== true) throw new Error(`coterie ${line}: ${output}`)
   return (performance.now() - startMillis) / 1000
 }
 

@@ -2,7 +2,14 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Data, type Duration, Effect, Redacted, Semaphore } from "effect"
 
-import { type EngineHttp, type HttpAnswer, type HttpQuestion, type Silence, within } from "../EngineHttp.ts"
+import {
+  callersTimeout,
+  type EngineHttp,
+  type HttpAnswer,
+  type HttpQuestion,
+  type Silence,
+  within
+} from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
 import { type EtcdFailure, etcdFailure } from "./core/etcdAnswers.ts"
 import type { EtcdAuth } from "./EtcdOptions.ts"
@@ -54,12 +61,12 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
   { auth, origin: local, tls }: EtcdEndpoint,
   others: () => ReadonlyArray<string> = () => []
 ): EtcdClient<Route> => {
-  const authenticate = (user: EtcdAuth, timeout: Duration.Duration) => {
+  const authenticate = (user: EtcdAuth) => {
     const path = "/v3/auth/authenticate"
     const body = { name: user.username, password: Redacted.value(user.password) }
     const at = (origin: string) =>
       http
-        .ask({ origin, tls }, question({ path, body, timeout }, ""))
+        .ask({ origin, tls }, question({ path, body }, ""))
         .pipe(Effect.flatMap(bodyOf(path)), Effect.flatMap(decodeToken))
     const standIns = others().filter((origin) => origin !== local)
     if (standIns.length === 0) return at(local)
@@ -73,7 +80,7 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
   const withToken =
     auth === undefined
       ? withoutToken
-      : makeSession(rememberingRefusal((timeout) => authenticate(auth, timeout)))
+      : makeSession(rememberingRefusal(Effect.suspend(() => authenticate(auth))))
   return {
     ask: (origin, request) =>
       withToken(request.timeout, (token) =>
@@ -101,9 +108,9 @@ type WithToken = <A>(
   call: (token: string) => Effect.Effect<A, EtcdRefused | Silence>
 ) => Effect.Effect<A, EtcdRefused | Silence>
 
-const withoutToken: WithToken = (_, call) => call("")
+const withoutToken: WithToken = (timeout, call) => within(timeout)(call(""))
 
-type Authenticate = (timeout: Duration.Duration) => Effect.Effect<string, EtcdRefused | Silence>
+type Authenticate = Effect.Effect<string, EtcdRefused | Silence>
 
 const refusalMillis = 5000
 
@@ -114,12 +121,11 @@ const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
     Effect.map(monotonicMillis, (atMillis) => {
       if (error._tag === "EtcdRefused" && error.failure._tag === "Unauthorized") last = { error, atMillis }
     })
-  return (timeout) =>
-    Effect.flatMap(monotonicMillis, (now) =>
-      last !== undefined && now - last.atMillis < refusalMillis
-        ? Effect.fail(last.error)
-        : Effect.tapError(authenticate(timeout), remember)
-    )
+  return Effect.flatMap(monotonicMillis, (now) =>
+    last !== undefined && now - last.atMillis < refusalMillis
+      ? Effect.fail(last.error)
+      : Effect.tapError(authenticate, remember)
+  )
 }
 
 /**
@@ -129,34 +135,34 @@ const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
 const makeSession = (authenticate: Authenticate): WithToken => {
   const turn = Semaphore.makeUnsafe(1)
   let current: string | undefined
-  const renew = (refused: string | undefined, timeout: Duration.Duration) =>
+  const renew = (refused: string | undefined) =>
     Effect.suspend(() =>
       // Whoever waited for another call's renewal takes its token.
       current !== undefined && current !== refused
         ? Effect.succeed(current)
-        : authenticate(timeout).pipe(
+        : authenticate.pipe(
             Effect.catchTag("EtcdRefused", (error) =>
               error.failure._tag === "AuthDisabled" ? Effect.succeed("") : Effect.fail(error)
             ),
             Effect.tap((token) => Effect.sync(() => (current = token)))
           )
     ).pipe(turn.withPermits(1))
+  const token = Effect.suspend(() => (current === undefined ? renew(undefined) : Effect.succeed(current)))
   return (timeout, call) =>
-    Effect.gen(function* () {
-      const token = current ?? (yield* renew(undefined, timeout))
-      return yield* call(token).pipe(
+    Effect.flatMap(token, (used) =>
+      call(used).pipe(
         Effect.catchTag("EtcdRefused", (error) =>
           // Once authentication is switched on, a call without a token counts as the user that its certificate names.
-          error.failure._tag === "TokenRefused" || (token === "" && error.failure._tag === "Unauthorized")
-            ? Effect.flatMap(renew(token, timeout), call)
+          error.failure._tag === "TokenRefused" || (used === "" && error.failure._tag === "Unauthorized")
+            ? Effect.flatMap(renew(used), call)
             : Effect.fail(error)
         )
       )
-    }).pipe(within(timeout))
+    ).pipe(within(timeout))
 }
 
 const question = (
-  { body, needsLeader, path, timeout }: EtcdRequest<string>,
+  { body, needsLeader, path }: Omit<EtcdRequest<string>, "timeout">,
   token: string
 ): HttpQuestion => ({
   method: "POST",
@@ -169,7 +175,7 @@ const question = (
   body: JSON.stringify(body),
   isRead: /\/(authenticate|hashkv|list|range|status)$/.test(path),
   passwords: typeof body["password"] === "string" ? [body["password"]] : [],
-  timeout
+  timeout: callersTimeout
 })
 
 const bodyOf =

@@ -9,7 +9,7 @@ import {
   UnknownTarget
 } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
-import { type EngineHooks, type EngineHttp, type Silence, within } from "../EngineHttp.ts"
+import { callersTimeout, type EngineHooks, type EngineHttp, type Silence, within } from "../EngineHttp.ts"
 import { failureReason } from "../failureReason.ts"
 import { followGroups } from "../followGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
@@ -72,13 +72,20 @@ export const find = <A>(
       : Effect.succeed(cluster)
   })
 
-const askStatus = ({ client, local, options: { statusTimeout: timeout } }: Cluster) =>
-  Effect.mapError(client.ask(local, { path: "/v3/maintenance/status", body: {}, timeout }), reasonOf)
+const askStatus = ({ client, local }: Cluster) =>
+  Effect.mapError(
+    client.ask(local, { path: "/v3/maintenance/status", body: {}, timeout: callersTimeout }),
+    reasonOf
+  )
 
 /** From etcd 3.5 on, a list of members that need not be linearizable is read locally. */
-const askMembers = ({ client, local, options: { statusTimeout: timeout } }: Cluster) =>
+const askMembers = ({ client, local }: Cluster) =>
   Effect.mapError(
-    client.ask(local, { path: "/v3/cluster/member/list", body: { linearizable: false }, timeout }),
+    client.ask(local, {
+      path: "/v3/cluster/member/list",
+      body: { linearizable: false },
+      timeout: callersTimeout
+    }),
     reasonOf
   )
 
@@ -87,10 +94,10 @@ export const readCluster = (cluster: Cluster): Effect.Effect<EtcdReading, Reason
   Effect.flatMap(
     Effect.all([askStatus(cluster), askMembers(cluster)], { concurrency: 2 }),
     ([status, list]) => decodeReading(cluster.name, status, list)
-  )
+  ).pipe(within(cluster.options.statusTimeout))
 
 /** Members change only through the log, so their list holds while the status shows the same applied index. The list must be read second. */
-const readChanges = Effect.fnUntraced(
+export const readChanges = Effect.fnUntraced(
   function* (cluster: Cluster): Effect.fn.Return<EtcdReading, Reason> {
     const body = yield* askStatus(cluster)
     if (body === cluster.last?.body) return cluster.last.reading
@@ -106,7 +113,7 @@ export const reachability = (
   cluster: Cluster
 ): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, Reason> =>
   Effect.gen(function* () {
-    const reading = yield* readCluster(cluster)
+    const reading = yield* readChanges(cluster)
     const answers = yield* Effect.forEach(
       reading.members.keys(),
       (id) => Effect.map(Effect.result(greet(cluster, reading, id)), (result) => [id, result] as const),

@@ -24,9 +24,11 @@ export interface Caller {
 export const get = ({ http, tls }: Caller, origin: string, path: string, timeout: Duration.Duration) =>
   http.ask({ origin, tls }, { method: "GET", path, headers: {}, timeout })
 
-/** The metrics at a client URL. */
+/** The metrics at a client URL. They are copied, because V8 would keep the whole text for the sake of a substring. */
 export const readMetrics = (caller: Caller, origin: string, timeout: Duration.Duration) =>
-  Effect.map(get(caller, origin, "/metrics", timeout), ({ body, date }) => readEtcdMetrics(body, date))
+  Effect.map(get(caller, origin, "/metrics", timeout), ({ body, date }) =>
+    structuredClone(readEtcdMetrics(body, date))
+  )
 
 /** The command line of the member at a client URL. */
 export const readCommandLine = (caller: Caller, origin: string, timeout: Duration.Duration) =>

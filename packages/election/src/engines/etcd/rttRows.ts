@@ -9,7 +9,7 @@ import { type RttRows, Unavailable } from "../../ConsensusGroups.ts"
 import type { EngineHttp } from "../EngineHttp.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { meanPeerRtt, nextPeerRtt, type PeerRtt, readPeerRecords } from "./core/etcdPeerRtt.ts"
-import { type Cluster, type Driver, find, originOf, readCluster } from "./driver.ts"
+import { type Cluster, type Driver, find, originOf, readChanges } from "./driver.ts"
 import { type EtcdReading, hexOf } from "./replies.ts"
 
 /** Members asked at a time. */
@@ -41,7 +41,7 @@ export const makeRttRows = (
 
   return Effect.fnUntraced(function* (group: string) {
     const cluster = yield* find(driver.clusters, group)
-    const reading = yield* readCluster(cluster)
+    const reading = yield* readChanges(cluster)
     const before = lastRows.get(cluster)
     const rows = yield* Effect.forEach(
       reading.members,

@@ -5,7 +5,14 @@
 import { Duration, Effect, Result } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
-import { type EngineHttp, type HttpAnswer, type HttpQuestion, type Silence, within } from "../EngineHttp.ts"
+import {
+  callersTimeout,
+  type EngineHttp,
+  type HttpAnswer,
+  type HttpQuestion,
+  type Silence,
+  within
+} from "../EngineHttp.ts"
 import { isRefusedUnread } from "./core/etcdAnswers.ts"
 import { gatewayAnswer, type GrpcCalls, grpcMethod, grpcRequest } from "./core/etcdGrpc.ts"
 
@@ -43,13 +50,18 @@ export const withGrpc = (http: EngineHttp, more?: GrpcCalls, broken?: Set<string
   return {
     ask: (node, question) =>
       exchange(node.origin, question, (asked) =>
-        Effect.map(http.ask(node, asked), (answer): Timed => [Duration.zero, answer])
+        Effect.map(http.ask(node, { ...asked, timeout: callersTimeout }), (answer): Timed => [
+          Duration.zero,
+          answer
+        ])
       ).pipe(
         Effect.map(([, answer]) => answer),
         within(question.timeout)
       ),
     time: (node, question) =>
-      exchange(node.origin, question, (asked) => http.time(node, asked)).pipe(within(question.timeout))
+      exchange(node.origin, question, (asked) => http.time(node, { ...asked, timeout: callersTimeout })).pipe(
+        within(question.timeout)
+      )
   }
 }
 

@@ -43,13 +43,15 @@ const lifetime = (nodes: ReadonlyMap<string, NodeReading>): Duration.Duration =>
     : Duration.seconds(1)
 
 /** Reads the group from its local node. */
-export const readStatus = (driver: Driver, group: string): Effect.Effect<StatusReading, Reason> =>
-  Effect.gen(function* () {
-    const endpoint = yield* driver.directory.find(group)
-    const timeout = driver.options.statusTimeout
-    const answer = yield* driver.client.ask(endpoint, { method: "GET", path: "/status", timeout })
-    return yield* decodeStatus(group, yield* bodyOf("/status")(answer))
-  })
+export const readStatus = Effect.fnUntraced(function* (
+  driver: Driver,
+  group: string
+): Effect.fn.Return<StatusReading, Reason> {
+  const endpoint = yield* driver.directory.find(group)
+  const timeout = driver.options.statusTimeout
+  const answer = yield* driver.client.ask(endpoint, { method: "GET", path: "/status", timeout })
+  return yield* decodeStatus(group, yield* bodyOf("/status")(answer))
+})
 
 /** Asks the local node which replicas answer it. */
 export const readNodes = (

@@ -24,7 +24,7 @@ import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
-import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
+import { groupPorts, type GroupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
@@ -152,6 +152,7 @@ const replicaHost = (
     diskFaults: async () => ({ isHung: parts.disk.hangs(), timesFull: parts.disk.timesFull() }),
     forwarder: {
       forward: (wanted) => run(ports.forward(wanted)),
+      isSteady: ports.isSteady,
       status: () => run(ports.status),
       reserve: (all) => run(parts.reserved.set(all)),
       freed: async () => parts.reserved.freed()

@@ -49,14 +49,13 @@ const millisMax = 600_000
 /** Peers that one member may have in its metrics; more are not looked at. */
 const peersMax = 1000
 
-const line = /^etcd_network_peer_round_trip_time_seconds_(sum|count)\{To="([\da-f]{1,16})"\} (\S+)$/
+const line = /^etcd_network_peer_round_trip_time_seconds_(sum|count)\{To="([\da-f]{1,16})"\} (\S+)$/gm
 
 /** Reads `GET /metrics`: the records of each peer, by its id as the API writes it. */
 export const readPeerRecords = (metrics: string): ReadonlyMap<string, PeerRecords> => {
   const found = new Map<string, { sumSeconds?: number; count?: number }>()
-  for (const text of metrics.split("\n")) {
-    const [, what, hex = "", value] = line.exec(text) ?? []
-    if (what === undefined || (!found.has(hex) && found.size >= peersMax)) continue
+  for (const [, what, hex = "", value] of metrics.matchAll(line)) {
+    if (!found.has(hex) && found.size >= peersMax) continue
     const number = Number(value)
     if (!Number.isFinite(number)) continue
     const peer = found.get(hex) ?? {}

@@ -10,7 +10,7 @@ import { type Duration, Effect, Exit } from "effect"
 import { viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"
 import { healthsIn, ownReplica, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { ClusterView } from "../core/clusterView.ts"
-import { decidingAgent, colocationsIn } from "../core/colocation.ts"
+import { colocationsIn, decidingAgent } from "../core/colocation.ts"
 import { type AgentTransfer, transfersIn } from "../core/leaderChanges.ts"
 import { freshMillis, placesKeptMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
@@ -18,7 +18,7 @@ import { type EndTransfer, makeRecentTransfers } from "../transfer/recentTransfe
 import { keepViews } from "./keepViews.ts"
 import type { AgentObservation, RejectedPeer } from "./Observation.ts"
 import { makeObservationCache } from "./observationCache.ts"
-import { makeOwnObservation, type OwnObservationOptions, colocatedSelf } from "./ownObservation.ts"
+import { colocatedSelf, makeOwnObservation, type OwnObservationOptions } from "./ownObservation.ts"
 import { goneAgents, refusingAgents, silentAgents } from "./peerObservations.ts"
 import { answerProbes, askUnknown } from "./probeReplicas.ts"
 import { publishObservation } from "./publishObservation.ts"
@@ -111,10 +111,11 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     const members = yield* membership.members
     const unheard = [...refusingAgents(members, refusals), ...silentAgents(members, rest, places)]
     const told = healthsIn(sights)
-    const found = yield* askUnknown({ calls, groups }, sights, told)
+    const asTold = viewGroups(sights, told)
+    const found = yield* askUnknown({ calls, groups }, sights, asTold)
     return {
       sights,
-      groups: viewGroups(sights, new Map([...found, ...told])),
+      groups: found.length === 0 ? asTold : viewGroups(sights, new Map([...found, ...told])),
       gone: [...away, ...unheard],
       unread: failures()
     }

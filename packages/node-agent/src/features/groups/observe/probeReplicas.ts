@@ -3,10 +3,9 @@ import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { unknownReplicas, viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"
+import { type GroupView, unknownReplicas } from "../../../runtime/engines/groups/core/groupView.ts"
 import {
   failedWith,
-  type Healths,
   type ReplicaHealth,
   replicaKey
 } from "../../../runtime/engines/groups/core/replicaHealth.ts"
@@ -44,9 +43,9 @@ export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
   observations: ReadonlyArray<AgentObservation>,
-  told: Healths
+  views: ReadonlyArray<GroupView>
 ) {
-  const unknown = unknownReplicas(viewGroups(observations, told))
+  const unknown = unknownReplicas(views)
   const helper = observations.find(
     ({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble)
   )

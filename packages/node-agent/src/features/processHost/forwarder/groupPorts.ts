@@ -31,7 +31,9 @@ export const groupPorts = Effect.fnUntraced(function* (
   /** Until it is known, a forwarder keeps the routes of the previous agent. */
   let wanted: ReadonlyArray<GroupPort> | undefined
   let states: ReadonlyArray<RouteState & Pick<GroupPort, "group" | "port">> = []
-  let last = { text: "", atMillis: -Infinity }
+  let last = { text: "", pids: "", atMillis: -Infinity }
+  const isSettled = () => states.every(({ isOpen }) => isOpen && forwarder.isConnected())
+  const pidsNow = () => wanted?.map((port) => replicas.find(port)?.home.record().process?.pid).join() ?? ""
   const targetOf = (port: GroupPort) => {
     const record = replicas.find(port)?.home.record()
     if (record?.process === undefined) return []
@@ -42,10 +44,9 @@ export const groupPorts = Effect.fnUntraced(function* (
   const update = Effect.gen(function* () {
     if (wanted === undefined) return
     const targets = wanted.flatMap(targetOf)
-    const [text, now] = [JSON.stringify(targets), yield* monotonicMillis]
-    const isSettled = states.every(({ isOpen }) => isOpen && forwarder.isConnected())
-    if (isSettled && text === last.text && now - last.atMillis < heartbeatMillis) return
-    last = { text, atMillis: now }
+    const [text, pids, now] = [JSON.stringify(targets), pidsNow(), yield* monotonicMillis]
+    if (isSettled() && text === last.text && now - last.atMillis < heartbeatMillis) return
+    last = { text, pids, atMillis: now }
     const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
     const replies = yield* forwarder
       .send(living.map(({ route }) => route))
@@ -62,6 +63,7 @@ export const groupPorts = Effect.fnUntraced(function* (
       range: portRange(parts.keys.ports),
       ports: states
     })),
+    isSteady: () => states.length === wanted?.length && isSettled() && pidsNow() === last.pids,
     forward: (ports: ReadonlyArray<GroupPort>) =>
       Effect.suspend(() => {
         wanted = ports

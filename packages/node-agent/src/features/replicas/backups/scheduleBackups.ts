@@ -9,6 +9,7 @@ import type { ReplicaHealth } from "../model/responses.ts"
 import type { CheckedHost, HostedBackup } from "../node/checkedHost.ts"
 import { latestById, localBackupsOf } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import type { BackupTaker } from "./takeBackup.ts"
 
@@ -35,7 +36,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   node: LocalNode,
   backups: NonNullable<CheckedHost["backups"]>,
   { takeHere, voters }: BackupTaker,
-  publish: (summary: BackupSummary | undefined) => void
+  { nextPoll, reportBackups }: NodeCalls
 ) {
   const [scheduled, failures] = [new Map<string, Scheduled>(), new Map<string, Failures>()]
   let files: ReadonlyArray<HostedBackup> = []
@@ -60,7 +61,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
       ...summaryOf(latest, scheduled, (id) => problem ?? lastingProblem(failures.get(id))),
       copyProblem
     }
-    publish(latest.size + scheduled.size === 0 ? undefined : summary)
+    reportBackups(latest.size + scheduled.size === 0 ? undefined : summary)
     yield* Effect.fromResult(listing)
   })
   const takeIfDue = Effect.fnUntraced(function* ([id, { replica }]: readonly [string, Scheduled]) {
@@ -80,13 +81,12 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     }
     return true
   })
-  const pause = Effect.suspend(() => Effect.sleep(node.settings().interval))
   const takeDue = Effect.suspend(() => Effect.forEach([...scheduled], takeIfDue))
-  const keepPolling = Effect.forever(Effect.andThen(pause, Effect.ignore(poll)))
+  const keepPolling = Effect.forever(Effect.andThen(nextPoll, Effect.ignore(poll)))
   yield* poll.pipe(
     Effect.andThen(Effect.raceFirst(takeDue, keepPolling)),
-    Effect.flatMap((tried) => (tried.includes(true) ? Effect.void : pause)),
-    Effect.catch((failure) => Effect.andThen(warnOf("cannot list the backups")(failure), pause)),
+    Effect.flatMap((tried) => (tried.includes(true) ? Effect.void : nextPoll)),
+    Effect.catch((failure) => Effect.andThen(warnOf("cannot list the backups")(failure), nextPoll)),
     Effect.forever,
     Effect.forkScoped
   )

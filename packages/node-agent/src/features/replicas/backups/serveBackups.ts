@@ -17,7 +17,7 @@ export const serveBackups = Effect.fnUntraced(function* (
   const taker = yield* serveBackupTaker(node, calls, reports)
   const { backups } = node.host
   if (backups !== undefined) {
-    yield* scheduleBackups(node, backups, taker, calls.reportBackups)
+    yield* scheduleBackups(node, backups, taker, calls)
     yield* pruneBackups(node, backups, calls)
   }
   return taker

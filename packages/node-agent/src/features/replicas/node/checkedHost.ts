@@ -214,6 +214,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),
     forwarder: forwarder && {
       forward: (ports: ReadonlyArray<GroupPort>) => call("forward", () => forwarder.forward(ports)),
+      isSteady: Effect.orElseSucceed(
+        Effect.try(() => forwarder.isSteady?.() === true),
+        () => false
+      ),
       status: ask("status", ForwarderStatus, () => forwarder.status()),
       reserve: (ports: ReadonlyArray<number>) => call("reserve", () => forwarder.reserve(ports)),
       freed: ask("freed", Schema.Array(Schema.Natural), () => forwarder.freed())

@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
+import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
@@ -41,6 +41,8 @@ export interface LocalReplicas {
   readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
   /** The position in the log that the group's local replica had applied at the last poll. */
   readonly appliedIn: (group: string) => number | undefined
+  /** Waits for the next poll. If the host or a replica holds that up, it waits little more than an interval. */
+  readonly nextPoll: Effect.Effect<unknown>
   /** Runs the work after each poll, until the scope closes. Work that is slow skips polls, and delays no other. */
   readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>
   readonly planStart: KeptSettings["planStart"]
@@ -71,12 +73,12 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     views
   )
   let cpu: Result.Result<number | undefined, ReplicaFailure> = Result.succeed(undefined)
-  const [polled, nextPoll] = [yield* Deferred.make<void>(), yield* Latch.make()]
+  const [polled, { announce, ...followers }] = [yield* Deferred.make<void>(), makeFollowers(settings)]
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
     yield* Effect.andThen(follow, records.followViews)
     cpu = yield* Effect.result(host.cpu)
-    yield* Effect.andThen(Deferred.succeed(polled, undefined), nextPoll.release)
+    yield* Effect.andThen(Deferred.succeed(polled, undefined), announce)
     if (listing.problem() === undefined) yield* kept.follow(listing.last())
     yield* Effect.sleep(settings().interval)
   })
@@ -109,7 +111,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     observed,
     symptoms,
     appliedIn: views.appliedIn,
-    afterEachPoll: (work) => Effect.forkScoped(Effect.forever(Effect.andThen(nextPoll.await, work))),
+    ...followers,
     restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
@@ -117,6 +119,16 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     report
   } satisfies LocalReplicas
 })
+
+const makeFollowers = (settings: Settings) => {
+  const latch = Latch.makeUnsafe()
+  const nextPoll = Effect.suspend(() =>
+    Effect.timeoutOption(latch.await, Duration.times(settings().interval, 1.1))
+  )
+  const afterEachPoll = (work: Effect.Effect<unknown>) =>
+    Effect.forkScoped(Effect.forever(Effect.andThen(nextPoll, work)))
+  return { afterEachPoll, announce: latch.release, nextPoll }
+}
 
 /** Joins what the host, the engine and the watches say about each replica. */
 const makeObservations = Effect.fnUntraced(function* (

@@ -75,7 +75,14 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     return { ...own, awaitsVote: awaitsVote(agents), founding: founding(), ...(profiles && { profiles }) }
   })
   return {
-    ...Struct.pick(local, ["afterEachPoll", "isQuarantinedNow", "observed", "reportBackups", "symptoms"]),
+    ...Struct.pick(local, [
+      "afterEachPoll",
+      "isQuarantinedNow",
+      "nextPoll",
+      "observed",
+      "reportBackups",
+      "symptoms"
+    ]),
     marks: node.marks,
     storage,
     ends: node.ended.ends,

@@ -48,6 +48,7 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   })
   return {
     disk,
+    areAbsent: () => leaderless.size === 0 && !disk().isHung,
     /** Follows a replica until it has a leader. */
     watch,
     /** Asks it now. */

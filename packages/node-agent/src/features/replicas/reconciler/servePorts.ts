@@ -69,7 +69,9 @@ export const servePorts = Effect.fnUntraced(function* (
     Effect.map(ownServing, (own) => (own && isReplaced() ? [] : own))
   )
   const readyAmong = makeReadiness(calls)
+  const isDue = makeIsDue(node, calls, isReplaced)
   yield* Effect.gen(function* () {
+    if (!isDue(yield* forwarder.isSteady, yield* monotonicMillis)) return
     const waiting = yield* forward([])
     const { ports } = yield* forwarder.status
     const closed = new Set(ports.filter(({ isOpen }) => !isOpen).map(({ group }) => group))
@@ -90,6 +92,27 @@ export const servePorts = Effect.fnUntraced(function* (
     Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))
   return { closePort, withPortClosed }
 })
+
+/** While all is well, the ports are decided anew only after a change, or after this time. */
+const steadyMillis = 3000
+
+/** Each poll of the node replaces its records, so they also stand for the observation. */
+const makeIsDue = (
+  { ended, marks, store }: LocalNode,
+  { symptoms }: NodeCalls,
+  isReplaced: () => boolean
+) => {
+  let last = { facts: [] as ReadonlyArray<unknown>, atMillis: -Infinity }
+  return (isSteady: boolean, now: number): boolean => {
+    const { copies, records } = store.records()
+    const facts = [records, copies, marks.current(), ended.latest(), isReplaced()]
+    const isWell = isSteady && symptoms.areAbsent() && records?.some(servesAlone) !== true
+    const hasChanged = facts.some((fact, index) => fact !== last.facts[index])
+    if (isWell && !hasChanged && now - last.atMillis < steadyMillis) return false
+    last = { facts, atMillis: now }
+    return true
+  }
+}
 
 const makePorts = (
   forwarder: NonNullable<LocalNode["host"]["forwarder"]>,
