@@ -1,7 +1,15 @@
 /** A host's forwarder and backups, in memory. */
 
 export const forwarderOf = (node, { replicas, state }) => {
-  const own = { ports: [], reserved: [], past: [], inUse: [], range: { first: 30_000, last: 30_003 } }
+  const own = {
+    calls: 0,
+    wanted: 0,
+    ports: [],
+    reserved: [],
+    past: [],
+    inUse: [],
+    range: { first: 30_000, last: 30_003 }
+  }
   const stateOf = ({ action, group, name, port }) => {
     const wasOpen = own.ports.some((one) => one.name === name && one.port === port && one.isOpen)
     if (own.inUse.includes(port)) return { group, port, isOpen: false, problem: "the port is in use" }
@@ -10,7 +18,12 @@ export const forwarderOf = (node, { replicas, state }) => {
   }
   const runs = ({ name }) => replicas.some((one) => one.name === name && one.isRunning)
   return Object.assign(own, {
-    forward: async (wanted) => void (own.ports = wanted.filter(runs).map(stateOf)),
+    forward: async (wanted) => {
+      own.calls += 1
+      own.wanted = wanted.length
+      own.ports = wanted.filter(runs).map(stateOf)
+    },
+    isSteady: () => own.ports.filter((one) => one.isOpen && runs(one)).length === own.wanted,
     status: async () => ({ address: node, range: own.range, ports: own.ports }),
     reserve: async (ports) => {
       own.past = [...own.past, ...own.reserved].filter((port) => !ports.includes(port))

@@ -9,8 +9,8 @@ import { forwarderOf } from "./memoryServices.ts"
 
 const four = [...three, "n4"]
 
-const platform = Effect.fnUntraced(function* (nodes: string[], upgraded = nodes) {
-  const fleet = yield* makeFleet("learner", {}, true)
+const platform = Effect.fnUntraced(function* (nodes: string[], upgraded = nodes, settings = {}) {
+  const fleet = yield* makeFleet("learner", settings, true)
   const forwarders = Object.fromEntries(upgraded.map((node) => [node, forwarderOf(node, fleet)]))
   Object.assign(fleet.state, { profiles: {}, forwarders })
   yield* fleet.start(...nodes)
@@ -203,5 +203,26 @@ it.effect("a deleted group's port stays taken while a silent node may serve it",
     yield* says("group create a --port 40000 --detach", /the deleted group a, until n3 returns/)
     yield* start("n3")
     yield* says("group create a --port 40000 --detach", /^0/)
+  }).pipe(quickly)
+)
+
+it.effect("sets steady ports seldom, unless the host cannot tell, and reopens a lost port at once", () =>
+  Effect.gen(function* () {
+    const { forwarders, listens, run } = yield* platform(three, three, { interval: "10s" })
+    const { n1, n2 } = forwarders
+    yield* run("group create acme")
+    yield* listens(30_003, three)
+    yield* Effect.sleep("15 seconds")
+    n1.calls = 0
+    Object.assign(n2, { calls: 0, isSteady: undefined })
+    yield* Effect.sleep("30 seconds")
+    assert.isBelow(n1.calls, n2.calls / 2)
+    n1.ports = []
+    const before = n2.calls
+    yield* until(
+      Effect.sync(() => n2.calls),
+      (calls) => calls > before + 3
+    )
+    assert.isTrue(n1.ports[0]?.isOpen)
   }).pipe(quickly)
 )
