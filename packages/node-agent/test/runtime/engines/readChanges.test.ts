@@ -20,12 +20,12 @@ const readingOf = (changes = {}) => ({
 })
 
 /** Returns a background check after so many seconds. It gives the groups whose inspection from the start is too old. */
-const startChecks = Effect.fnUntraced(function* (besideLeader = "a") {
+const startChecks = Effect.fnUntraced(function* (besideLeader = "a", findings = []) {
   let [due, seconds] = [[], 0]
   const readRecent = (maxAge) =>
     Effect.sync(() => {
       due = names.filter((name) => Duration.toSeconds(maxAge(name)) <= seconds - 1)
-      return readingOf()
+      return { ...readingOf(), findings }
     })
   const read = makeReadChanges(new Map([["etcd", { read: undefined, readRecent }]]), "a")
   const agents = new Map([["n1", [besideLeader]]])
@@ -67,5 +67,13 @@ it.effect("an idle group is left to the agent beside its leader, until it change
     assert.isEmpty(yield* check(1000))
     assert.deepStrictEqual(yield* check(1, { t7: { copies: [{ member: "n1", state: "down" }] } }), ["t7"])
     assert.deepStrictEqual(yield* check(1, {}, "dead"), names)
+  })
+)
+
+it.effect("a group with a note is inspected again after five minutes, also away from its leader", () =>
+  Effect.gen(function* () {
+    const check = yield* startChecks("b", [{ level: "note", subject: "group t7: n1" }])
+    assert.isEmpty(yield* check(200))
+    assert.deepStrictEqual(yield* check(101), ["t7"])
   })
 )

@@ -1,9 +1,9 @@
 /** Turns the ports that the feature `replicas` wants into the forwarder's routes, each to the current process of its replica. */
 import { join } from "node:path"
 
-import { monotonicMillis } from "@coterie/membership"
+import { monotonicMillisOf } from "@coterie/membership"
 import type { GroupPort, Replica } from "@coterie/rebalancer"
-import { Effect, Fiber, Semaphore } from "effect"
+import { Clock, Effect, Fiber, Semaphore } from "effect"
 
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
@@ -26,13 +26,15 @@ export const groupPorts = Effect.fnUntraced(function* (
   stateDirectory: string
 ) {
   const forwarder = yield* controlForwarder(join(stateDirectory, "forwarder"))
-  const [turn, scope] = [yield* Semaphore.make(1), yield* Effect.scope]
+  const [turn, scope, clock] = [yield* Semaphore.make(1), yield* Effect.scope, yield* Clock.Clock]
   const stopping = new Set<Replica>()
   /** Until it is known, a forwarder keeps the routes of the previous agent. */
   let wanted: ReadonlyArray<GroupPort> | undefined
   let states: ReadonlyArray<RouteState & Pick<GroupPort, "group" | "port">> = []
   let last = { text: "", pids: "", atMillis: -Infinity }
-  const isSettled = () => states.every(({ isOpen }) => isOpen && forwarder.isConnected())
+  const isSettled = () =>
+    monotonicMillisOf(clock) - last.atMillis < heartbeatMillis &&
+    states.every(({ isOpen }) => isOpen && forwarder.isConnected())
   const pidsNow = () => wanted?.map((port) => replicas.find(port)?.home.record().process?.pid).join() ?? ""
   const targetOf = (port: GroupPort) => {
     const record = replicas.find(port)?.home.record()
@@ -44,9 +46,9 @@ export const groupPorts = Effect.fnUntraced(function* (
   const update = Effect.gen(function* () {
     if (wanted === undefined) return
     const targets = wanted.flatMap(targetOf)
-    const [text, pids, now] = [JSON.stringify(targets), pidsNow(), yield* monotonicMillis]
-    if (isSettled() && text === last.text && now - last.atMillis < heartbeatMillis) return
-    last = { text, pids, atMillis: now }
+    const text = JSON.stringify(targets)
+    if (isSettled() && text === last.text) return
+    last = { text, pids: pidsNow(), atMillis: monotonicMillisOf(clock) }
     const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
     const replies = yield* forwarder
       .send(living.map(({ route }) => route))

@@ -15,7 +15,14 @@ export const followPermissions = Effect.fnUntraced(function* ({ engine }: LocalN
   const [hosting, [only]] = [(yield* Engines)[engine.kind]?.hosting, enginesOf(yield* CurrentConfig)]
   let denied: ReportReply["denied"]
   let polls = 0
-  const isDenied = makeIsDenied(engine, local)
+  const isDenied = Effect.fnUntraced(function* ({ group }: { readonly group: string }) {
+    const driver = yield* engine.members
+    if (driver === undefined) return false
+    return yield* Effect.match(driver.read(group), {
+      onSuccess: ({ reading }) => reading.missingPermission !== undefined,
+      onFailure: ({ reason }) => reason._tag === "Unauthorized"
+    })
+  })
   const check = Effect.gen(function* () {
     polls += 1
     const isDue = (group: string) =>
@@ -35,20 +42,3 @@ export const followPermissions = Effect.fnUntraced(function* ({ engine }: LocalN
   if (hosting?.grantAdvice !== undefined) yield* local.afterEachPoll(Effect.ignore(check))
   return () => denied && { denied }
 })
-
-/** Permissions change only through the log, so a grant holds until the replica applies an entry, or the agent's credentials change. */
-const makeIsDenied = (engine: LocalNode["engine"], { appliedIn }: LocalReplicas) => {
-  const grants = new Map<string, { readonly applied: number | undefined; readonly driver: object }>()
-  return Effect.fnUntraced(function* ({ group }: { readonly group: string }) {
-    const driver = yield* engine.members
-    for (const [name, grant] of grants)
-      if (grant.driver !== driver || grant.applied !== (appliedIn(name) ?? NaN)) grants.delete(name)
-    if (driver === undefined || grants.has(group)) return false
-    const applied = appliedIn(group)
-    const read = yield* Effect.result(driver.read(group))
-    if (read._tag === "Failure") return read.failure.reason._tag === "Unauthorized"
-    if (read.success.reading.missingPermission !== undefined) return true
-    grants.set(group, { applied, driver })
-    return false
-  })
-}

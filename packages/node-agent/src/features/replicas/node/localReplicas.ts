@@ -39,8 +39,6 @@ export interface LocalReplicas {
   readonly symptoms: Symptoms
   /** All that the node knows of its replicas now. It asks nobody. */
   readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
-  /** The position in the log that the group's local replica had applied at the last poll. */
-  readonly appliedIn: (group: string) => number | undefined
   /** Waits for the next poll. If the host or a replica holds that up, it waits little more than an interval. */
   readonly nextPoll: Effect.Effect<unknown>
   /** Runs the work after each poll, until the scope closes. Work that is slow skips polls, and delays no other. */
@@ -110,7 +108,6 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
     observed,
     symptoms,
-    appliedIn: views.appliedIn,
     ...followers,
     restartHung: hangs.restart,
     planStart: kept.planStart,

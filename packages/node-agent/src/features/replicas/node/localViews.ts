@@ -45,7 +45,6 @@ export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
         if (seen.trouble === undefined && unseen.delete(seen.group)) note(seen.group, seenAtMillis, seen)
       yield* Effect.forEach(unseen, read, { concurrency: 16, discard: true })
     }),
-    appliedIn: (group: string) => views.get(group)?.seen?.applied,
     of: ({ group, name }: { readonly group: string; readonly name: string }): LocalView | undefined => {
       const seen = views.get(group)?.seen
       return seen?.self === name ? viewOf(seen) : undefined

@@ -30,6 +30,7 @@ export const restartHung = Effect.fnUntraced(function* (
     onSuccess: () => `${group}: restarted ${name}, which did not respond`,
     onFailure: (why) => `${group}: ${name} does not respond, and its restart has failed: ${messageOf(why)}`
   })
+  yield* Effect.logWarning(reason, { event: "replicas.restart", group, replica: name })
   yield* (yield* EventLog).record({ _tag: "notice", notice: "ReplicasRestarting", reason })
   yield* reports.refresh(node, group)
 })

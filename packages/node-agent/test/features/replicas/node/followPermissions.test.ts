@@ -6,27 +6,24 @@ import { CurrentConfig } from "../../../../src/runtime/CurrentConfig.ts"
 import { Engines } from "../../../../src/runtime/engines/Engines.ts"
 
 it.effect(
-  "reads a group's permissions again only after an entry in its log, or with new credentials",
+  "checks an idle group's permissions at every fourth poll, since one check may miss a denial",
   () =>
     Effect.gen(function* () {
-      const state = { applied: 1, reads: 0, missingPermission: undefined, check: Effect.void }
+      const state = { reads: 0, missingPermission: undefined, check: Effect.void }
       const read = () => Effect.sync(() => ({ reading: Object.assign(state, { reads: state.reads + 1 }) }))
       const engine = { kind: "etcd", members: Effect.succeed({ read }) }
       const reported = yield* followPermissions(
         { engine },
         {
           observed: () => [{ group: "acme", name: "a", isRunning: true, spec: {}, view: { leader: "a" } }],
-          appliedIn: () => state.applied,
+
           afterEachPoll: (check) => Effect.succeed(Object.assign(state, { check }))
         }
       )
       const eightPolls = Effect.repeat(state.check, { times: 7 })
       yield* eightPolls
-      assert.strictEqual(state.reads, 1)
-      engine.members = Effect.succeed({ read })
-      yield* eightPolls
       assert.strictEqual(state.reads, 2)
-      Object.assign(state, { applied: 2, missingPermission: "root" })
+      state.missingPermission = "root"
       yield* eightPolls
       assert.deepStrictEqual(reported(), { denied: [{ group: "acme", remedy: "grant it" }] })
     }).pipe(
