@@ -4,7 +4,7 @@ import { resolve } from "node:path"
 import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { isWildcard } from "@coterie/membership/hostPort"
-import { type Replica, ReplicaHost } from "@coterie/rebalancer"
+import { type PortForwarder, type Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Effect, FiberSet, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -24,11 +24,11 @@ import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
-import { groupPorts, type GroupPorts } from "./forwarder/groupPorts.ts"
+import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
-import { type Hosted, type HostedReplicas, hostedReplicas } from "./hostedReplicas.ts"
+import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
 import { isSuspended } from "./processes.ts"
@@ -122,11 +122,21 @@ const reportFindings = (node: string, { unreadable }: HostedReplicas) => {
 
 const only = ({ group, name, peerAddress, url }: Replica): Replica => ({ group, name, url, peerAddress })
 
+type Run = <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
+
+const forwarderOf = ({ reserved }: HostParts, ports: GroupPorts, run: Run): PortForwarder => ({
+  forward: (wanted) => run(ports.forward(wanted)),
+  isSteady: ports.isSteady,
+  status: () => run(ports.status),
+  reserve: (all) => run(reserved.set(all)),
+  freed: async () => reserved.freed()
+})
+
 const replicaHost = (
   parts: HostParts,
   replicas: HostedReplicas,
   ports: GroupPorts,
-  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
+  run: Run
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts
   const cpu = makeCpuMeter()
@@ -150,13 +160,7 @@ const replicaHost = (
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
     diskFaults: async () => ({ isHung: parts.disk.hangs(), timesFull: parts.disk.timesFull() }),
-    forwarder: {
-      forward: (wanted) => run(ports.forward(wanted)),
-      isSteady: ports.isSteady,
-      status: () => run(ports.status),
-      reserve: (all) => run(parts.reserved.set(all)),
-      freed: async () => parts.reserved.freed()
-    },
+    forwarder: forwarderOf(parts, ports, run),
     founder: {
       profiles: () => run(profiles.names),
       programs: () => run(profiles.programs),

@@ -36,6 +36,15 @@ import { reportPorts } from "./reportPorts.ts"
 import { makeRestoreSources } from "./restoreSources.ts"
 import { watchStorage } from "./watchStorage.ts"
 
+const forConsumers = [
+  "afterEachPoll",
+  "isQuarantinedNow",
+  "nextPoll",
+  "observed",
+  "reportBackups",
+  "symptoms"
+] as const
+
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
 /** Serves until the scope closes. */
@@ -75,14 +84,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     return { ...own, awaitsVote: awaitsVote(agents), founding: founding(), ...(profiles && { profiles }) }
   })
   return {
-    ...Struct.pick(local, [
-      "afterEachPoll",
-      "isQuarantinedNow",
-      "nextPoll",
-      "observed",
-      "reportBackups",
-      "symptoms"
-    ]),
+    ...Struct.pick(local, forConsumers),
     marks: node.marks,
     storage,
     ends: node.ended.ends,

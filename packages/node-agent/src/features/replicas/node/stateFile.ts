@@ -9,10 +9,11 @@ import { ifMissing } from "../../../runtime/engines/attempt.ts"
 import { DiskUnavailable, failureFrom, tryTo } from "../../../runtime/replicaFailure.ts"
 import { decodeStored } from "../../../runtime/storedJson.ts"
 
+const failure = (detail: string) => new AgentFailed({ key: "node.stateFolder", detail })
+
 /** `loss` says what deleting a damaged file does. */
-export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, loss: string) => {
-  const failure = (detail: string) => new AgentFailed({ key: "node.stateFolder", detail })
-  return tryTo(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(JSON.stringify(empty)))).pipe(
+export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, loss: string) =>
+  tryTo(`read ${path}`, () => readFile(path, "utf8").catch(ifMissing(JSON.stringify(empty)))).pipe(
     Effect.mapError(({ message }) => failure(message)),
     Effect.flatMap((text) =>
       Effect.mapError(decodeStored(schema, text), ({ message }) =>
@@ -20,7 +21,6 @@ export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, lo
       )
     )
   )
-}
 
 /** In steps, so that a stall of the agent itself does not count. */
 const patience = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
