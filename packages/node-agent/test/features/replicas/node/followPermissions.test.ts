@@ -16,7 +16,6 @@ it.effect(
         { engine },
         {
           observed: () => [{ group: "acme", name: "a", isRunning: true, spec: {}, view: { leader: "a" } }],
-
           afterEachPoll: (check) => Effect.succeed(Object.assign(state, { check }))
         }
       )
