@@ -90,7 +90,7 @@ const askMembers = ({ client, local }: Cluster) =>
   )
 
 /** Reads the cluster from its local member. */
-export const readCluster = (cluster: Cluster): Effect.Effect<EtcdReading, Reason> =>
+const readCluster = (cluster: Cluster): Effect.Effect<EtcdReading, Reason> =>
   Effect.flatMap(
     Effect.all([askStatus(cluster), askMembers(cluster)], { concurrency: 2 }),
     ([status, list]) => decodeReading(cluster.name, status, list)
