@@ -81,14 +81,20 @@ export const awaitResponse = (
       Effect.tapError(() => Effect.sleep("100 millis")),
       Effect.retry({ times: failuresMax })
     )
-    for (;;) {
-      const response = yield* ask
-      if (response?.status === 200 && isAwaited(response.body)) return
-      yield* Effect.sleep("100 millis")
-    }
-  }).pipe(
-    Effect.timeoutOrElse({
-      duration: `${openingMinutes} minutes`,
-      orElse: () => Effect.fail(`${url} was not ready within ${openingMinutes} minutes`)
+    let lastError = ""
+    const poll = Effect.gen(function* () {
+      for (;;) {
+        const { body = "", status } = (yield* ask) ?? {}
+        if (status === 200 && isAwaited(body)) return
+        if (status !== undefined)
+          lastError = status === 200 ? "" : `; it responded with ${status}: ${excerpt(body)}`
+        yield* Effect.sleep("100 millis")
+      }
     })
-  )
+    yield* Effect.timeoutOrElse(poll, {
+      duration: `${openingMinutes} minutes`,
+      orElse: () => Effect.fail(`${url} was not ready within ${openingMinutes} minutes${lastError}`)
+    })
+  })
+
+const excerpt = (body: string): string => body.slice(0, 200).replaceAll(/\s+/g, " ").trim()
