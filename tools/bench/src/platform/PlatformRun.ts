@@ -20,8 +20,8 @@ export interface Phase {
   readonly nodes: ReadonlyArray<NodeCost>
   /** The term of the agents' election at its end. */
   readonly term: number
-  /** The median duration of the command that it repeats. */
-  readonly command?: { readonly name: string; readonly seconds: number }
+  /** The median duration of the command that it repeats, and how many of those commands gave up. */
+  readonly command?: { readonly name: string; readonly seconds: number; readonly givenUp: number }
   /** What was still missing when the benchmark gave up. */
   readonly unfinished?: string | undefined
 }
@@ -77,7 +77,8 @@ export const platformTable = ({ phases, title }: PlatformRun): string =>
     phases.flatMap(({ command, name, nodes, seconds }) => {
       const labels = [
         `${name}, ${seconds.toFixed(0)} s`,
-        command && `one ${command.name}: ${command.seconds.toFixed(1)} s`
+        command && `one ${command.name}: ${command.seconds.toFixed(1)} s`,
+        command?.givenUp ? `${command.givenUp} gave up` : undefined
       ]
       const cpu = (millis: number) =>
         `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`

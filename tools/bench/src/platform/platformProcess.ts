@@ -39,13 +39,13 @@ const boot = async (id: string): Promise<Machine> => {
   return machine
 }
 
-/** Runs a command on the first machine, and returns its duration in seconds. */
-const time = async (line: string): Promise<number> => {
+/** Runs a command on the first machine, and times it. */
+const time = async (line: string) => {
   const startMillis = performance.now()
   const { code, output } = (await machines[0]?.coterie(line, 1000 * patienceSeconds)) ?? {}
   // With the long election timeout, a group may find its leader after the command has given up.
   if (code !== 0 && output?.includes("has no leader") !== true) throw new Error(`coterie ${line}: ${output}`)
-  return (performance.now() - startMillis) / 1000
+  return { seconds: (performance.now() - startMillis) / 1000, hasGivenUp: code !== 0 }
 }
 
 const readNodes = () => Promise.all(machines.map(readNode))
@@ -99,13 +99,18 @@ const untilAtRest = (wanted: number) =>
   )
 
 /** Runs the commands, so many at a time, and returns the median duration. */
-const timeAll = async (lines: ReadonlyArray<string>, atOnce: number): Promise<number> => {
+const timeAll = async (lines: ReadonlyArray<string>, atOnce: number) => {
   const [queue, times] = [lines.values(), [] as Array<number>]
+  let givenUp = 0
   const work = async () => {
-    for (const line of queue) times.push(await time(line))
+    for (const line of queue) {
+      const { hasGivenUp, seconds } = await time(line)
+      times.push(seconds)
+      if (hasGivenUp) givenUp += 1
+    }
   }
   await Promise.all(Array.from({ length: atOnce }, work))
-  return times.toSorted((one, other) => one - other)[times.length >> 1] ?? 0
+  return { seconds: times.toSorted((one, other) => one - other)[times.length >> 1] ?? 0, givenUp }
 }
 
 try {
@@ -118,7 +123,7 @@ try {
   await measure("start", async () => {
     const lines = Array.from({ length: groups }, (_, index) => `group create t${index + 1}`)
     return {
-      command: { name: "group create", seconds: await timeAll(lines, 4) },
+      command: { name: "group create", ...(await timeAll(lines, 4)) },
       ...(await untilAtRest(groups))
     }
   })
@@ -126,7 +131,7 @@ try {
   await measure("warm-up", () => pause(1000 * Math.min(300, 2.5 * restSeconds), {}))
   await measure("rest", () => pause(1000 * restSeconds, {}))
   await measure("status", async () => ({
-    command: { name: "status", seconds: await timeAll(["status", "status", "status"], 1) }
+    command: { name: "status", ...(await timeAll(["status", "status", "status"], 1)) }
   }))
   if (joins) {
     writeFiles(`join n5 --like coterie-n1.yaml --host ${addressOf("n5")}`)
