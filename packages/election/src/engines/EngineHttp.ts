@@ -153,7 +153,7 @@ export const passwordsIn = ({ authorization = "" }: HttpQuestion["headers"]): Re
   ]
 }
 
-/** The timeout of a request whose caller applies one. Each timeout costs two fibers and a timer, so nested ones would cost more than the request. */
+/** The timeout of a request whose caller applies one. A nested timeout would only add two fibers and a timer. */
 export const callersTimeout = Duration.infinity
 
 /** Fails with `TimedOut` when the effect takes longer. */

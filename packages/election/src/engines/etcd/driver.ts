@@ -89,13 +89,6 @@ const askMembers = ({ client, local }: Cluster) =>
     reasonOf
   )
 
-/** Reads the cluster from its local member. */
-const readCluster = (cluster: Cluster): Effect.Effect<EtcdReading, Reason> =>
-  Effect.flatMap(
-    Effect.all([askStatus(cluster), askMembers(cluster)], { concurrency: 2 }),
-    ([status, list]) => decodeReading(cluster.name, status, list)
-  ).pipe(within(cluster.options.statusTimeout))
-
 /** Members change only through the log, so their list holds while the status shows the same applied index. The list must be read second. */
 export const readChanges = Effect.fnUntraced(
   function* (cluster: Cluster): Effect.fn.Return<EtcdReading, Reason> {
@@ -133,7 +126,7 @@ export const reachability = (
 /** The client URL that each member advertises; of several, the first that is not less safe than the local one. */
 export const clientUrls = (cluster: Cluster): Effect.Effect<ReadonlyMap<string, string>, Reason> =>
   Effect.map(
-    readCluster(cluster),
+    readChanges(cluster),
     ({ members }) =>
       new Map(
         [...members].flatMap(([id, { origins }]) => {
