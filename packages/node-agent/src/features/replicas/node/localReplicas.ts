@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
+import { Deferred, Effect, Random, Result, Struct } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
@@ -16,6 +16,7 @@ import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
 import type { MarkStore } from "./MarkStore.ts"
 import { makeOwnRecords } from "./ownRecords.ts"
+import { makePollSignal, type PollSignal } from "./pollSignal.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
 import { watchHangs } from "./watchHangs.ts"
 import { type Symptoms, watchSymptoms } from "./watchSymptoms.ts"
@@ -31,7 +32,7 @@ export interface LocalNode {
   readonly settings: Settings
 }
 
-export interface LocalReplicas {
+export interface LocalReplicas extends PollSignal {
   /** Asks the host now. */
   readonly list: Effect.Effect<Listed, ReplicaFailure>
   /** Its latest list, without the copies that wait for a commit. */
@@ -39,10 +40,6 @@ export interface LocalReplicas {
   readonly symptoms: Symptoms
   /** All that the node knows of its replicas now. It asks nobody. */
   readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
-  /** Waits for the next poll. If the host or a replica holds that up, it waits little more than an interval. */
-  readonly nextPoll: Effect.Effect<unknown>
-  /** Runs the work after each poll, until the scope closes. Work that is slow skips polls, and delays no other. */
-  readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>
   readonly planStart: KeptSettings["planStart"]
   restartHung(replica: Named): Effect.Effect<void, ReplicaFailure>
   noteStart(replica: Named): Effect.Effect<void>
@@ -71,7 +68,8 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     views
   )
   let cpu: Result.Result<number | undefined, ReplicaFailure> = Result.succeed(undefined)
-  const [polled, { announce, ...followers }] = [yield* Deferred.make<void>(), makeFollowers(settings)]
+  const polled = yield* Deferred.make<void>()
+  const { announce, ...signal } = makePollSignal(() => settings().interval)
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
     yield* Effect.andThen(follow, records.followViews)
@@ -108,7 +106,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
     observed,
     symptoms,
-    ...followers,
+    ...signal,
     restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
@@ -116,16 +114,6 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     report
   } satisfies LocalReplicas
 })
-
-const makeFollowers = (settings: Settings) => {
-  const latch = Latch.makeUnsafe()
-  const nextPoll = Effect.suspend(() =>
-    Effect.timeoutOption(latch.await, Duration.times(settings().interval, 1.1))
-  )
-  const afterEachPoll = (work: Effect.Effect<unknown>) =>
-    Effect.forkScoped(Effect.forever(Effect.andThen(nextPoll, work)))
-  return { afterEachPoll, announce: latch.release, nextPoll }
-}
 
 /** Joins what the host, the engine and the watches say about each replica. */
 const makeObservations = Effect.fnUntraced(function* (
