@@ -88,11 +88,13 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
 
           // One load lasts for longer than the bound while nothing is written.
           let [since, counted] = [performance.now(), loads]
+          const values = new Set()
           await until(async () => {
-            assert.strictEqual(await cache.get("k"), "3")
+            values.add(await cache.get("k"))
             if (loads !== counted) [since, counted] = [performance.now(), loads]
             return performance.now() - since > 2500
           })
+          assert.deepStrictEqual([...values], ["3"])
           await client.write(first.url, "4")
           await until(async () => (await cache.get("k")) === "4")
           await client.write(first.url, "5")

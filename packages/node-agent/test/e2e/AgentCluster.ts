@@ -2,7 +2,14 @@
 import { assert } from "@effect/vitest"
 
 import { LeaderReport } from "../../src/runtime/election/responses.ts"
-import { agentConfig, eventually, freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
+import {
+  agentConfig,
+  BrokenPromise,
+  eventually,
+  freePorts,
+  type RunningAgent,
+  startAgent
+} from "./AgentProcess.ts"
 
 /** Starts agents of one cluster; `settings` are the other sections of their configuration, without `peers` of `membership`. */
 export const startCluster = async (
@@ -35,14 +42,30 @@ export const makeLead = async (agents: ReadonlyMap<string, RunningAgent>, to: st
   )
 }
 
-/** Waits until all agents name the same leader, and returns it. */
+/** Waits until all agents name the same leader, and returns it. Fails at once if it sees a second leader. */
 export const agreedLeader = async (agents: ReadonlyMap<string, RunningAgent>): Promise<string> => {
+  const audit = makeLeaderAudit()
   const leaders = await eventually(
-    () => Promise.all([...agents.values()].map(leaderSeenBy)),
+    async () => {
+      const reports = await Promise.all([...agents.values()].map(({ read }) => read(LeaderReport, "/leader")))
+      audit(reports)
+      return reports.map(({ leader }) => leader)
+    },
     (seen) => seen[0] !== undefined && new Set(seen).size === 1
   )
   return leaders[0] ?? ""
 }
 
-const leaderSeenBy = async (agent: RunningAgent): Promise<string | undefined> =>
-  (await agent.read(LeaderReport, "/leader")).leader
+/** The agents of a round respond at different moments, so a handover may show two leaders in it. But each has its own term, and terms never fall. */
+const makeLeaderAudit = () => {
+  const leaders = new Map<number, string>()
+  return (round: ReadonlyArray<LeaderReport>) => {
+    const highest = Math.max(...leaders.keys())
+    for (const { isLeader, leader, self, term } of round) {
+      if (!isLeader || leader !== self || term === undefined) continue
+      const other = leaders.get(Math.max(term, highest)) ?? self
+      if (other !== self) throw new BrokenPromise(`${self} leads in term ${term}, beside ${other}`)
+      leaders.set(term, self)
+    }
+  }
+}

@@ -103,7 +103,8 @@ export const eventually = async <A>(
     const begun = performance.now()
     const outcome = await attempt().then(
       (value) => ({ ok: satisfies(value), value: value as unknown }),
-      (error: unknown) => ({ ok: false, value: error })
+      (error: unknown) =>
+        error instanceof BrokenPromise ? Promise.reject(error) : { ok: false, value: error }
     )
     if (outcome.ok) return outcome.value as A
     if (performance.now() - first > 40_000)
@@ -115,6 +116,9 @@ export const eventually = async <A>(
     await sleep(Math.min(50 + 2 * (now - begun) + (now - first) / 5, 500))
   }
 }
+
+/** Must not happen even once, so `eventually` does not try again. */
+export class BrokenPromise extends Error {}
 
 /** An agent whose API answers. */
 export interface RunningAgent extends Running {
