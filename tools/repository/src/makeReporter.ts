@@ -14,7 +14,10 @@ export const makeReporter = (seed: number, name: string | undefined): Reporter =
       // Stays if the runner is killed.
       write([], [`the run "${name}" did not finish`])
     },
-    onTestRunEnd: (modules, errors) => write(modules.map(reportOf), errors.map(describeUnhandled))
+    onTestRunEnd: (modules, errors) => {
+      // The runner tells no reporter of a global setup that fails.
+      if (modules.length > 0 || errors.length > 0) write(modules.map(reportOf), errors.map(describeUnhandled))
+    }
   }
 }
 

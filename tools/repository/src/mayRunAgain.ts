@@ -1,11 +1,10 @@
 /**
  * Which failures get a second try. A lost write or a second leader may occur only once, and can show as any assertion or as a poll that times
- * out. So this lists the exceptions, and all other failures are final.
+ * out. And any failure, even of an engine's start, may end a test before its audit. So only files without audits run again.
  */
 
-const failedSetup = /^(EngineStartFailed:|Error: (listen|bind) EADDRINUSE|Error: Hook timed out)/
-
-const timeout = /^(TimeoutError:|Error: (not within|Test timed out))/
+const ofTheMachine =
+  /^(EngineStartFailed:|TimeoutError:|Error: ((listen|bind) EADDRINUSE|not within|(Hook|Test) timed out))/
 
 /** These end-to-end files of the agent test its messages and options. None of them audits writes, leaders or owners. */
 const withoutAudits =
@@ -14,5 +13,5 @@ const withoutAudits =
 /** `error` has the form "name: message". */
 export const mayRunAgain = (file: string, error: string): boolean =>
   /\.(e2e|integration)\.test\.ts$/.test(file) &&
-  (failedSetup.test(error) ||
-    (timeout.test(error) && (file.includes("/test/ui/") || withoutAudits.test(file))))
+  (file.includes("/test/ui/") || withoutAudits.test(file)) &&
+  ofTheMachine.test(error)
