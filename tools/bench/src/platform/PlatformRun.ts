@@ -78,7 +78,7 @@ export const platformTable = ({ phases, title }: PlatformRun): string =>
       const labels = [
         `${name}, ${seconds.toFixed(0)} s`,
         command && `one ${command.name}: ${command.seconds.toFixed(1)} s`,
-        command?.givenUp ? `${command.givenUp} gave up` : undefined
+        command && command.givenUp > 0 ? `${command.givenUp} gave up` : undefined
       ]
       const cpu = (millis: number) =>
         `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`
