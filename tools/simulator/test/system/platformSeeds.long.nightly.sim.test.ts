@@ -26,8 +26,8 @@ it.for([594_938_444, 594_938_453, 1028])("keeps its promises with the seed %i of
   assert.deepStrictEqual((await runSystem({ workload: "tenants", seed })).violations, [])
 })
 
-it("publishes no backup that begins just after a disk was full", async () => {
-  assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 9, stopAt: 1 })).violations, [])
+it("publishes no backup of a replica whose full disk has dropped commits", async () => {
+  assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 16, stopAt: 1 })).violations, [])
 })
 
 it("keeps five voters when a vote moves while another voter is being added again", async () => {

@@ -57,7 +57,7 @@ export const tenants: Workload<typeof Api> = {
         void status.watch()
         if (hasHistory(world)) return liveThroughHistory({ world, hosts, platform, owner, status })
         const groups = [...platform.groups.values()].filter(({ replicas }) => replicas.length > 0)
-        return (random.chance(0.4) ? breakdowns : ailments).strike(groups)
+        return (world.seed % 5 === 4 ? breakdowns : ailments).strike(groups)
       },
       violations: () => []
     }

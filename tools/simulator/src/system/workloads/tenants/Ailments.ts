@@ -62,9 +62,10 @@ export class Ailments {
 
   /** Call it while all groups are whole. */
   async strike(groups: ReadonlyArray<Group>): Promise<void> {
-    const { hosts, random } = this.#world
+    const { hosts, random, seed } = this.#world
     await this.#untilPortsOpen(groups)
-    const [kind, group] = [random.pick(kinds), random.pick(groups)]
+    // A draw this late would change with every change of the product, and a test's seed would lose its ailment.
+    const [kind = "cut", group] = [kinds[seed % kinds.length], random.pick(groups)]
     const victim = random.pick(group.rightful.voters)
     const { voters } = group.rightful
     this.#world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)
