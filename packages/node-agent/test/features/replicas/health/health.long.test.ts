@@ -83,6 +83,30 @@ it.effect("a replica in doubt after a full disk takes no backup, unless all are 
   }).pipe(quickly)
 )
 
+it.effect("a backup that ends just after a disk was full waits for the mark", () =>
+  Effect.gen(function* () {
+    const { backups, on, says, state } = yield* platform
+    const evidence = { kind: "failedWrites", witnesses: [] }
+    let filesBefore
+    // The store reads its draft as it asks for the approval.
+    const fillDisk = () => {
+      filesBefore ??= backups.n3.files.length
+      state.findings.acme = {
+        code: "memory.unclear",
+        level: "note",
+        summary: "",
+        members: [on("n3").name],
+        evidence
+      }
+      state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
+      return {}
+    }
+    Object.defineProperty(backups.n3, "draft", { get: fillDisk })
+    yield* says("status", /n3.*no comparison has shown/)
+    assert.lengthOf(backups.n3.files, filesBefore)
+  }).pipe(quickly)
+)
+
 it.effect("a damaged leader hands over and is rebuilt on its own machine, but only once", () =>
   Effect.gen(function* () {
     const { backups, on, request, says, state, steps } = yield* platform
