@@ -24,6 +24,10 @@ export const openMoves = (cluster: ClusterStatus): ReadonlyArray<OpenMove> =>
     return to === undefined ? [] : [{ group, from, to }]
   })
 
+/** Its move copies nothing, and so holds no other back. */
+export const isStalled = ({ progress }: Pick<GroupStatus, "progress">): boolean =>
+  progress?.kind === "Blocked" || progress?.kind === "Unreadable"
+
 /** A change to a group, which is undefined if it does not exist yet. */
 export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "replicas" | "to"> {
   readonly group: GroupStatus | undefined

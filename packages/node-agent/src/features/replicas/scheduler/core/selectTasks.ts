@@ -2,6 +2,7 @@
 import { fewOf } from "@coterie/election/rules"
 
 import { type GroupStatus, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
+import { isStalled } from "./filters.ts"
 import type { ClusterStatus, PlannedMove, Policy, ReplicaPlan } from "./Round.ts"
 
 /** One step to take. Without `mayAct`, it only reads the group. */
@@ -91,7 +92,6 @@ export const balancingHolds = ({ nodes }: ClusterStatus, policy: Policy): Readon
 const endsOf = ({ cause, from, to }: Omit<PlannedMove, "group">) =>
   from === undefined || cause === "dead" ? [to] : [from, to]
 
-/** A move that is blocked copies nothing, and so holds no other back. */
 const makeSlots = (cluster: ClusterStatus, limit: number) => {
   const used = new Map<string, number>()
   const use = (move: Omit<PlannedMove, "group">) => {
@@ -104,7 +104,7 @@ const makeSlots = (cluster: ClusterStatus, limit: number) => {
   } of cluster.groups.values()) {
     const beginning = cluster.beginning.get(group)
     if (beginning !== undefined) use(beginning)
-    else if (move !== undefined && progress?.kind !== "Blocked" && progress?.kind !== "Unreadable")
+    else if (move !== undefined && !isStalled({ progress }))
       use({ from: sourceOf(move, cluster), to: move.node, cause: move.cause })
   }
   return {

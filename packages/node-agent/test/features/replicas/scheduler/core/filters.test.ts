@@ -92,6 +92,30 @@ describe("round trips", () => {
   )
 })
 
+describe("beside a group that is growing", () => {
+  const growing = (others, on, to, status = {}) => {
+    const cluster = statusOf("abcd", [on, ...others])
+    Object.assign(cluster.groups.get("t0"), { isSettled: false, ...status })
+    if (to !== undefined) cluster.beginning.set("t0", { to, cause: "missing" })
+    return [...makePlanner()(cluster).moves.keys()].filter((group) => group !== "t0")
+  }
+
+  it.each([
+    ["c", undefined],
+    ["c", "a"],
+    ["ac", "a"],
+    ["ac", undefined],
+    ["ac", "b"]
+  ])("no replica moves to the node that the group will fill (voters %s, adding %s)", (on, to) =>
+    assert.isEmpty(growing(["acd"], on, to))
+  )
+
+  it("balancing goes on if that group is blocked, or is adding its last voter", () => {
+    assert.isNotEmpty(growing(times(4, "acd"), "c", "a", { progress: { kind: "Blocked" } }))
+    assert.isNotEmpty(growing(times(4, "acd"), "ac", "b"))
+  })
+})
+
 describe("a disk", () => {
   const nodes = { d: { disk: { totalBytes: 100, freeBytes: 100 } } }
 
