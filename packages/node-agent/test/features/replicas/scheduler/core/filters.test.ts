@@ -92,14 +92,15 @@ describe("round trips", () => {
   )
 })
 
-describe("beside a group that is growing", () => {
-  const growing = (others, on, to, status = {}) => {
-    const cluster = statusOf("abcd", [on, ...others])
-    Object.assign(cluster.groups.get("t0"), { isSettled: false, ...status })
-    if (to !== undefined) cluster.beginning.set("t0", { to, cause: "missing" })
-    return [...makePlanner()(cluster).moves.keys()].filter((group) => group !== "t0")
-  }
+/** The other groups that move while `t0` has its voters `on` these nodes, and adds one. */
+const growing = (others, on, to, status = {}) => {
+  const cluster = statusOf("abcd", [on, ...others])
+  Object.assign(cluster.groups.get("t0"), { isSettled: false, ...status })
+  if (to !== undefined) cluster.beginning.set("t0", { to, cause: "missing" })
+  return [...makePlanner()(cluster).moves.keys()].filter((group) => group !== "t0")
+}
 
+describe("beside a group that is growing", () => {
   it.each([
     ["c", undefined],
     ["c", "a"],
