@@ -34,6 +34,7 @@ describe("the number of shards", () => {
   it("does not change while a process runs with the previous one", async () => {
     const { sql, start, warnings } = hostsHere()
     await (await start("a")).ready()
+    await until(() => sql("SELECT * FROM coterie_lease WHERE name = 'rooms#shards'").length > 0)
     await start("b", { shards: 8, previousShards: 4 })
     await until(() =>
       warnings.some((warning) => warning.includes("started with 8 of them, the others with 4"))
@@ -43,6 +44,15 @@ describe("the number of shards", () => {
       "4"
     )
   })
+})
+
+it("shards resume when a process with another number takes the lease, and all leases run out", async () => {
+  const { runs, sql, start, warnings } = hostsHere()
+  await (await start("a")).ready()
+  sql("UPDATE coterie_lease SET holder = NULL WHERE name = 'rooms'")
+  await start("b", { shards: 8, previousShards: 4 })
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1800)
+  await until(() => warnings.some((warning) => warning.includes("same number")) && runs("a") + runs("b") > 0)
 })
 
 it.each(["coordinator", "other"])("a second process with the name of the %s says so", async (self) => {

@@ -62,9 +62,13 @@ const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean
   (renewal.term === term && id !== undefined && renewal.termBy !== undefined && renewal.termBy !== id)
 
 /** Where nothing says how many shards there are, a host that was served before knows better than one that has just come. */
-const findSpace = ({ nowMillis, state }: CoordinatorTurn, { space: settings, term }: Renewal): Space => {
+const findSpace = (
+  { nowMillis, state }: CoordinatorTurn,
+  { owned, space: settings, table }: Renewal
+): Space => {
   const known = state.spaces.get(settings.name)
-  const wasServed = term > 0
+  // Its term does not tell: even a refusal gives a host one, so two hosts would overrule each other forever.
+  const wasServed = table.version > 0 || owned.length > 0
   if (known !== undefined && (known.isEstablished || !wasServed || known.settings.shards === settings.shards))
     return known
   const opened = openSpace(settings, nowMillis)

@@ -177,6 +177,14 @@ describe("the coordinator", () => {
     assert.deepStrictEqual(cluster.counts(), { a: 12, b: 0 })
   })
 
+  it("keeps the first number of shards when two new hosts disagree", () => {
+    const cluster = clusterOf([])
+    cluster.join("a")
+    cluster.join("b", { space: { name: "rooms", shards: 13 } })
+    cluster.pass(20_000)
+    assert.deepStrictEqual(cluster.counts(), { a: 12, b: 0 })
+  })
+
   it("is replaced without an interruption, and its successor knows every owner", () => {
     const cluster = clusterOf(["a", "b"])
     const before = cluster.counts()
