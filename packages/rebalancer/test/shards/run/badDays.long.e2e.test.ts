@@ -53,6 +53,7 @@ it("shards resume when a process with another number takes the lease, and all le
   await start("b", { shards: 8, previousShards: 4 })
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1800)
   await until(() => warnings.some((warning) => warning.includes("same number")) && runs("a") + runs("b") > 0)
+  assert.include([runs("a"), runs("b")], 0)
 })
 
 it.each(["coordinator", "other"])("a second process with the name of the %s says so", async (self) => {
