@@ -33,6 +33,7 @@ const ReplayText = Schema.fromJsonString(
         limit: Schema.optionalKey(Numbers),
         domains: Schema.optionalKey(Strings),
         attributes: Schema.optionalKey(Strings),
+        cpu: Schema.optionalKey(Schema.NullOr(Schema.Finite)),
         score: Schema.optionalKey(Schema.Finite)
       })
     ),
@@ -95,9 +96,10 @@ export const readReplay = Effect.fn("readReplay")(function* (text: string) {
   const { followerLoad, load, replicas, size, wanted, ...counts } = shards
   const snapshot: ClusterSnapshot = {
     ...rest,
-    nodes: nodes.map(({ capacity, limit, ...node }) =>
+    nodes: nodes.map(({ capacity, cpu, limit, ...node }) =>
       Object.assign(
         node,
+        cpu === undefined ? {} : { cpu: cpu ?? Number.NaN },
         capacity === undefined ? {} : { capacity: capacity.map((value) => value ?? Number.NaN) },
         limit === undefined ? {} : { limit: limit.map((value) => value ?? Number.POSITIVE_INFINITY) }
       )

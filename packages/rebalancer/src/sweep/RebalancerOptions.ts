@@ -36,8 +36,8 @@ export const RebalancerOptions = Schema.Struct({
   /** Time between two sweeps. The first sweep comes one interval after the start. 10 ms to 1 day, default 30 s. */
   interval: withDefault(durationBetween(Duration.millis(10), Duration.days(1)), Duration.seconds(30)),
   /**
-   * While a node's load in the dimension `cpu`, divided by its capacity, is above this, `layerPlacement` starts only moves that empty a node, and
-   * `nodedbCompat` starts none. 0 to 1. Default: none, and 0.80 with `nodedbCompat`.
+   * While a node's CPU is above this, `layerPlacement` starts only moves that empty a node, and `nodedbCompat` starts none. `layerPlacement` reads
+   * the node's `cpu`, or else its load in the dimension `cpu`, divided by its capacity. 0 to 1. Default: none, and 0.80 with `nodedbCompat`.
    */
   backpressureCpu: withDefault(between(0, 1), 0.8),
   /** Only for `nodedbCompat`: the spread of the nodes' scores that counts as balanced, in percent of their mean. 0 to 255, default 20. */

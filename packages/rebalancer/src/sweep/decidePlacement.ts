@@ -8,7 +8,7 @@ import type { DecidedPlan } from "../planner/core/explain.ts"
 import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
 import { failuresIn, noteLeavingNodes } from "./core/failures.ts"
 import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
-import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
+import { findBusyNode, isRunning, ownCpuOf, withinLimits } from "./core/sweepLimits.ts"
 import type { DispatchState } from "./dispatchMoves.ts"
 import type { ElectionGate } from "./ElectionGate.ts"
 import { Placement, PlacementUnavailable } from "./Placement.ts"
@@ -149,12 +149,15 @@ const limit = (
 
 const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {
   if (threshold === Infinity) return undefined
-  if (snapshot.dimensions.includes("cpu") && (yield* Placement).isCpuRelative !== true)
-    return findBusyNode(snapshot, threshold)
-  yield* Effect.logWarning(
-    "Rebalancer.layerPlacement cannot apply backpressureCpu: the placement has no dimension cpu that tells how busy a node is. layerValkey has its own backpressureCpu"
-  ).pipe(logSeldom("backpressureCpu without cpu"))
-  return undefined
+  const hasShardCpu = snapshot.dimensions.includes("cpu") && (yield* Placement).isCpuRelative !== true
+  const unknown = hasShardCpu
+    ? undefined
+    : snapshot.nodes.find((node) => isRunning(node) && ownCpuOf(node) === undefined)
+  if (unknown !== undefined)
+    yield* Effect.logWarning(
+      `Rebalancer.layerPlacement cannot apply backpressureCpu to node ${unknown.id}: give each node of the snapshot a cpu from 0 to 1. layerValkey has its own backpressureCpu`
+    ).pipe(logSeldom("backpressureCpu without cpu"))
+  return findBusyNode(snapshot, threshold, hasShardCpu)
 })
 
 const readPlacement = ({ readTimeout }: RebalancerOptions) =>

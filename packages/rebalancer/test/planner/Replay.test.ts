@@ -15,7 +15,7 @@ const snapshot = {
         attributes: ["ssd"]
       },
       { id: "b", condition: "draining" },
-      { id: "c" }
+      { id: "c", cpu: 0.4 }
     ],
     shards: Array.from({ length: 30 }, (_, shard) => ({
       replicas: [shard % 3 === 0 ? "b" : "a"],

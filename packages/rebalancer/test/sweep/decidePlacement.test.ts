@@ -133,13 +133,23 @@ const limited = Effect.fnUntraced(function* (
   options: RebalancerOptionsInput,
   {
     a = {},
+    others = {},
     dimension = "cpu",
     isCpuRelative = false
-  }: { a?: Partial<SnapshotInput["nodes"][number]>; dimension?: string; isCpuRelative?: boolean } = {}
+  }: {
+    a?: Partial<SnapshotInput["nodes"][number]>
+    others?: { cpu?: number }
+    dimension?: string
+    isCpuRelative?: boolean
+  } = {}
 ) {
   const snapshot = makeSnapshot({
     dimensions: [dimension],
-    nodes: [{ id: "a", ...a }, { id: "b" }, { id: "c" }],
+    nodes: [
+      { id: "a", ...a },
+      { id: "b", ...others },
+      { id: "c", ...others }
+    ],
     shards: Array.from({ length: 60 }, () => ({ replicas: ["a"], load: [0.016] }))
   })
   const warnings: Array<unknown> = []
@@ -173,6 +183,38 @@ describe("the options of a sweep over a placement", () => {
       3,
       /^$/
     ],
+    ...(
+      [
+        [
+          "hold the moves back while an empty node is busy",
+          { a: { capacity: [2] }, others: { cpu: 0.95 } },
+          "backpressure",
+          /^$/
+        ],
+        [
+          "need no dimension cpu if nodes report theirs",
+          { dimension: "ops", a: { cpu: 0.9 }, others: { cpu: 0 } },
+          "backpressure",
+          /^$/
+        ],
+        ["prefer a node's own cpu to that of its shards", { a: { cpu: 0.3 } }, 39, /^$/],
+        [
+          "judge a node by its shards if its own cpu is unreadable",
+          { a: { cpu: Number.NaN } },
+          "backpressure",
+          /^$/
+        ],
+        [
+          "name a node that reports no cpu, and still judge the others",
+          { isCpuRelative: true, a: { cpu: 0.9 } },
+          "backpressure",
+          /to node b/
+        ]
+      ] as const
+    ).map(
+      ([title, nodes, outcome, warning]) =>
+        [title, { backpressureCpu: 0.8 }, nodes, outcome, warning] as const
+    ),
     ["let a busy node be drained", { backpressureCpu: 0.8 }, { a: { condition: "draining" } }, 60, /^$/],
     [
       "are named when there is no cpu to judge by",

@@ -26,6 +26,8 @@ export interface SnapshotNode {
   readonly domains?: ReadonlyArray<string>
   /** Labels that tenants can require or forbid, such as `["ssd", "eu"]`. */
   readonly attributes?: ReadonlyArray<string>
+  /** How busy the node is, including work that is not in its shards: 0 is idle, and 1 is fully busy. Only the loop's `backpressureCpu` reads it. */
+  readonly cpu?: number | undefined
   /** Only for `nodedbCompat`: the node's whole load as one number. */
   readonly score?: number | undefined
 }

@@ -106,7 +106,7 @@ const busy = rule({
   level: "note",
   page: {
     meaning: "A node is busy, so shards move only to empty a node.",
-    seen: "The node's load in the dimension `cpu` exceeds `rebalancer.backpressureCpu` of its capacity, and the plan has moves.",
+    seen: "The node's CPU in the snapshot exceeds `rebalancer.backpressureCpu`, and the plan has moves.",
     remedy: "Wait for less load, or raise `rebalancer.backpressureCpu`."
   },
   detect: ({ hold }: ShardFacts) =>
