@@ -153,6 +153,49 @@ const partition = (stage: Stage): number => {
   return at + 60_000
 }
 
+const noneGivenUpAtHealthy = ({ falseAtHealthy }: Detections): Complaint =>
+  falseAtHealthy > 0 ? `healthy members declared each other dead ${falseAtHealthy} times` : undefined
+
+const firewallMillis = 180_000
+
+/**
+ * A firewall separates some members from the rest, and leaves the first of them one or two links. The seed picks their direction: the member may
+ * also send to all, or hear all, or hear nobody, or hear others than it sends to.
+ */
+const fewLinks =
+  (count: (stage: Stage) => number) =>
+  (stage: Stage): number => {
+    converged(stage)
+    const { nodes, world } = stage
+    const shuffled = some(stage, nodes).map(({ index }) => index)
+    const [inside, outside] = [shuffled.slice(0, count(stage)), shuffled.slice(count(stage))]
+    const links = world.random.pick([1, 2])
+    const [few, others] = [outside.slice(0, links), outside.slice(-links)]
+    const { hears, sendsTo } = world.random.pick([
+      { sendsTo: few, hears: few },
+      { sendsTo: few, hears: others },
+      { sendsTo: few, hears: outside },
+      { sendsTo: few, hears: [] },
+      { sendsTo: outside, hears: few }
+    ])
+    const at = startOfFaults(stage)
+    world.at(at, () => {
+      for (const member of world.members) member.impaired = inside.includes(member.index)
+      for (const member of inside)
+        for (const other of outside) {
+          if (member !== inside[0] || !sendsTo.includes(other)) world.links.cut(member, other)
+          if (member !== inside[0] || !hears.includes(other)) world.links.cut(other, member)
+        }
+    })
+    world.at(at + firewallMillis, () => world.links.heal())
+    return at + firewallMillis
+  }
+
+const half = ({ nodes }: Stage): number => Math.floor(nodes / 2)
+
+/** From 13 members on, these are enough to confirm each other's suspicions in full. */
+const third = ({ nodes }: Stage): number => Math.ceil(nodes / 3)
+
 /** Half of the members are down until the others hold them dead, then all start within a second, each with its old generation. */
 const massRestart = (stage: Stage): number => {
   converged(stage)
@@ -188,11 +231,14 @@ export const scenarios: ReadonlyArray<Scenario> = [
   { name: "join", plan: burstJoin, settleMillis: 15_000, expect: noneSuspected },
   { name: "kill", plan: kill(() => 1), settleMillis: 120_000, expect: noneGivenUp },
   { name: "kill10", plan: kill(tenth), settleMillis: 180_000, expect: noneGivenUp },
+  { name: "kill50", plan: kill(half), settleMillis: 300_000, expect: noneGivenUp },
   { name: "leave", plan: leave, settleMillis: 30_000, expect: noneSuspected },
   { name: "chaos", plan: chaos, settleMillis: 130_000 },
   { name: "stall", plan: stall, settleMillis: 120_000, expect: noneGivenUp },
   { name: "pause-majority", plan: pauseMajority, settleMillis: 120_000, expect: fewResponsive },
   { name: "partition", plan: partition, settleMillis: 65_000 },
+  { name: "few-links", plan: fewLinks(() => 1), settleMillis: 130_000, expect: noneGivenUpAtHealthy },
+  { name: "few-links-group", plan: fewLinks(third), settleMillis: 130_000, expect: noneGivenUpAtHealthy },
   { name: "mass-restart", plan: massRestart, settleMillis: 120_000 },
   { name: "loss5", plan: loss(0.05), settleMillis: 120_000, expect: noneGivenUp },
   { name: "loss20", plan: loss(0.2), settleMillis: 120_000 },

@@ -57,6 +57,14 @@ describe("the membership core", () => {
     }
   )
 
+  it.each(["few-links", "few-links-group"])("%s: healthy members never declare each other dead", (name) => {
+    assert.strictEqual(row(name, 13, { runs: seedCount(200) }).falseAtHealthy, 0)
+  })
+
+  it("notices the death of half of 32 members in about 13 s", () => {
+    assert.isAtMost(row("kill50", 32, { runs: 10 }).medianMillis?.p50 ?? Infinity, 14_000)
+  })
+
   it("holds up when all but two of 32 members stand still for a minute", () => {
     assert.strictEqual(row("pause-majority", 32, { runs: 2 }).failures, 0)
   })

@@ -1,4 +1,19 @@
-/** Applies facts: finds the matching row of the state table, and does what it says. */
+/**
+ * Merges news about a member into this node's view.
+ *
+ * Gossip arrives late, twice and out of order, yet all nodes must end with the same view. So every fact has a key (`memberKey.ts`), and the
+ * larger key wins, whichever came first. If n1 hears "n2 is alive at incarnation 5" and then "n2 is dead at 4", n2 stays alive, and n1 sends
+ * the newer fact back. `stateTable.ts` has a row for each case. The row says what to store, whether to gossip it, whom to correct, and what
+ * to tell the application; this file carries that out.
+ *
+ * A death is the one fact that is not taken on trust, because applications move data when they hear of it. For a member that is alive or
+ * suspect here, it first counts as a suspicion, which the member can refute:
+ *
+ * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition, each side would
+ *   otherwise adopt the other side's verdicts on its own healthy members. It stays a suspicion.
+ * - A death from fresh gossip may come from a member that is nearly cut off. It is accepted once this node's own suspicion is old enough;
+ *   `suspicion.ts` explains why.
+ */
 import type { ChangeName } from "./changes.ts"
 import { echo } from "./echo.ts"
 import { hasRoomFor, refusal } from "./eligibility.ts"
@@ -15,20 +30,55 @@ import { spread } from "./outbox.ts"
 import { aboutSelf } from "./refute.ts"
 import { isOldNews } from "./stall.ts"
 import { type Row, rowFor, rows } from "./stateTable.ts"
-import { confirmSuspicion, startSuspicion, type Suspicion } from "./suspicion.ts"
+import { acceptsVerdictAt, confirmSuspicion, startSuspicion, type Suspicion } from "./suspicion.ts"
 import { emit, type Source, type SwimState, type Trouble, type Turn } from "./swimState.ts"
 import { boundTombstones } from "./tombstones.ts"
 
 /** Merges one fact into the view. */
 export const merge = (turn: Turn, told: MemberFact, source: Source): void => {
-  const { self, table } = turn.state
-  if (told.id === self.id) return aboutSelf(turn, told, source)
-  const slot = slotOf(table, told.id)
+  const { nowMillis, state } = turn
+  if (told.id === state.self.id) return aboutSelf(turn, told, source)
+  if (told.kind !== "dead" || source.via === "self" || !canRefute(state, told.id))
+    return apply(turn, told, source)
+  if (source.via === "sync" || isOldNews(state, nowMillis))
+    return apply(turn, { ...told, kind: "suspect" }, source)
+  weighVerdict(turn, told, source)
+}
+
+/** A process that is known only by rumour has no suspicion that could expire. */
+const canRefute = (state: SwimState, id: string): boolean => {
+  const slot = slotOf(state.table, id)
+  return slot !== undefined && isPresent(shownAs(state.table, slot))
+}
+
+/** The running suspicion of exactly the accused incarnation. */
+const suspicionOf = ({ table }: SwimState, accusation: Accusation): Suspicion | undefined => {
+  const trouble = table.troubles.get(slotOf(table, accusation.id) ?? -1)
+  const isSame = trouble !== undefined && compareKeys(trouble.fact, { ...accusation, kind: "suspect" }) === 0
+  return isSame ? trouble.suspicion : undefined
+}
+
+const weighVerdict = (turn: Turn, verdict: Accusation, source: Source): void => {
+  const { nowMillis, state } = turn
+  // A verdict confirms no running suspicion: its author's timer has expired, but the author may never have probed the member.
+  if (suspicionOf(state, verdict) === undefined) apply(turn, { ...verdict, kind: "suspect" }, source)
+  const suspicion = suspicionOf(state, verdict)
+  // The member has refuted it already.
+  if (suspicion === undefined) return
+  const acceptedAt = acceptsVerdictAt(suspicion, verdict.evidence.confirmations)
+  if (acceptedAt <= nowMillis) return apply(turn, verdict, source)
+  if (acceptedAt >= suspicion.deadlineMillis) return
+  suspicion.deadlineMillis = acceptedAt
+  state.due.verdicts = Math.min(state.due.verdicts, acceptedAt)
+  // Little time is left, so the member must not depend on gossip to hear of it.
+  echo(turn, verdict, "subject", source)
+}
+
+const apply = (turn: Turn, fact: MemberFact, source: Source): void => {
+  const { table } = turn.state
+  const slot = slotOf(table, fact.id)
   const trouble = slot === undefined ? undefined : table.troubles.get(slot)
   const record = slot === undefined ? undefined : table.records[slot]
-  const isOld = source.via === "sync" || (source.via === "packet" && isOldNews(turn.state, turn.nowMillis))
-  // What only rumour names has no suspicion that could run out.
-  const fact = isOld && trouble?.hidden !== true ? softened(told, trouble?.fact ?? record) : told
   const row = rowFor(record, trouble, fact, source.from === fact.id)
   if (row === rows.isConfirmed) return confirm(turn, fact, trouble?.suspicion, source)
   if (row === rows.nothingNew) return noteViolation(turn.state, fact, record)
@@ -41,10 +91,6 @@ const follow = (turn: Turn, fact: MemberFact, row: Row, source: Source): void =>
   if (row.echo !== "nobody") echo(turn, fact, row.echo, source)
   if (row.take === "rumour" || row.take === "doubt") boundTombstones(turn)
 }
-
-/** A death heard of in a push/pull, or after a long stall, may be old news: the member gets one suspicion's time to refute, its accuser stays. */
-const softened = (fact: MemberFact, known: MemberFact | undefined): MemberFact =>
-  fact.kind === "dead" && isPresent(known?.kind) ? { ...fact, kind: "suspect" } : fact
 
 const isAccepted = ({ state }: Turn, fact: MemberFact, slot: number | undefined, { take }: Row): boolean => {
   if (fact.kind !== "alive" || take === "nothing") return true

@@ -8,6 +8,7 @@ import { makeAlarm } from "../../../src/platform/alarm.ts"
 import { answersMax, answersPerCallerMax, makeInboundCalls } from "../../../src/swim/calls/inboundCalls.ts"
 import { makeOutboundCalls, waitingMax } from "../../../src/swim/calls/outboundCalls.ts"
 import type { MemberRecord } from "../../../src/swim/core/memberRecord.ts"
+import { merge } from "../../../src/swim/core/merge.ts"
 import { swimProfiles } from "../../../src/swim/core/options.ts"
 import { targetOf } from "../../../src/swim/core/probe.ts"
 import { startSwim } from "../../../src/swim/core/startSwim.ts"
@@ -34,18 +35,11 @@ const told = (state: SwimState, from: string, item: "left" | "dead", about: Memb
   const { generation, id, incarnation, instance } = about
   const fact = { id, generation, instance, incarnation, by: from }
   const evidence = { cause: "silence", helpers: 0, nacks: 0, stream: false, confirmations: 0 } as const
-  step(
-    state,
-    {
-      _tag: "Received",
-      from,
-      address: `${from}:1`,
-      sealed: true,
-      message: { _tag: "Gossip" },
-      gossip: [item === "left" ? { kind: "left", ...fact } : { kind: "dead", ...fact, evidence }]
-    },
-    0,
-    () => 0.5
+  // As this node's own verdict: a death that others report would only start a suspicion.
+  merge(
+    { state, nowMillis: 0, random: () => 0.5, effects: [] },
+    item === "left" ? { kind: "left", ...fact } : { kind: "dead", ...fact, evidence },
+    { via: "self", from, address: undefined, ageMillis: 0 }
   )
 }
 

@@ -52,7 +52,7 @@ const take = (bench: Bench, told: ReadonlyArray<{ id: string; incarnation: numbe
   for (const { id, incarnation, isDead } of told) {
     const record = recordOf(id, { incarnation })
     bench.hear(record, "z", 0)
-    if (isDead) bench.hear({ ...record, kind: "dead", by: "q", evidence }, "z", 0)
+    if (isDead) bench.hearDeath({ ...record, kind: "dead", by: "q", evidence })
   }
 }
 
@@ -108,7 +108,7 @@ describe("push/pull", () => {
   it("ages tombstones on their way, and leaves those forgotten that are past their time", () => {
     const [a, b] = [new Bench(), new Bench()]
     b.hear(alive(0))
-    b.hear(dead(0))
+    b.hearDeath(dead(0))
     b.nowMillis += tombstoneTtlMillis - 5000
     b.state.due.sweep = Infinity
     exchange(a, b)
@@ -186,14 +186,14 @@ describe("bounds", () => {
     for (const id of ["a", "b", "c"]) {
       bench.hear({ ...dead(0), id: `ghost-${id}` }, "z", 0)
       bench.hear(recordOf(id), "z", 0)
-      bench.hear({ ...dead(0), id, instance: recordOf(id).instance }, "z", 0)
+      bench.hearDeath({ ...dead(0), id, instance: recordOf(id).instance })
     }
     const { counters, table } = bench.state
     assert.deepStrictEqual(
       [table.ghosts, table.dead, counters.ghostsEvicted, counters.tombstonesEvicted],
       [2, 2, 1, 1]
     )
-    assert.deepStrictEqual(bench.changes, ["Failed alive>dead", "Reaped dead>-"])
+    assert.deepStrictEqual(bench.changes, ["Failed suspect>dead", "Reaped dead>-"])
     bench.nowMillis += tombstoneTtlMillis
     bench.state.due.sweep = bench.nowMillis
     for (const name of ["heal", "seeds", "sync", "probe", "gossip"] as const) bench.state.due[name] = Infinity
@@ -288,7 +288,7 @@ describe("bounds", () => {
     assert.strictEqual(other.selfSlot, 1)
     for (let index = 0; index < 50; index += 1) {
       bench.hear(recordOf(`pod-${index}`), "z", 0)
-      bench.hear({ ...dead(0), id: `pod-${index}`, instance: recordOf("x").instance }, "z", 0)
+      bench.hearDeath({ ...dead(0), id: `pod-${index}`, instance: recordOf("x").instance })
       bench.nowMillis += tombstoneTtlMillis
       for (const name of ["heal", "seeds", "sync", "probe", "gossip", "verdicts"] as const)
         bench.state.due[name] = Infinity

@@ -62,7 +62,7 @@ describe("hash of a view", () => {
     }
     differs(alive(0))
     differs(alive(1))
-    bench.hear(dead(1))
+    bench.hearDeath(dead(1))
     assert.strictEqual(viewHash(bench.state), without)
     differs(alive(0, 2))
     bench.hear(left(2))

@@ -54,7 +54,8 @@ describe("explanations", () => {
       alive(0, 3)
     ]
     const reasons = story.map((fact) => {
-      bench.hear(fact)
+      if (fact.kind === "dead") bench.hearDeath(fact)
+      else bench.hear(fact)
       return bench.effects.flatMap((effect) =>
         effect._tag === "Emit" && effect.news._tag === "MemberChanged" ? [explainChange(effect.news)] : []
       )
@@ -66,7 +67,7 @@ describe("explanations", () => {
       [`suspected by n3: ${evidence}`],
       ["refuted the suspicion"],
       ["changed its metadata"],
-      [`declared dead by n3, 0 other members agreed: ${evidence}`],
+      [`declared dead by n3, 1 other member agreed: ${evidence}`],
       ["refuted its death", "changed its metadata"],
       ["came back as a new process, generation 2"],
       ["said goodbye"],

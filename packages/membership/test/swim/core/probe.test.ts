@@ -440,7 +440,7 @@ describe("dead members", () => {
   it("are not probed, and are told that they are for half a minute", () => {
     const bench = new Bench()
     bench.hear(alive(0))
-    bench.hear(dead(0))
+    bench.hearDeath(dead(0))
     bench.state.due.probe = bench.nowMillis
     bench.tell({ _tag: "Tick" })
     assert.deepStrictEqual(bench.sent("Ping"), [])

@@ -160,14 +160,6 @@ const cases: ReadonlyArray<Case> = [
     changes: ["Suspected alive>suspect"]
   },
   {
-    row: "alive | dead at the incarnation",
-    given: [alive(3)],
-    hears: dead(3),
-    view: "dead 1/3",
-    spread: true,
-    changes: ["Failed alive>dead"]
-  },
-  {
     row: "alive | accusation with a lower key",
     given: [alive(3)],
     hears: suspect(2),

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import type { MemberFact } from "../../../src/swim/core/memberRecord.ts"
-import { alive, Bench, dead, suspect } from "./swimBench.ts"
+import { alive, Bench, dead, evidence, suspect } from "./swimBench.ts"
 import { recordOf } from "./swimWorld.ts"
 
 /** A node among five members, of whom `x` is suspected by `y`: three confirmations are expected. */
@@ -84,5 +84,55 @@ describe("suspicion in the state table", () => {
     const before = deadlineOf(bench)
     sync(suspect(4, "v"))
     assert.strictEqual(deadlineOf(bench), before)
+  })
+})
+
+const confirmed = (incarnation: number) => ({
+  ...dead(incarnation),
+  evidence: { ...evidence, confirmations: 2 }
+})
+
+describe("a death that another member reports", () => {
+  it("is only a suspicion, and is gossiped as one, if this node had no doubt about that incarnation", () => {
+    for (const isRefuted of [true, false]) {
+      const bench = amongFive()
+      if (isRefuted) bench.hear(alive(4))
+      bench.hear(confirmed(4))
+      assert.strictEqual(bench.view, "suspect 1/4 timer")
+      assert.strictEqual(bench.state.queue.entries.get("x")?.item.kind, "suspect")
+      assert.deepStrictEqual(bench.sends, ["x@x:1 suspect 1/4"])
+    }
+  })
+
+  it("is accepted at once after half of the minimum timeout, if it was confirmed", () => {
+    const bench = amongFive()
+    const verdict = confirmed(3)
+    bench.hear(verdict, "z", 2000)
+    assert.deepStrictEqual(bench.changes, ["Failed suspect>dead"])
+    assert.strictEqual(bench.state.queue.entries.get("x")?.item, verdict)
+  })
+
+  it("leaves the member that long to refute, whatever is confirmed meanwhile", () => {
+    const bench = amongFive()
+    bench.hear(confirmed(3), "z", 100)
+    bench.hear(suspect(3, "a"), "z", 100)
+    bench.pass(1799)
+    assert.strictEqual(bench.view, "suspect 1/3 timer")
+    bench.pass(1)
+    assert.strictEqual(bench.view, "dead 1/3")
+  })
+
+  it("neither ends nor shortens the suspicion if nobody confirmed it", () => {
+    const bench = amongFive()
+    const before = deadlineOf(bench)
+    bench.hear(dead(3, "a"), "z", 10_000)
+    assert.strictEqual(deadlineOf(bench), before)
+  })
+
+  it("is corrected if the member has refuted it", () => {
+    const bench = amongFive()
+    bench.hear(alive(4))
+    bench.hear(confirmed(3))
+    assert.deepStrictEqual(bench.sends, ["x@x:1 alive 1/4", "z@z:9 alive 1/4"])
   })
 })

@@ -83,6 +83,16 @@ export class Bench {
     this.receive(from, { _tag: "Gossip" }, [fact])
   }
 
+  /** Hears a confirmed verdict on a member that this node has suspected for long enough to accept it. No time passes. */
+  hearDeath(fact: MemberFact): void {
+    assert(fact.kind === "dead")
+    this.hear({ ...fact, kind: "suspect" }, "z", 0)
+    const { table } = this.state
+    const suspicion = table.troubles.get(slotOf(table, fact.id) ?? -1)?.suspicion
+    if (suspicion !== undefined) suspicion.startedAtMillis -= suspicion.minMillis
+    this.hear({ ...fact, evidence: { ...fact.evidence, confirmations: 1 } }, "z", 0)
+  }
+
   receive(from: string, message: PacketMessage, gossip: ReadonlyArray<GossipItem> = []): void {
     this.tell({ _tag: "Received", from, address: `${from}:9`, sealed: true, message, gossip })
   }
