@@ -217,6 +217,9 @@ export const agentCases = [
     "machine b is down"
   ],
   ["replicas.damaged", [{ group: "g", name: "a-1", health: { state: "damaged" } }], "a-1 is damaged"],
+  ["replicas.differs", () => [{ group: "g", name: "a-1", reason: "its rows differ" }], "g: its rows differ"],
+  ["replicas.drifts", () => [{ group: "g", name: "a-1", reason: "users.id differs" }], "g: users.id differs"],
+  ["replicas.uncompared", () => [{ group: "g", name: "a-1" }], "a-1 may have skipped writes"],
   ["replicas.notRebuilt", round({ voters: [{ ...voter, health: { state: "damaged" } }] }), "too few voters"],
   [
     "replicas.unstable",
@@ -226,8 +229,27 @@ export const agentCases = [
   ["replicas.backupUnchecked", withoutBackups, "on a is unchecked (g: no time)"],
   [
     "replicas.diskFull",
-    round({}, {}, { disk: { totalBytes: 100, freeBytes: 4 } }, { entries: new Map() }),
+    round(
+      {},
+      {},
+      { disk: { totalBytes: 100, freeBytes: 4 }, groupReports: new Map() },
+      { entries: new Map() }
+    ),
     "on a is more than 95 % full"
+  ],
+  [
+    "replicas.diskFull",
+    round(
+      {},
+      {},
+      {
+        groupReports: new Map([
+          ["g", { replicas: [{ group: "g", awaitsRoom: true, sizeBytes: 1, problem: "no room" }] }]
+        ])
+      },
+      { entries: new Map() }
+    ),
+    "on a has been full, and 1 replica cannot start yet (g: no room)"
   ],
   ["replicas.awaitsVote", round({}, {}, { awaitsVote: true }, { entries: new Map() }), "agent a is waiting"],
   ["replicas.weakAgentVoters", inZones(["a", "b"]), "the loss of one machine"],

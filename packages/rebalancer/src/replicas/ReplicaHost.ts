@@ -159,6 +159,8 @@ export class ReplicaHost extends Context.Service<
           readonly isBroken?: boolean | undefined
           /** Why it is not running, such as the last error in its log. Every agent's `status` shows it, so it must hold no secret. */
           readonly problem?: string | undefined
+          /** Its disk has been full, and the host starts it again once there is room. */
+          readonly awaitsRoom?: boolean | undefined
           /** It runs with an earlier version of its profile, or of a file that it reads only at its start. */
           readonly isOutdated?: boolean | undefined
           /** The version of the program that last ran it, such as 3.5.21. */
@@ -204,6 +206,8 @@ export class ReplicaHost extends Context.Service<
     restartProblem?(replica: Replica): Promise<string | undefined>
     /** Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and false after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
+    /** Deletes at once what the host still keeps of this group's destroyed replicas, for `coterie group delete --purge`. */
+    purge?(group: string): Promise<void>
     /** With it, the agents keep a registry of groups themselves, beside those of `wanted`. */
     readonly founder?: GroupFounder | undefined
     /** With it and a `founder`, each group of the agents' list gets a port that stays when its replicas move. */
@@ -216,7 +220,16 @@ export class ReplicaHost extends Context.Service<
     cpu?(): Promise<number>
     /** Measures the disk that holds the replicas. Without it, Coterie does not check this node's free space. */
     disk?(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
-    /** Whether that disk hangs, and a count that rises while it is full. It is called each second, and must not wait for the disk. */
-    diskFaults?(): Promise<{ readonly isHung: boolean; readonly timesFull: number }>
+    /**
+     * Whether that disk hangs, and a count that rises while it is full. It is called each second, and must not wait for the disk. Coterie marks and
+     * rebuilds the replicas in `damaged`, once for each reason, so list one only on physical evidence.
+     */
+    diskFaults?(): Promise<{
+      readonly isHung: boolean
+      readonly timesFull: number
+      readonly damaged?:
+        | ReadonlyArray<Pick<Replica, "group" | "name"> & { readonly reason: string }>
+        | undefined
+    }>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

@@ -62,8 +62,8 @@ export const mistakes = {
   "mark-without-proof": {
     workload: "tenants",
     file: "/replicas/health/core/judgeData.ts",
-    right: "signs.length >= 2",
-    wrong: "signs.length >= 1"
+    right: 'evidence?.kind === "corrupt" && evidence.witnesses.length > 0',
+    wrong: "evidence !== undefined"
   },
   "two-votes-at-once": {
     workload: "votes",

@@ -48,14 +48,20 @@ export const askHashes = (
       client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision: at }, timeout }),
       decodeHash
     )
-  // etcd 3.4 refuses the revision up to which it is compacted, even if that is its newest. Revision 0 stands for the newest.
+  // Revision 0 stands for the newest, and is always computed afresh.
   const hashNewest = (origin: string) =>
     Effect.filterOrFail(hashAt(origin, "0"), ({ header }) => header?.revision === revision)
+  // An idle cluster may be compacted up to its newest revision. Asked for that one, etcd returns the hash that it stored then, or in 3.4 refuses.
+  const isIdle = members.every(({ last }) => String(last.revision) === revision)
+  const hashOf = (origin: string) =>
+    isIdle
+      ? Effect.catchTag(hashNewest(origin), "NoSuchElementError", () => hashAt(origin, revision))
+      : Effect.catchTag(hashAt(origin, revision), "EtcdRefused", () => hashNewest(origin))
   return askEach(new Map(members.map(({ id, origin }) => [id, origin])), (origin) =>
-    hashAt(origin, revision).pipe(
-      Effect.catchTag("EtcdRefused", () => hashNewest(origin)),
-      Effect.map(({ compact_revision: compacted, hash }) => ({ value: String(hash), compacted }))
-    )
+    Effect.map(hashOf(origin), ({ compact_revision: compacted, hash }) => ({
+      value: String(hash),
+      compacted
+    }))
   )
 }
 

@@ -90,7 +90,9 @@ const DataReading = Schema.Struct({
   /** The same for a digest of each column, by `table.column`. It tells only whether two nodes agree. */
   values: optional(Schema.ReadonlyMap(Text, Text)),
   /** The columns that the node fills in from its own clock or at random, as `table.column`. */
-  computed: optional(Schema.Array(Text))
+  computed: optional(Schema.Array(Text)),
+  /** The columns and tables that may differ as a result. */
+  derived: optional(Schema.Array(Text))
 })
 /** What the database of a node that is caught up was found to hold. */
 export type DataReading = typeof DataReading.Type

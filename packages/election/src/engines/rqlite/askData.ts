@@ -6,8 +6,9 @@ import { Duration, Effect, Schema } from "effect"
 import type { ClusterView, RunningMember } from "../raft/core/view/ClusterView.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { atOnePosition } from "./atOnePosition.ts"
-import { isComputedByNode } from "./core/computedColumns.ts"
+import { computedAmong } from "./core/computedColumns.ts"
 import { isSmall } from "./core/divergence.ts"
+import { type PageVerdict, pageVerdict } from "./core/pageCheck.ts"
 import type { StatusReading } from "./replies.ts"
 import type { DataReading, RqliteState } from "./RqliteSurvey.ts"
 
@@ -22,9 +23,12 @@ export interface DataSource {
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
 
-/** Each column, with its default and the triggers that name its table. */
+/** Each column, with its default, the triggers that name its table, and that table's kind: see `computedColumns.ts`. */
 const columnsQuery = `SELECT t.name, c.name, c.dflt_value, (SELECT group_concat(g.sql, ' ') FROM sqlite_master g
-    WHERE g.type = 'trigger' AND instr(lower(g.sql), lower(t.name)))
+    WHERE g.type = 'trigger' AND instr(lower(g.sql), lower(t.name))),
+    CASE WHEN EXISTS (SELECT 1 FROM sqlite_master v WHERE v.type = 'table' AND v.rootpage = 0 AND instr(t.name, v.name || '_') = 1
+      AND instr(',config,content,data,docsize,idx,node,parent,rowid,segdir,segments,stat,', ',' || substr(t.name, length(v.name) + 2) || ',')) THEN 'index'
+    WHEN c.pk > 0 AND t.sql LIKE '%without%rowid%' THEN 'sortKey' END
   FROM sqlite_master t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
 
@@ -106,26 +110,26 @@ export const askData = Effect.fnUntraced(function* (
       ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index] ?? ""]))
     )
   // Each step adds to these, so one that fails or is late loses nothing.
-  const isDamaged = new Map<Node, boolean>()
+  const verdicts = new Map<Node, PageVerdict>()
   let counted: ReadonlyMap<Node, { readonly columns: Rows; readonly rows: Digests }> | undefined
-  let computed: ReadonlyArray<string> | undefined
+  let computed: ReturnType<typeof computedAmong> | undefined
   let summed: ReadonlyMap<Node, Digests> | undefined
   const read = Effect.gen(function* () {
     yield* Effect.forEach(
       nodes.filter(isSmall),
       (node) =>
-        findDamage(select(node, "PRAGMA quick_check(1)")).pipe(
-          Effect.map((found) => isDamaged.set(node, found)),
+        verdictOf(select(node, "PRAGMA quick_check(1)")).pipe(
+          Effect.map((verdict) => verdicts.set(node, verdict)),
           // A node that hangs must leave time to compare the others.
           Effect.timeout(Duration.times(timeout, 0.8)),
           Effect.ignore
         ),
       { concurrency: "unbounded" }
     )
-    const sound = nodes.filter((node) => isDamaged.get(node) === false)
+    const sound = nodes.filter((node) => isDamagedAmong(verdicts, node) === false)
     counted = yield* atOnePosition(sound, status, (node) =>
       Effect.flatMap(select(node, columnsQuery), (columns) => {
-        computed = columns.filter(isComputedByNode).map(nameOf)
+        computed = computedAmong(columns)
         return Effect.map(compute(node, countsOf(columns)), (rows) => ({ columns, rows }))
       })
     )
@@ -136,7 +140,7 @@ export const askData = Effect.fnUntraced(function* (
     summed = sums
     // The schema does not show a client that sends `CURRENT_TIMESTAMP` in its statements.
     const timestamps = yield* compute(asked, timestampsOf(differing(columns, [...sums.values()])))
-    computed = [...(computed ?? []), ...[...timestamps].flatMap(([name, is]) => (is === "1" ? [name] : []))]
+    computed = computedAmong(columns, (name) => timestamps.get(name) === "1")
   })
   yield* Effect.ignore(Effect.timeout(read, timeout))
   const key = randomBytes(16)
@@ -144,9 +148,9 @@ export const askData = Effect.fnUntraced(function* (
     const checksums = summed?.get(node)
     return {
       name: node.name,
-      isDamaged: isDamaged.get(node),
+      isDamaged: isDamagedAmong(verdicts, node),
       rows: counted?.get(node)?.rows,
-      computed,
+      ...computed,
       values: checksums && concealed(checksums, key)
     }
   })
@@ -180,14 +184,17 @@ const selectOn = (
     )
   )
 
-const findDamage = (quickCheck: Effect.Effect<Rows, string>): Effect.Effect<boolean, string> =>
-  quickCheck.pipe(
-    Effect.catchIf(
-      (error) => /malformed|not a database|I\/O error/.test(error),
-      (error) => Effect.succeed([[error]])
-    ),
-    // Full-text indexes are checked last, and a connection that only reads calls a sound one damaged after each write.
-    Effect.map(
-      ([[verdict = ""] = []]) => !/^ok$|^fts5:|inverted index for FTS5|unable to validate/.test(verdict)
-    )
-  )
+const verdictOf = (quickCheck: Effect.Effect<Rows, string>): Effect.Effect<PageVerdict> =>
+  Effect.match(quickCheck, {
+    onSuccess: (rows) => (rows[0]?.[0] === undefined ? "unchecked" : pageVerdict({ row: rows[0][0] })),
+    onFailure: (error) => pageVerdict({ error })
+  })
+
+/** Undefined if the check proves nothing. A schema that no node can parse is the tenant's doing. */
+const isDamagedAmong = (verdicts: ReadonlyMap<Node, PageVerdict>, node: Node): boolean | undefined => {
+  const hasPassed = (verdict: PageVerdict | undefined) => verdict === "sound" || verdict === "content"
+  const verdict = verdicts.get(node)
+  if (verdict === "brokenPages" || (verdict === "schema" && [...verdicts.values()].some(hasPassed)))
+    return true
+  return hasPassed(verdict) ? false : undefined
+}

@@ -20,10 +20,12 @@ import { Status } from "../../runtime/status/Status.ts"
 import { localBackups } from "./backups/localBackups.ts"
 import { makeCheckRestart } from "./checkRestart.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
+import { neverFull, whyWaiting } from "./core/fullDisk.ts"
 import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
+import { watchSpace } from "./directory/watchSpace.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
@@ -33,7 +35,9 @@ import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
 import { isSuspended } from "./processes.ts"
 import { makeProfiles, type Runnable } from "./profiles.ts"
+import { purgeRemoved } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate } from "./startGate.ts"
 
@@ -53,6 +57,8 @@ export const hostLayer = (config: HostConfig) =>
       yield* serveDisks(acceptDisk)
       yield* reportFindings(owner.node, replicas)
       yield* tendDisk(parts, replicas)
+      const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
+      const diskFaults = async () => ({ isHung: parts.disk.hangs(), ...space() })
       const run = yield* FiberSet.makeRuntimePromise()
       const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
       const checkRestart = yield* makeCheckRestart(parts)
@@ -68,7 +74,7 @@ export const hostLayer = (config: HostConfig) =>
           )
         )
       }
-      return { ...replicaHost(parts, replicas, ports, run), backups, restartProblem }
+      return { ...replicaHost(parts, replicas, ports, run), backups, diskFaults, restartProblem }
     })
   )
 
@@ -90,6 +96,7 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     engine,
     profiles: yield* makeProfiles(() => profilesOf(current), engine),
     reserved: yield* reservedPorts(yield* openStateFolder(config)),
+    fullDisk: { current: neverFull },
     gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }
@@ -159,7 +166,7 @@ const replicaHost = (
     destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
-    diskFaults: async () => ({ isHung: parts.disk.hangs(), timesFull: parts.disk.timesFull() }),
+    purge: (group) => run(Effect.andThen(parts.disk.requireOpen, purgeRemoved(keys, group))),
     forwarder: forwarderOf(parts, ports, run),
     founder: {
       profiles: () => run(profiles.names),
@@ -209,6 +216,8 @@ const listed = Effect.fnUntraced(function* (
     isRunning,
     isBroken: whyBroken !== undefined,
     problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
+    ...(!isRunning &&
+      whyWaiting(parts.fullDisk.current, keyOf(record)) !== undefined && { awaitsRoom: true }),
     isOutdated,
     ...(profile && settingsOf(parts, profile)),
     exits: yield* exits,

@@ -25,14 +25,22 @@ export const setAside = Effect.fnUntraced(function* (keys: HostKeys, directory: 
 
 const remove = (path: string) => tryTo(`delete ${path}`, () => rm(path, { recursive: true, force: true }))
 
+/** Deletes all that is kept of this group's replicas. A group's name contains no `@`. */
+export const purgeRemoved = Effect.fnUntraced(function* (keys: HostKeys, group: string) {
+  for (const name of yield* namesIn(removedIn(keys)))
+    if (name.startsWith(`${group}@`)) yield* remove(join(removedIn(keys), name))
+})
+
+const namesIn = (directory: string) =>
+  tryTo(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
+
 /** Below the 90 % at which a node gets no more replicas, so that old data does not keep new replicas away. */
 const shortShare = 0.85
 
 /** Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest first. */
 export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys) {
   const directory = removedIn(keys)
-  const names = yield* tryTo(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
-  const oldestFirst = names
+  const oldestFirst = (yield* namesIn(directory))
     .flatMap((name) => {
       const [, since, cause] = /@(\d+)\.(empty|removed|replaced)$/.exec(name) ?? []
       return cause === undefined ? [] : [{ name, cause, since: Number(since) }]

@@ -11,6 +11,7 @@ import { ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
 import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import type { HostKeys } from "./config.ts"
+import type { FullDisk } from "./core/fullDisk.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
 import type { ReservedPorts } from "./forwarder/reservedPorts.ts"
 import { writeJson } from "./jsonFile.ts"
@@ -28,6 +29,8 @@ export interface HostParts {
   readonly profiles: Profiles
   readonly disk: DataDisk
   readonly gate: StartGate
+  /** Only `watchSpace` changes it. */
+  readonly fullDisk: { current: FullDisk }
   readonly reserved: ReservedPorts
 }
 

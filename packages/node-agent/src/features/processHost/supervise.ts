@@ -4,12 +4,14 @@ import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
 import {
   DataDamaged,
+  DiskFull,
   Failed,
   failureFrom,
   Refused,
   type ReplicaFailure
 } from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
+import { whyWaiting } from "./core/fullDisk.ts"
 import {
   afterFailure,
   afterPoll,
@@ -25,7 +27,7 @@ import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
-import type { ReplicaRecord } from "./replicaRecord.ts"
+import { keyOf, type ReplicaRecord } from "./replicaRecord.ts"
 import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
 
 /** A replica that keeps running needs little: its log may have to be cut, or its directory may have been deleted. */
@@ -120,6 +122,8 @@ const conditionsOf = (parts: HostParts, home: ReplicaHome) => {
   const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
     if (home.record().isFounding)
       return yield* new Refused({ message: `${name} has not finished founding its group` })
+    const waits = whyWaiting(parts.fullDisk.current, keyOf(home.record()))
+    if (waits !== undefined) return yield* new DiskFull({ message: `${name} cannot start: ${waits}` })
     yield* Effect.mapError(requireData(parts, home), (failure) =>
       failureFrom(failure, (why) => `${name} cannot start, because ${why}`)
     )
@@ -173,6 +177,7 @@ const makeRunner = (
   const { group, name } = home.record()
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home)
   const exits = watchExits(home)
+  const waits = () => whyWaiting(parts.fullDisk.current, keyOf(home.record()))
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
     const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
@@ -188,6 +193,11 @@ const makeRunner = (
       if (!(yield* shouldRun))
         return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
       const [runs, now] = [yield* isRunning, yield* monotonicMillis]
+      // A full disk is no fault of the replica, so it makes it neither unstable nor broken.
+      if (!runs && waits() !== undefined) {
+        restarts = noFailures
+        return noteState("diskFull", now)
+      }
       restarts = afterPoll(restarts, runs, now)
       noteState(runs ? "running" : "exited", now)
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
@@ -218,8 +228,8 @@ const makeRunner = (
     hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
     lastFailure: Effect.suspend(() =>
-      restarts.failures === 0 || restarts.cause !== undefined
-        ? Effect.succeed(restarts.cause)
+      waits() !== undefined || restarts.failures === 0 || restarts.cause !== undefined
+        ? Effect.succeed(waits() ?? restarts.cause)
         : exits.describe
     ),
     state: Effect.suspend(() => stateOf(parts, home, restarts, exits.describe))

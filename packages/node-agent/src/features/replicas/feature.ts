@@ -34,8 +34,8 @@ export const replicas = defineFeature({
   rules: async () => {
     const { noCoordinator, replicasRules } = await import("./findings/core/rules.ts")
     const { machineDown } = await import("./findings/core/machineDown.ts")
-    const { damaged } = await import("./health/core/withHealth.ts")
-    return [machineDown, damaged, noCoordinator, ...replicasRules]
+    const { dataRules } = await import("./health/core/withHealth.ts")
+    return [machineDown, ...dataRules, noCoordinator, ...replicasRules]
   },
   layer: async (config): Promise<Layer.Layer<Replicas, AgentFailed, Needs>> =>
     (await import("./layer.ts")).replicasLayer(config)

@@ -97,6 +97,11 @@ export interface EngineProcesses {
     /** Says how a backup's file is damaged, if it is. Fails if it cannot tell. */
     findDamage?(file: string, tools: BackupTools): Effect.Effect<string | undefined, string>
   }
+  /**
+   * For an engine that skips a write on a full disk, and applies its log again at the next start. The host kills such a replica when its disk is
+   * full. This names a snapshot that was completed at or after that time, in ms since the epoch: a replay would not repair what it lacks.
+   */
+  snapshotSince?(dataDirectory: string, millis: number): Effect.Effect<string | undefined, string>
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */

@@ -1,18 +1,18 @@
 /** The host on a disk that is short, full or read-only. */
 import { execFileSync } from "node:child_process"
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs"
+import { globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { temporaryFolder } from "../../temporaryFolder.ts"
-import { backupOf, failureOf, forTest, machine, until } from "./machine.ts"
+import { backupOf, failureOf, forTest, holds, isAlive, machine, rqlite, until } from "./machine.ts"
 
 const mebibytes = (count) => Buffer.alloc(count * 2 ** 20)
 
-const onSmallDisk = async () => {
-  const directory: string = await forTest(
+const smallDisk = (): Promise<string> =>
+  forTest(
     Effect.tap(temporaryFolder, (folder) =>
       Effect.acquireRelease(
         Effect.sync(() => execFileSync("mount", ["-t", "tmpfs", "-o", "size=20m", "tmpfs", folder])),
@@ -20,6 +20,9 @@ const onSmallDisk = async () => {
       )
     )
   )
+
+const onSmallDisk = async () => {
+  const directory = await smallDisk()
   return { directory, node: await machine({ kind: "etcd", program: "/bin/sh" }, { host: { directory } }) }
 }
 
@@ -59,5 +62,65 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
     await node.boot()
     await until("one is deleted", () => readdirSync(`${directory}/removed`).length < 2)
     assert.match(readdirSync(`${directory}/removed`).join(), /^acme@deleted@/)
+    await node.host.purge("ac")
+    assert.lengthOf(readdirSync(`${directory}/removed`), 1)
+    await node.host.purge("acme")
+    assert.isEmpty(readdirSync(`${directory}/removed`))
   })
 })
+
+describe.skipIf(!rqlite.available || !requireCapability("root", "a full disk").available)(
+  "rqlite on a full disk",
+  () => {
+    const fill = (directory) =>
+      assert.throws(() => writeFileSync(`${directory}/other`, mebibytes(21)), /ENOSPC/)
+
+    it("is killed, starts again once there is room, and counts as neither unstable nor damaged", async () => {
+      const directory = await smallDisk()
+      const node = await machine(rqlite, { folder: directory })
+      const replica = await node.found("a")
+      await rqlite.write(replica, "one")
+      const pid = node.pidOf(replica)
+      fill(directory)
+      await until("it waits", async () =>
+        /starts again once .* are free/.test((await node.stateOf(replica)).problem)
+      )
+      assert.isFalse(isAlive(pid))
+      // The reserve is for the agent's own state, and lets no replica start.
+      await until("the reserve", async () => (await node.host.disk()).freeBytes > 3 * 2 ** 20)
+      assert.match(await failureOf(node.host.restart(replica)), /its disk has been full/)
+      rmSync(`${directory}/other`)
+      await holds(rqlite, replica, ["one"])
+      assert.deepInclude(await node.stateOf(replica), {
+        isBroken: false,
+        exits: { count: 0, last: undefined }
+      })
+      assert.isEmpty((await node.host.diskFaults()).damaged)
+    })
+
+    it("is damaged if it has completed a snapshot since the last poll with room", async () => {
+      const directory = await smallDisk()
+      const node = await machine(rqlite, {
+        folder: directory,
+        flags: ["-raft-snap=1", "-raft-snap-int=100ms"]
+      })
+      const replica = await node.found("a")
+      await rqlite.write(replica, "one")
+      const snapshots = () => globSync(`${node.pathOf(replica, "data")}/*snapshots/*[0-9]`)
+      await until("a snapshot", () => snapshots().length > 0)
+      // The agent runs in this process, so it cannot poll until the disk is full.
+      const [before, wait] = [
+        snapshots().join(),
+        () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+      ]
+      execFileSync("curl", ["-s", `${replica.url}/db/execute`, "--json", `["INSERT INTO t VALUES ('two')"]`])
+      for (let tries = 0; tries < 600 && snapshots().join() === before; tries++) wait()
+      fill(directory)
+      await until("the evidence", async () => (await node.host.diskFaults()).damaged.length > 0)
+      assert.match(
+        (await node.host.diskFaults()).damaged[0].reason,
+        /^its snapshot \d+-\d+-\d+ may lack writes/
+      )
+    })
+  }
+)

@@ -170,7 +170,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
           ...(damaged.length === 0 ? [] : [{ ...finding, members: damaged }]),
           ...read.flatMap((name) => state.findings[name] ?? [])
         ],
-        unchecked: []
+        unchecked: state.unchecked ?? []
       }
     })
   const act = (verb: string, { group, name }) => {

@@ -8,7 +8,7 @@ import { listed } from "@coterie/election/rules"
 import { type AssessedGroup, assessGroup, isSound } from "./AssessedGroup.ts"
 import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
-import { removeVoter, withoutSoundMajority } from "./removeVoter.ts"
+import { removeVoter, successorAmong, withoutSoundMajority } from "./removeVoter.ts"
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 import { clearNode, createdTwice, restartRetiredVoter, retireNewStray, strayStep } from "./strayStep.ts"
 
@@ -55,7 +55,8 @@ const removeAbandonedLearner: Rule = ({ members, move }) => {
 
 /** A dead voter keeps its seat until its successor has a place. It must go before that joins: etcd admits no learner while a voter is down. */
 const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, reading, voters }) => {
-  const [voter] = dead
+  // One that is distrusted may still be running, and be needed for the majority that removes the other.
+  const voter = dead.find(({ name }) => facts.distrusted?.includes(name) !== true) ?? dead[0]
   const hasSuccessor = move?.replica !== undefined && hostOf(move.node).state === "up"
   if (voter === undefined || !(hasSuccessor || voters.length - dead.length >= facts.wanted)) return undefined
   const removal = change({ _tag: "Remove", member: voter.id }, `remove the dead voter ${voter.name}`)
@@ -63,14 +64,14 @@ const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, reading, voters }) =
   // It may still be running: it may lead, or be part of the majority that has confirmed the reading.
   const others = voters.filter((other) => other !== voter)
   const isAvoided = (name: string) => facts.mayNotLead?.some((one) => one.name === name) === true
-  const [heir, ...more] = others
-    .filter(isSound)
-    .toSorted((one, other) => Number(isAvoided(one.name)) - Number(isAvoided(other.name)))
-  if (heir === undefined || 2 * (more.length + 1) <= others.length)
+  const sound = others.filter(isSound)
+  if (2 * sound.length <= others.length)
     return withoutSoundMajority(voter, others) ?? waitFor("the other voters to catch up")
-  return reading.leader === voter.id
-    ? change({ _tag: "TransferLeadership", member: heir.id }, `hand leadership to ${heir.name}`)
-    : removal
+  if (reading.leader !== voter.id) return removal
+  const heir = successorAmong(sound.filter(({ name }) => !isAvoided(name))) ?? successorAmong(sound)
+  return heir === undefined
+    ? waitFor("a voter that may take over as leader")
+    : change({ _tag: "TransferLeadership", member: heir.id }, `hand leadership to ${heir.name}`)
 }
 
 /** The plan may be older than the reading, so the reading must show the need again. */

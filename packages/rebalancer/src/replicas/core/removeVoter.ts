@@ -15,11 +15,16 @@ export const removeVoter = (old: PlacedMember, group: AssessedGroup, heir?: Plac
     ({ name }) => !faults.some((fault) => fault.name === name)
   )
   if (able.length === 0 && faults.length > 0) return blocked(faults.map(({ why }) => why).join("; "))
-  const fit = able.filter((voter) => isSound(voter) && voter.node?.hasTurn !== true)
-  const successor = fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
+  const successor = successorAmong(able)
   if (successor === undefined) return waitFor("another voter to catch up")
   const removal = { old, replacement: { ...successor, wasListed: true }, isDead: !old.answers }
   return asReplicaStep(nextRemovalStep(removal, { ...group.reading, members: group.members }))
+}
+
+/** The first of these voters that may take over as leader. One on a drained node comes last, and one whose node is being restarted never. */
+export const successorAmong = (voters: ReadonlyArray<PlacedMember>): PlacedMember | undefined => {
+  const fit = voters.filter((voter) => isSound(voter) && voter.node?.hasTurn !== true)
+  return fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
 }
 
 /** Refuses a removal after which damaged voters would be needed for a majority. */

@@ -78,6 +78,19 @@ export const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<strin
   ...new Set(data.flatMap(({ computed = [] }) => computed))
 ]
 
+/** The columns and tables in which sound nodes may differ. That is so for the derived ones only once a computed column does. */
+export const varyingParts = (facts: RqliteFacts): ReadonlyArray<string> => {
+  const [{ data = [] }, computed] = [facts, computedColumns(facts)]
+  const areEqual = isComparable(facts, "values") && differingComputed(facts).length === 0
+  return areEqual ? computed : [...computed, ...data.flatMap(({ derived = [] }) => derived)]
+}
+
+/** The computed columns whose values differ. */
+export const differingComputed = (facts: RqliteFacts): ReadonlyArray<string> =>
+  computedColumns(facts).filter(
+    (column) => new Set(soundOf(facts).map(({ values }) => values?.get(column))).size > 1
+  )
+
 /** The nodes whose counts of rows or digests of columns differ, with the first table or column that does. It leaves out the `ignored` ones. */
 export const differingData = (
   facts: RqliteFacts,
@@ -85,11 +98,10 @@ export const differingData = (
   ignored: ReadonlyArray<string> = []
 ) => {
   const sound = isComparable(facts, part) ? soundOf(facts).toSorted((a, b) => (a.name < b.name ? -1 : 1)) : []
+  const skipped = new Set(ignored)
   const partOf = (name: string | undefined) =>
     new Map(
-      [...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(
-        ([key]) => !ignored.includes(key)
-      )
+      [...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(([key]) => !skipped.has(key))
     )
   const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
   return differingCopies(facts, digests).map(({ members, others }) => {

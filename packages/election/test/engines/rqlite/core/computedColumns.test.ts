@@ -1,6 +1,8 @@
 import { assert, it } from "vitest"
 
-import { isComputedByNode } from "../../../../src/engines/rqlite/core/computedColumns.ts"
+import { computedAmong } from "../../../../src/engines/rqlite/core/computedColumns.ts"
+
+const isComputedByNode = (column) => computedAmong([column]).computed.length > 0
 
 it.each([
   ["CURRENT_TIMESTAMP", true],
@@ -27,4 +29,21 @@ it("a trigger that inserts a whole row concerns every column of that table, and 
     "CREATE TRIGGER log AFTER UPDATE ON orders BEGIN INSERT INTO audit VALUES (NEW.id, datetime('now')); END"
   assert.isTrue(isComputedByNode(["audit", "at", "null", trigger]))
   assert.isFalse(isComputedByNode(["orders", "id", "null", trigger]))
+})
+
+it("a computed value spreads to indexes, to copies by a trigger, and to the order of a table without a rowid", () => {
+  const copy = "CREATE TRIGGER t AFTER INSERT ON users BEGIN INSERT INTO audit (who) VALUES (NEW.id); END"
+  const others = [
+    ["audit", "who", "null", copy, "null"],
+    ["audit", "note", "null", copy, "null"],
+    ["search_data", "block", "null", "null", "index"],
+    ["users", "name", "null", "null", "null"]
+  ]
+  const id = (kind) => ["users", "id", "random()", "null", kind]
+  assert.sameMembers(
+    [...computedAmong([id("null"), ...others]).derived],
+    ["audit.who", "search_data.block", "search_data"]
+  )
+  assert.include(computedAmong([id("sortKey"), ...others]).derived, "users.name")
+  assert.isUndefined(computedAmong(others).derived)
 })

@@ -4,9 +4,7 @@ import { execFile } from "node:child_process"
 import { Effect } from "effect"
 
 import type { BackupTools } from "../../../runtime/engines/EngineHosting.ts"
-
-/** bbolt panics at some broken pages. Pages that are merely missing from the freelist do no harm. */
-const brokenPages = /^panic: [^]*bbolt|integrity check failed(?![^]*unreachable unfreed)/m
+import { hasBrokenPages } from "./core/hasBrokenPages.ts"
 
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */
 export const checkPages = Effect.fnUntraced(function* (file: string, tools: BackupTools) {
@@ -17,10 +15,10 @@ export const checkPages = Effect.fnUntraced(function* (file: string, tools: Back
     execFile(
       tool,
       ["snapshot", "status", file],
-      { signal, env: {}, timeout: 1_800_000 },
+      { signal, env: {}, timeout: 1_800_000, maxBuffer: 2 ** 26 },
       (error, _, output) => {
         if (error === null) resume(Effect.undefined)
-        else if (brokenPages.test(output)) resume(Effect.succeed("its database has a corrupt page"))
+        else if (hasBrokenPages(output)) resume(Effect.succeed("its database has a corrupt page"))
         else
           resume(Effect.fail(`cannot check its pages: ${tool} has ended with ${error.signal ?? error.code}`))
       }

@@ -125,6 +125,14 @@ const restore = Effect.fnUntraced(function* (
   const isOld = /Version: 3\.4\./.test(yield* founding.run(program, ["--version"]))
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
+  // The checksum was computed over whatever the member's disk held. A check that cannot run stops no restore.
+  const damage = hasChecksum
+    ? yield* Effect.orElseSucceed(
+        checkPages(file, { restoreProgram: () => Effect.succeed(tool), engineVersion: undefined }),
+        () => undefined
+      )
+    : undefined
+  if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []
   if (data._tag === "survivor") {
     yield* data.copy(join(scratch, "survivor"))

@@ -3,6 +3,7 @@ import { once } from "node:events"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
 
+import { pageVerdict, type QuickCheck } from "@coterie/election/pageCheck"
 import { Effect } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
@@ -13,24 +14,23 @@ const { parentPort, workerData } = process.getBuiltinModule("node:worker_threads
 try {
   const { DatabaseSync } = process.getBuiltinModule("node:sqlite")
   const database = new DatabaseSync(new URL(workerData), { readOnly: true })
-  parentPort.postMessage(database.prepare("PRAGMA quick_check(1)").get().quick_check)
+  parentPort.postMessage({ row: database.prepare("PRAGMA quick_check(1)").get().quick_check })
 } catch (error) {
-  parentPort.postMessage(error.message)
+  parentPort.postMessage({ error: error.message })
 }`
-
-/** Other complaints prove nothing: an unused page does no harm, and our SQLite may lack an extension of the tenant, or the syntax of its schema. */
-const brokenPages =
-  /^(\*\*\* in database(?![^]*never used)|database disk image is malformed|file is not a database)/
 
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */
 export const checkPages = Effect.fnUntraced(function* (file: string) {
-  const verdict = yield* attempt("check its pages", async (signal) => {
+  const result = yield* attempt("check its pages", async (signal) => {
     // `immutable` keeps SQLite from creating a WAL beside the file.
     const workerData = `${pathToFileURL(file).href}?immutable=1`
     const thread = new Worker(script, { eval: true, execArgv: ["--no-warnings"], workerData })
-    return String(await once(thread, "message", { signal }).finally(() => void thread.terminate()))
+    const [message] = await once(thread, "message", { signal }).finally(() => void thread.terminate())
+    return message as QuickCheck
   })
-  if (verdict === "ok") return undefined
-  if (brokenPages.test(verdict)) return "its SQLite file fails PRAGMA quick_check"
-  return yield* Effect.fail(`cannot check its pages: ${verdict}`)
+  const verdict = pageVerdict(result)
+  if (verdict === "brokenPages") return "its SQLite file fails PRAGMA quick_check"
+  // Our SQLite may lack an extension of the tenant, or the syntax of its schema.
+  if (verdict === "content" || !("error" in result)) return undefined
+  return yield* Effect.fail(`cannot check its pages: ${result.error}`)
 })

@@ -5,8 +5,9 @@ import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
 import { goDurationMillis } from "@coterie/election/goDuration"
+import { pageVerdict, type QuickCheck } from "@coterie/election/pageCheck"
 import { replaceFile } from "@coterie/membership/replaceFile"
-import { Effect, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
@@ -20,7 +21,8 @@ import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
-import { backupProblem, checkWarnings, damageProblem, headerBytes } from "./core/backupProblem.ts"
+import { backupProblem, headerBytes } from "./core/backupProblem.ts"
+import { snapshotSince } from "./snapshotSince.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { lockoutProblem, usersProblem } from "./usersProblem.ts"
 import { rqliteVersions } from "./versions.ts"
@@ -33,6 +35,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     stream: ({ url }, disk) => streamBackup({ engine: login(), key }, url, disk?.hasRoomForCopy === true),
     findDamage: checkPages
   },
+  snapshotSince,
   // The file, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",
@@ -147,9 +150,42 @@ const boot = Effect.fnUntraced(function* (url: string, file: string, access: Acc
 const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
   const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
   if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")
-  const problem = damageProblem(checked.body)
-  return problem === undefined ? checkWarnings(checked) : yield* Effect.fail(problem)
+  const result = quickCheckIn(checked)
+  const [verdict, said] = [pageVerdict(result), "row" in result ? result.row : result.error]
+  if (verdict === "brokenPages")
+    return yield* Effect.fail(
+      "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"
+    )
+  if (verdict === "schema")
+    return yield* Effect.fail(
+      `rqlite cannot read the backup's schema (${said}); the backup is damaged, or needs a later rqlite`
+    )
+  if (verdict === "unchecked")
+    return [
+      `warning: rqlite could not check the backup (${said}), so it may be damaged; check the group's data`
+    ]
+  // A connection that only reads calls a sound full-text index damaged.
+  return verdict === "sound" || /fts\d/i.test(said) ? [] : [`warning: PRAGMA quick_check reports: ${said}`]
 })
+
+const decodeResults = Schema.decodeOption(
+  Schema.fromJsonString(
+    Schema.Struct({
+      results: Schema.NonEmptyArray(
+        Schema.Struct({
+          values: Schema.optionalKey(Schema.Array(Schema.Array(Schema.String))),
+          error: Schema.optionalKey(Schema.String)
+        })
+      )
+    })
+  )
+)
+
+const quickCheckIn = ({ body, status }: { readonly body: string; readonly status: number }): QuickCheck => {
+  const { error, values } = Option.getOrUndefined(decodeResults(body))?.results[0] ?? {}
+  const row = values?.[0]?.[0]
+  return row === undefined ? { error: error ?? `HTTP status ${status}` } : { row }
+}
 
 /** Releases differ in whether these are numbers or text. */
 const Count = Schema.Union([Schema.Int, Schema.FiniteFromString])

@@ -6,7 +6,6 @@ import { Effect } from "effect"
 
 import { ifMissing } from "../../../runtime/engines/attempt.ts"
 import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
-import { diskOf } from "../measure.ts"
 import { writeProbe } from "./writeProbe.ts"
 
 /** It holds a random id, which a copy keeps. Earlier releases would drop a new field of `host.json`. */
@@ -43,7 +42,6 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   return {
     read,
     hangs,
-    timesFull: yield* countFull(directory),
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,
     /** The result of the last `requireOpen`, which `tendDisk` calls every few seconds. */
@@ -53,20 +51,4 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
     setOpen: (found: Found): void => void (opened = found),
     setClosed: (why: ReplicaFailure): void => void (opened = why)
   }
-})
-
-/** File systems refuse writes a little before their last block is used. */
-const freeBytesMin = 2 ** 20
-
-/** rqlite skips a write that its disk refuses, often without a trace. So even a moment without space matters. */
-const countFull = Effect.fnUntraced(function* (directory: string) {
-  let times = 0
-  yield* diskOf(directory).pipe(
-    Effect.map(({ freeBytes, totalBytes }) => (times += Number(totalBytes > 0 && freeBytes < freeBytesMin))),
-    Effect.ignore,
-    Effect.delay("500 millis"),
-    Effect.forever,
-    Effect.forkScoped
-  )
-  return () => times
 })

@@ -114,7 +114,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
         restores.fromListed({ ...params, ...payload, by }, backup, request)
       ),
     delete: ({ params, payload, request }) =>
-      changing(request, strictly(), (by) => coordinator.delete({ ...params, ...payload, by })),
+      changing(request, strictly("purge"), (by) => coordinator.delete({ ...params, ...payload, by })),
     show: ({ params }) =>
       Effect.map(coordinator.show(params.group), (record) => ({ schema: "group/v1" as const, ...record })),
     list: () =>

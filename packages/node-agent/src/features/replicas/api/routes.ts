@@ -150,8 +150,10 @@ export const GroupListApi = HttpApiGroup.make("groupList")
     }).annotateMerge(describe("Replace a group's data with one of its listed backups.")),
     HttpApiEndpoint.post("delete", "/v1/groups/:group/delete", {
       ...change,
-      payload: Schema.Struct(changeFields)
-    }).annotateMerge(describe("Delete a group with all of its data.")),
+      payload: Schema.Struct({ ...changeFields, purge: Schema.optional(Schema.Boolean) })
+    }).annotateMerge(
+      describe("Delete a group with all of its data. With `purge`, the nodes keep nothing for `keepRemoved`.")
+    ),
     HttpApiEndpoint.get("list", "/v1/replicas/groups", {
       success: GroupListReport,
       error: LeaderUnavailable

@@ -3,24 +3,12 @@ import type { EngineReading } from "@coterie/election"
 import { Effect, Result } from "effect"
 
 import { DataDamaged, Refused } from "../../../runtime/replicaFailure.ts"
-import { isCorruptEverywhere, judgeData } from "../health/core/judgeData.ts"
-import { type InspectingNode, isOverruled } from "../health/Inspector.ts"
+import { isClean, isCorruptEverywhere, isOutvoted } from "../health/core/judgeData.ts"
+import type { InspectingNode } from "../health/Inspector.ts"
 import { markOf } from "../model/core/marks.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
-
-/** Its disk was full, so it may have dropped writes, and a voter without that doubt can take the group's backups. */
-const shouldDefer = Effect.fnUntraced(function* (
-  { host, marks }: InspectingNode,
-  { group, name, record }: ReportedReplica
-) {
-  const disk = yield* Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
-  // A disk that has just been full gets its mark only after two polls.
-  if ((disk?.timesFull ?? 0) > 0) yield* Effect.sleep("3 seconds")
-  const isDoubted = (voter: string) =>
-    (["diskFull", "damaged"] as const).some((kind) => markOf(marks.current(), { group, name: voter }, kind))
-  return isDoubted(name) && record?.identity?.voters.every(isDoubted) === false
-})
 
 /** Replicas copy each other's pages, and an inspection checks only small files. So another node must have a backup without the fault. */
 const isOwnFault = Effect.fnUntraced(function* (
@@ -33,12 +21,18 @@ const isOwnFault = Effect.fnUntraced(function* (
   return backups.some((one) => one.id === spec?.id && one.node !== node && one.isChecked === true)
 })
 
-/** Fails if the file must go. A check that cannot run never stops all backups of a group. */
+export const timesFullOf = ({ host }: LocalNode) =>
+  Effect.map(
+    Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined),
+    (disk) => disk?.timesFull
+  )
+
+/** Fails if the file must go. A check that cannot run never stops all backups of a group. `timesFull` is from before the backup. */
 export const approveBackup = Effect.fnUntraced(function* (
   node: InspectingNode,
   replica: ReportedReplica,
   { damage, unchecked }: { readonly damage?: string; readonly unchecked?: string },
-  { backupsOf }: NodeCalls
+  { backupsOf, timesFull }: Pick<NodeCalls, "backupsOf"> & { readonly timesFull: number | undefined }
 ) {
   const { engine, inspector, marks } = node
   const result = yield* Effect.result(inspector.inspect(replica.group))
@@ -48,15 +42,19 @@ export const approveBackup = Effect.fnUntraced(function* (
   const reason = damage ?? markOf(marks.current(), replica)?.reason
   if (reason !== undefined) return yield* new DataDamaged({ message: `the replica is damaged: ${reason}` })
   if (engine.session().inspect === undefined) return { unchecked }
-  const verdict = reading
-    ? judgeData(inspector.withHealth(reading), replica, marks.current())
-    : ({ _tag: "Unknown" } as const)
-  if (verdict._tag === "Unknown" && (yield* shouldDefer(node, replica)))
-    return yield* new Refused({
-      message: "the replica's disk was full, and no comparison has shown yet that it lost no write"
+  const voters = replica.record?.identity?.voters ?? []
+  if (isOutvoted(replica, voters, marks.current()))
+    return yield* new DataDamaged({
+      message: "the replica may be damaged: its data differs from that of the majority"
     })
-  if (Result.isFailure(result)) return { unchecked: `cannot inspect its group: ${result.failure.message}` }
-  if ("reason" in verdict && !isOverruled(marks.current(), replica, reading))
-    return yield* new DataDamaged({ message: `the replica may be damaged: ${verdict.reason}` })
-  return { unchecked, isVerified: unchecked === undefined && verdict._tag === "Clean" }
+  if (reading !== undefined && isClean(reading, replica.group, marks.current()))
+    return { unchecked, isVerified: unchecked === undefined }
+  // The file may lack a write that the replica skipped just before its host saw the full disk.
+  if (timesFull !== undefined && timesFull !== (yield* Effect.delay(timesFullOf(node), "1 second")))
+    return yield* new Refused({
+      message: "the replica's disk was full, and no comparison has shown that it lost no write"
+    })
+  return Result.isFailure(result)
+    ? { unchecked: `cannot inspect its group: ${result.failure.message}` }
+    : { unchecked, isVerified: false }
 })

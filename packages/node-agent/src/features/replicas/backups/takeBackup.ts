@@ -14,7 +14,7 @@ import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
-import { approveBackup } from "./approveBackup.ts"
+import { approveBackup, timesFullOf } from "./approveBackup.ts"
 
 export type BackupTaker = Effect.Success<ReturnType<typeof serveBackupTaker>>
 
@@ -45,8 +45,9 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
       return yield* new Refused({ message: "the replica does not respond, or may not serve" })
     const health = healthOf(replica, node.marks.current())
     if (!isUsable(health)) return yield* new Refused({ message: describeHealth("the replica", health) })
+    const before = { backupsOf: calls.backupsOf, timesFull: yield* timesFullOf(node) }
     yield* catchUp(node, replica.group)
-    const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft, calls)))
+    const file = yield* backups.take(replica, (draft) => run(approveBackup(node, replica, draft, before)))
     yield* Effect.logInfo("took a backup", { event: "replicas.backup", group: file.group, backup: file.name })
     return asListed(file, self, yield* Clock.currentTimeMillis)
   }, turn.withPermits(1))

@@ -96,7 +96,8 @@ const clearMarkCommand = Command.make("clear-mark", { group, node }, (wanted) =>
   asking(managing, ({ clearMark }) => clearMark(wanted))
 ).pipe(
   withHelp({
-    description: "Declare that a replica that is marked as damaged has the right data",
+    description:
+      "Declare that a replica has the right data, although it is marked as damaged or differs from the others",
     uses: changeFlags,
     examples: { "coterie group clear-mark acme n3": "Let the replica of acme on n3 serve again" }
   })
@@ -287,8 +288,17 @@ const backupsCommand = Command.make("backups", { group }, ({ group }) =>
   })
 )
 
-const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
-  asking(givingUp, ({ remove }) => remove(wanted))
+const deleteCommand = Command.make(
+  "delete",
+  {
+    group,
+    purge: onOff(
+      "purge",
+      "Free its disk space at once, instead of after replicas.host.keepRemoved. It also works for a group that is deleted already"
+    ),
+    ...consent
+  },
+  (wanted) => asking(givingUp, ({ remove }) => remove(wanted))
 ).pipe(
   withHelp({
     description: "Delete a group with all of its data",

@@ -1,3 +1,4 @@
+/** Compares the data of a local group's replicas, and stores the marks and findings of `core/judgeData.ts`. It needs no coordinator. */
 import type { EngineReading } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -7,16 +8,14 @@ import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { livingAgents } from "../../../runtime/peers/gather.ts"
 import { Failed } from "../../../runtime/replicaFailure.ts"
-import { markKey, markOf, type Marks } from "../model/core/marks.ts"
+import { markKey, type MarkKind, markOf, type Marks } from "../model/core/marks.ts"
 import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import { healthOf } from "../model/core/replicaHealth.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
-import { judgeData } from "./core/judgeData.ts"
+import { agreed, corruptIn, findingChanges } from "./core/judgeData.ts"
 import { withHealth } from "./core/withHealth.ts"
-
-/** Compares the data of a local group's replicas, and marks those that are proven damaged. It needs no coordinator. */
 
 export type Inspector = Effect.Success<ReturnType<typeof makeInspector>>
 
@@ -37,22 +36,21 @@ export const makeInspector = Effect.fnUntraced(function* (
       inspectWithin(engine.session, { readsData: true, groups: [group] }),
       ({ detail }) => new Failed({ message: detail })
     )
-  const provenIn = (reading: EngineReading, group: string) =>
-    reading.members.flatMap(({ name }) => {
-      const verdict = judgeData(reading, { group, name }, marks.current())
-      return verdict._tag === "Damaged" && !markOf(marks.current(), { group, name })
-        ? { group, name, reason: verdict.reason }
-        : []
-    })
-  const atNodesOf = Effect.fnUntraced(function* (
-    reading: EngineReading,
-    ask: (id: string) => Effect.Effect<unknown>
-  ) {
+  const suspectsIn = (reading: EngineReading, group: string) =>
+    corruptIn(reading).filter((name) => !markOf(marks.current(), { group, name }))
+  /** A failing statement reaches the followers after the leader, and the same goes for a fault that all copies share. */
+  const needsSecondLook = (reading: EngineReading, group: string) =>
+    suspectsIn(reading, group).length > 0 ||
+    (reading.findings.some(({ evidence }) => evidence?.kind === "failedWrites") &&
+      findingChanges(reading, group, marks.current()).some(
+        ({ isSet, ...one }) => isSet && !isOverruled(marks.current(), one, reading, one.kind)
+      ))
+  const fetchReports = Effect.fnUntraced(function* (reading: EngineReading) {
     const living = new Set(livingAgents(yield* members))
     const ids = reading.members.flatMap(({ name }) => nodeOfReplica(name, living) ?? [])
     yield* Effect.forEach(
       ids.filter((id) => living.has(id)),
-      ask,
+      (id) => reports.reportOf(id, () => ({ maxAgeMillis: 5000 })),
       { concurrency: "unbounded" }
     )
   })
@@ -62,22 +60,16 @@ export const makeInspector = Effect.fnUntraced(function* (
     inspect: Effect.fnUntraced(function* (group: string) {
       const first = yield* read(group)
       if (!observed().some((one) => one.group === group && one.spec !== undefined)) return first
-      yield* atNodesOf(first, (id) => reports.reportOf(id, () => ({ maxAgeMillis: 5000 })))
-      const suspects = provenIn(first, group)
-      if (suspects.length === 0) return first
-      // The witnesses' disks may have been full too, and their agents need a moment to notice.
-      yield* Effect.delay(atNodesOf(first, marks.learnFrom), "3 seconds")
-      // Under steady writes, most comparisons find no pause.
-      const second = yield* Effect.repeat(read(group), {
-        while: (reading) =>
-          suspects.every((one) => judgeData(reading, one, marks.current())._tag === "Unknown"),
-        times: 5
-      })
-      for (const one of provenIn(second, group)) if (suspects.some(isSame(one))) yield* mark(one, second)
-      return second
+      yield* fetchReports(first)
+      const last = needsSecondLook(first, group) ? yield* Effect.delay(read(group), "3 seconds") : first
+      for (const name of suspectsIn(last, group))
+        if (corruptIn(first).includes(name))
+          yield* mark({ group, name, reason: "its database file is corrupt" }, last)
+      yield* storeFindings(node, last, group)
+      return last
     }),
     withHealth: (reading: EngineReading) =>
-      withHealth(reading, (replica) =>
+      withHealth(reading, marks.current(), (replica) =>
         healthOf(
           reports.replicasOf(replica.group).find(isSame(replica)) ?? { ...replica, isRunning: true },
           marks.current()
@@ -86,10 +78,37 @@ export const makeInspector = Effect.fnUntraced(function* (
   }
 })
 
-/** An operator who clears a mark overrules what the replica's present process has shown. */
-export const isOverruled = (marks: Marks, replica: Named, reading: EngineReading | undefined): boolean => {
-  const known = marks.get(markKey(replica, "damaged"))
-  return known?.isSet === false && known.runId === runIdOf(replica, reading)
+const storeFindings = Effect.fnUntraced(function* (
+  { marks }: LocalNode,
+  reading: EngineReading,
+  group: string
+) {
+  const changes = findingChanges(reading, group, marks.current()).filter(
+    (one) => !one.isSet || !isOverruled(marks.current(), one, reading, one.kind)
+  )
+  for (const change of changes) {
+    const { isSet, kind, name: replica, reason } = change
+    yield* marks.change(change)
+    if (kind === "differs" && isSet)
+      yield* Effect.logWarning("a replica differs", { event: "replicas.differs", group, replica, reason })
+  }
+  if (changes.length > 0) yield* marks.share
+})
+
+/** An operator who clears a mark or a finding overrules what the replica's present process has shown. */
+const isOverruled = (
+  marks: Marks,
+  replica: Named,
+  reading: EngineReading | undefined,
+  kind: MarkKind
+): boolean => {
+  const known = marks.get(markKey(replica, kind))
+  return (
+    known?.isSet === false &&
+    known.reason !== agreed &&
+    reading !== undefined &&
+    known.runId === runIdOf(replica, reading)
+  )
 }
 
 export const runIdOf = ({ name }: Named, reading: EngineReading | undefined) =>
@@ -102,7 +121,7 @@ const makeMarker = Effect.fnUntraced(function* ({ marks }: LocalNode) {
     reading: EngineReading | undefined
   ) {
     const { group, name, reason } = replica
-    if (markOf(marks.current(), replica) || isOverruled(marks.current(), replica, reading)) return
+    if (markOf(marks.current(), replica) || isOverruled(marks.current(), replica, reading, "damaged")) return
     yield* marks.change({
       group,
       name,

@@ -1,14 +1,14 @@
-/** Inspects a local group when there is a reason: the disk has been full, or another reading has shown a fault in its data. */
+/** Marks the replicas that the host reports as damaged, and inspects a local group whenever its data is in doubt. */
 import type { EngineReading } from "@coterie/election"
 import { Effect, FiberMap, Semaphore } from "effect"
 
-import { markOf } from "../model/core/marks.ts"
-import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { markKey, markOf } from "../model/core/marks.ts"
+import type { Named } from "../model/core/membershipRecord.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { judgeData } from "./core/judgeData.ts"
+import { isComplete } from "./core/judgeData.ts"
 import type { InspectingNode } from "./Inspector.ts"
 
-/** A comparison needs a pause between two writes, so it is repeated, at growing intervals. These attempts take about an hour. */
+/** A comparison needs all voters and a pause between two writes, so it is repeated, at growing intervals. These attempts take about an hour. */
 const [attemptsMax, pauseMillisMax] = [28, 300_000]
 
 /** Runs until the scope closes. Returns the function that must see the agent's other readings. */
@@ -16,58 +16,53 @@ export const watchDamage = Effect.fnUntraced(function* (
   node: InspectingNode,
   { observed, symptoms }: NodeCalls
 ) {
-  const { host, marks, settings } = node
+  const { host, inspector, marks, settings } = node
   if (!host.canFound || node.engine.session().inspect === undefined) return () => Effect.void
   const [cases, turn] = [yield* FiberMap.make<string>(), yield* Semaphore.make(2)]
   const own = () => observed().filter(({ spec }) => spec !== undefined)
-  const investigate = Effect.fnUntraced(function* (replica: Named) {
-    for (let attempt = 0; own().some(isSame(replica)) && !markOf(marks.current(), replica); attempt++) {
+  const hasFinding = (one: Named) =>
+    !markOf(marks.current(), one) &&
+    (["differs", "diskFull"] as const).some((kind) => markOf(marks.current(), one, kind))
+  /** Goes on until one inspection is complete, and for as long as a local replica has a finding that a comparison could end. */
+  const compare = Effect.fnUntraced(function* (group: string) {
+    const replicas = () => own().filter((one) => one.group === group)
+    for (let attempt = 0; replicas().length > 0; attempt++) {
       yield* Effect.sleep(Math.min(pauseMillisMax, 1000 * 1.4 ** attempt))
-      if (!(yield* turn.withPermit(isAcquitted(node, replica, attempt >= attemptsMax)))) continue
-      if (markOf(marks.current(), replica, "diskFull")) yield* setFull(replica, false)
-      return
+      const reading = yield* Effect.orElseSucceed(turn.withPermit(inspector.inspect(group)), () => undefined)
+      const isDone =
+        attempt >= attemptsMax || (reading !== undefined && isComplete(reading, group, marks.current()))
+      if (isDone && !replicas().some(hasFinding)) return
     }
   })
-  const setFull = ({ group, name }: Named, isSet: boolean) =>
-    marks.change({ group, name, kind: "diskFull", isSet })
-  const open = (replica: Named, onlyIfMissing: boolean) =>
-    FiberMap.run(cases, keyOf(replica), investigate(replica), { onlyIfMissing })
-  let [timesFull, wasFull] = [0, false]
+  const open = (replicas: ReadonlyArray<Named>, onlyIfMissing = true) =>
+    Effect.forEach(replicas, ({ group }) => FiberMap.run(cases, group, compare(group), { onlyIfMissing }), {
+      discard: true
+    })
+  let timesFull = 0
   const followDisk = Effect.gen(function* () {
-    const isFull = timesFull !== symptoms.disk().timesFull
-    timesFull = symptoms.disk().timesFull
-    if (isFull || marks.current().size > 0)
-      for (const one of own()) {
-        if (isFull && !markOf(marks.current(), one, "diskFull")) yield* setFull(one, true)
-        if (markOf(marks.current(), one, "diskFull")) yield* open(one, isFull === wasFull)
-      }
-    if (isFull && !wasFull) yield* marks.share
-    wasFull = isFull
+    const { damaged = [], timesFull: now } = symptoms.disk()
+    // The host keeps reporting its evidence after an operator has cleared the mark.
+    for (const one of damaged)
+      if (marks.current().get(markKey(one, "damaged"))?.reason !== one.reason)
+        yield* inspector.mark(one, undefined)
+    if (now !== timesFull) yield* open(own(), false)
+    timesFull = now
+  })
+  const followMarks = Effect.gen(function* () {
+    if (marks.current().size > 0) yield* Effect.andThen(marks.share, open(own().filter(hasFinding)))
   })
   if (host.diskFaults !== undefined)
     yield* Effect.forkScoped(Effect.forever(Effect.delay(followDisk, "1 second")))
   yield* Effect.forkScoped(
-    Effect.forever(Effect.suspend(() => Effect.delay(marks.share, settings().interval)))
+    Effect.forever(Effect.suspend(() => Effect.delay(followMarks, settings().interval)))
   )
-  return Effect.fnUntraced(function* ({ findings, groups }: EngineReading) {
+  return ({ findings, groups }: EngineReading) => {
     const accused = new Set(
       findings.flatMap(({ evidence, members }) => (evidence === undefined ? [] : members))
     )
     const concerned = groups.filter(({ copies }) => copies.some(({ member }) => accused.has(member)))
-    for (const { name } of concerned) for (const one of own()) if (one.group === name) yield* open(one, true)
-  })
+    return concerned.length === 0
+      ? Effect.void
+      : open(own().filter(({ group }) => concerned.some(({ name }) => name === group)))
+  }
 })
-
-/** Whether the case is closed. A disk that is still full may yet lose the next write. */
-const isAcquitted = Effect.fnUntraced(
-  function* ({ host, inspector, marks }: InspectingNode, replica: Named, isLastAttempt: boolean) {
-    const timesFull = Effect.map(host.diskFaults ?? Effect.undefined, (faults) => faults?.timesFull)
-    const before = yield* timesFull
-    const reading = inspector.withHealth(yield* inspector.inspect(replica.group))
-    const isClean = isLastAttempt
-      ? reading.findings.every(({ evidence }) => evidence === undefined)
-      : judgeData(reading, replica, marks.current())._tag === "Clean"
-    return isClean && before === (yield* Effect.delay(timesFull, "1 second"))
-  },
-  Effect.orElseSucceed(() => false)
-)

@@ -1,4 +1,4 @@
-/** A mark says what has happened to a replica's data. Every agent stores all marks, in a file that earlier releases leave alone. */
+/** A mark or a lasting finding about a replica's data. Every agent stores all of them, in a file that earlier releases leave alone. */
 import { Schema } from "effect"
 
 import { named, Text } from "./records.ts"
@@ -6,7 +6,7 @@ import { named, Text } from "./records.ts"
 /** A later version may only add kinds and optional fields. */
 export const Mark = Schema.Struct({
   ...named,
-  /** `damaged` is proven. `diskFull` is a suspicion, until the replica has been compared with the others. */
+  /** A `MarkKind`, or one of a later release. */
   kind: Schema.String,
   /** A cleared mark stays on record, so that an agent that has missed the change cannot bring it back. */
   isSet: Schema.Boolean,

@@ -65,11 +65,13 @@ const DeleteRequest = Schema.Struct({
   dryRun: Flag,
   by: Schema.String
 })
-export type DeleteRequest = typeof DeleteRequest.Type
+
+const PurgingRequest = Schema.Struct({ ...DeleteRequest.fields, purge: Flag })
+export type DeleteRequest = typeof PurgingRequest.Type
 
 export const deleteCall = PeerCall.make({
   name: "replicas.delete",
-  request: DeleteRequest,
+  request: PurgingRequest,
   reply: GroupChange,
   ...limits
 })

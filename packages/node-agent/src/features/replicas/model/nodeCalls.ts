@@ -63,6 +63,7 @@ const NodeReport = Schema.Struct({
       isOutdated: Flag,
       /** Absent if its node does not look for hangs. */
       isHung: Flag,
+      awaitsRoom: Flag,
       /** These three are for `replicaHealth`. */
       hang: Schema.optional(Schema.Literals(["disk", "process"])),
       isIsolated: Flag,
@@ -186,6 +187,15 @@ export const hostCall = PeerCall.make({
 export const restartHungCall = PeerCall.make({
   name: "replicas.restart-hung",
   request: Schema.Struct({ token: Schema.Finite, group: Schema.String, name: Schema.String }),
+  error: Schema.String,
+  timeout: "20 seconds",
+  isSlow: true
+})
+
+/** Has a node delete the data that its host keeps of a deleted group. */
+export const purgeCall = PeerCall.make({
+  name: "replicas.purge",
+  request: Schema.Struct({ token: Schema.Finite, group: Schema.String }),
   error: Schema.String,
   timeout: "20 seconds",
   isSlow: true

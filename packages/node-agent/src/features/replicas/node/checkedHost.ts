@@ -40,6 +40,7 @@ const Listed = Schema.Array(
     process: lenient(
       Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
     ),
+    awaitsRoom: lenient(Schema.Boolean),
     defragment: lenient(Schema.Boolean),
     exits: lenient(Exits),
     requireLeader: lenient(Schema.Boolean),
@@ -67,7 +68,14 @@ const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.N
 
 const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
 
-const DiskFaults = Schema.Struct({ isHung: Schema.Boolean, timesFull: Schema.Finite })
+const DiskFaults = Schema.Struct({
+  isHung: Schema.Boolean,
+  timesFull: Schema.Finite,
+  damaged: lenient(
+    Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String, reason: Schema.String }))
+  )
+})
+export type DiskFaults = typeof DiskFaults.Type
 
 const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
 
@@ -209,6 +217,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       ),
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
+    purge: (group: string) => Effect.asVoid(call("purge", async () => host.purge?.(group), timeoutsLocked)),
     allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>
       host.founder?.allowStarts?.(mayStart),
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),

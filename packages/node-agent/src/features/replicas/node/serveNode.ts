@@ -18,6 +18,7 @@ import {
   hostCall,
   type HostCommand,
   lastEntryCall,
+  purgeCall,
   reportCall,
   type ReportReply,
   type ReportRequest,
@@ -94,6 +95,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     report: yield* delegate(reportCall, report),
     restartHung: yield* delegateWork(restartHungCall, (request) =>
       mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
+    ),
+    purge: yield* delegateWork(purgeCall, ({ group, token }) =>
+      mayAct.pipe(Effect.andThen(node.store.admit(token)), Effect.andThen(node.host.purge(group)))
     ),
     lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
     host: yield* delegateWork(

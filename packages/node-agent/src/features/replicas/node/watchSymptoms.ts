@@ -5,7 +5,7 @@ import { Effect, FiberMap, Schedule } from "effect"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import { isolationMillis, type Observation } from "../model/core/replicaHealth.ts"
-import type { CheckedHost, Listed } from "./checkedHost.ts"
+import type { CheckedHost, DiskFaults, Listed } from "./checkedHost.ts"
 
 /** A replica that is not known to have a leader. Times are in ms of the monotonic clock. */
 interface Leaderless {
@@ -78,7 +78,7 @@ const askForLeader = (engine: OpenEngine, { group }: Named) =>
   )
 
 const followDisk = Effect.fnUntraced(function* ({ diskFaults }: CheckedHost) {
-  let faults = { isHung: false, timesFull: 0 }
+  let faults: DiskFaults = { isHung: false, timesFull: 0 }
   if (diskFaults !== undefined)
     yield* diskFaults.pipe(
       Effect.map((now) => (faults = now)),

@@ -15,26 +15,55 @@ import { awaitedBy, holdersOf } from "../state/core/tombstones.ts"
 import { checkId, registryFor } from "./preconditions.ts"
 
 export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, round: ActiveRound) {
-  const { by, dryRun = false, group } = request
+  const { by, dryRun = false, group, purge = false } = request
   const { tools } = round
   const registry = yield* registryFor(group, round)
   let preview: GroupChange | undefined
   const remove = Effect.fnUntraced(function* (entry: RegistryEntry) {
     const { id, tombstone } = tombstoneOf(entry, yield* snapshotOf(group, tools))
     if (id === undefined)
-      return entry.deletions === undefined && request.id === undefined ? yield* noSuchGroup(group) : entry
+      return entry.deletions === undefined && request.id === undefined && !purge
+        ? yield* noSuchGroup(group)
+        : entry
     yield* checkId(request, [id])
-    const sentence = `this stops all replicas of group ${group}, and gives up all of its data`
+    const sentence = `this stops all replicas of group ${group}, and ${purge ? "deletes all of its data at once" : "gives up all of its data"}`
     preview = { group, id, isDone: false, sentences: [sentence] }
     return dryRun ? entry : withTombstone(entry, tombstone)
   })
   yield* registry.change(group, remove)
   if (dryRun && preview !== undefined) return preview
+  if (dryRun && purge)
+    return {
+      group,
+      isDone: false,
+      sentences: [`this deletes all that the nodes still keep of the former group ${group}`]
+    }
   if (preview !== undefined) yield* announce(`${group}: ${by} deleted it`)
   const awaited = yield* spreadDeletion(group, tools)
   const rest = `${plural(awaited.length, "node")} may still have a replica, which is removed later: ${listed(awaited)}`
   const sentences = [`group ${group} is deleted`, ...(awaited.length === 0 ? [] : [rest])]
+  if (purge) sentences.push(yield* purgeEverywhere(group, awaited, tools))
   return { group, id: preview?.id, isDone: true, sentences } satisfies GroupChange
+})
+
+/** A node that has yet to remove its replica has nothing to purge. */
+const purgeEverywhere = Effect.fnUntraced(function* (
+  group: string,
+  awaited: ReadonlyArray<string>,
+  tools: GroupTools
+) {
+  const nodes = [...(yield* tools.cluster).nodes.values()].filter(({ isListed }) => isListed)
+  const left = yield* Effect.filter(
+    nodes,
+    (node) =>
+      responds(node) && !awaited.includes(node.id)
+        ? Effect.isFailure(tools.nodes.purge(node.id, { group, token: tools.token ?? 0 }))
+        : Effect.succeed(true),
+    { concurrency: "unbounded" }
+  )
+  return left.length === 0
+    ? "its space is free; its backups stay until they expire"
+    : `its data may still be on ${listed(left.map(({ id }) => id))}; repeat the command once an agent of this release responds there`
 })
 
 /** A leftover of a group that the registry does not know can be deleted too. */

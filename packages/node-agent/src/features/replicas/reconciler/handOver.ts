@@ -1,8 +1,11 @@
 /** Takes the leadership away from a local replica. */
 import type { MembersView } from "@coterie/election"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { Turns } from "../../drain/Turns.ts"
 import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { markOf } from "../model/core/marks.ts"
@@ -35,6 +38,18 @@ export const handOver = Effect.fnUntraced(function* (
   yield* sendChange(view, { group, change, fence, cause: { kind: "replicas", reason } }, node.observer)
 })
 
+/** As in a move, a node that is being restarted gets no leadership, and a drained one comes last. Without an agents' leader, the last known turns count. */
+const inOrder = Effect.fnUntraced(function* (names: ReadonlyArray<string>) {
+  const turns = yield* Turns
+  const inTurn = new Set((yield* turns.confirmed) ?? (yield* turns.nodes))
+  const drained = new Set((yield* (yield* Overrides).current).drained)
+  const isIn = (nodes: ReadonlySet<string>, name: string) =>
+    nodes.has(name) || nodes.has(nodeOfReplica(name, nodes) ?? "")
+  return names
+    .filter((name) => !isIn(inTurn, name))
+    .toSorted((one, other) => Number(isIn(drained, one)) - Number(isIn(drained, other)))
+})
+
 /** A damaged leader serves wrong reads through every other voter, so this waits neither for a coordinator nor for the end of a pause. */
 export const deposeDamaged = Effect.fnUntraced(function* (node: InspectingNode, { observed }: NodeCalls) {
   const { engine, host, marks, settings } = node
@@ -42,12 +57,11 @@ export const deposeDamaged = Effect.fnUntraced(function* (node: InspectingNode, 
     function* ({ group, name }: Named) {
       if ((yield* engine.session().groups?.status(group) ?? Effect.undefined)?.leader !== name) return
       const view = yield* (yield* engine.members)?.read(group) ?? Effect.undefined
-      const successors =
-        view?.reading.members
-          .filter(
-            (one) => one.isVoter && one.isCaughtUp && !markOf(marks.current(), { group, name: one.name })
-          )
-          .map((one) => one.name) ?? []
+      const successors = yield* inOrder(
+        view?.reading.members.flatMap((one) =>
+          one.isVoter && one.isCaughtUp && !markOf(marks.current(), { group, name: one.name }) ? one.name : []
+        ) ?? []
+      )
       if (view !== undefined && successors.length > 0)
         yield* handOver(view, { successors, fence: Effect.void, reason: "the old leader is damaged" }, node)
     },
@@ -55,7 +69,8 @@ export const deposeDamaged = Effect.fnUntraced(function* (node: InspectingNode, 
     Effect.catch(() => Effect.sleep(settings().interval))
   )
   const poll = Effect.suspend(() => {
-    const own = settings().mode === "act" && marks.current().size > 0 ? observed() : []
+    const hasMarks = [...marks.current().values()].some(({ isSet, kind }) => isSet && kind === "damaged")
+    const own = settings().mode === "act" && hasMarks ? observed() : []
     const damaged = own.filter((one) => one.isRunning && healthOf(one, marks.current()).state === "damaged")
     return Effect.forEach(damaged, depose, { concurrency: 4 })
   })

@@ -83,10 +83,10 @@ const chooseStep = Effect.fnUntraced(function* (
     _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : new Failed({ message })
   )
   const first = yield* read
-  const proposed = nextReplicaStep(facts, first.reading)
+  const proposed = afterDiscard(nextReplicaStep(facts, first.reading), facts, first, node)
   const step = guarded(proposed, {
     isOpening: yield* restartsOpening(proposed, facts, first),
-    damagedLeader: damagedLeaderOf(first, node)
+    unsoundLeader: unsoundLeaderOf(proposed, facts, first, node)
   })
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
   const faults = isNeeded ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
@@ -94,19 +94,60 @@ const chooseStep = Effect.fnUntraced(function* (
   if (typeof faults !== "object")
     return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
   const view = yield* read
-  const next = nextReplicaStep({ ...facts, ...faults }, view.reading)
+  const next = afterDiscard(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view, node)
   const inspection = { ...faults, facts, cause: step, before: first.reading, after: view.reading }
   const isOpening = yield* restartsOpening(next, facts, view)
   return {
     view,
-    step: guarded(next, { isOpening, inspection, damagedLeader: damagedLeaderOf(view, node) }),
+    step: guarded(next, { isOpening, inspection, unsoundLeader: unsoundLeaderOf(next, facts, view, node) }),
     damaged: faults.damaged
   }
 })
 
-const damagedLeaderOf = ({ reading: { group, leader, members } }: MembersView, { marks }: InspectingNode) =>
-  members.find(({ id, name }) => id === leader && markOf(marks.current(), { group, name }) !== undefined)
-    ?.name
+const unsoundLeaderOf = (
+  step: ReplicaStep,
+  { distrusted = [] }: Facts,
+  { reading: { group, leader, members } }: MembersView,
+  { marks }: InspectingNode
+) => {
+  const name = members.find(({ id }) => id === leader)?.name
+  // A discarded leader hands over once its successor has a place, and before that is started.
+  if (
+    name === undefined ||
+    (distrusted.includes(name) && step._tag === "Host" && step.order._tag === "Prepare")
+  )
+    return undefined
+  if (markOf(marks.current(), { group, name })) return `${name} is damaged`
+  return (
+    markOf(marks.current(), { group, name }, "differs") &&
+    `${name} differs from other voters; if its data is right, run coterie group clear-mark ${group} ${name}`
+  )
+}
+
+/** A discarded voter counts again while its group needs it for a majority; see `leavingOf`. Even then, no new replica may be copied from it. */
+const afterDiscard = (
+  step: ReplicaStep,
+  facts: Facts,
+  { reading }: MembersView,
+  { store }: InspectingNode
+): ReplicaStep => {
+  const discarded = (store.records().records ?? []).flatMap(({ group, identity }) =>
+    group === reading.group ? (identity?.discarded ?? []) : []
+  )
+  const leader = reading.members.find(({ id }) => id === reading.leader)?.name ?? ""
+  if (step._tag !== "Host" || !discarded.includes(leader) || facts.distrusted?.includes(leader) === true)
+    return step
+  const heir = reading.members.find(
+    ({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && !discarded.includes(name)
+  )
+  return heir === undefined
+    ? { _tag: "Wait", summary: `waiting for a voter that can take over from the discarded ${leader}` }
+    : {
+        _tag: "Change",
+        change: { _tag: "TransferLeadership", member: heir.id },
+        summary: `hand leadership to ${heir.name}`
+      }
+}
 
 export type StepAt = Effect.Success<ReturnType<typeof serveSteps>>
 

@@ -31,15 +31,9 @@ it.effect("a mark closes the port, outlasts its evidence and its node's copy, an
     yield* soon(() => backups.n3.files.length > 0)
     backups.n3.draft = { unchecked: "no time" }
     yield* says("status", /a backup on n3 is unchecked/)
-    const evidence = { kind: "differs", witnesses: [on("n1").name, on("n2").name] }
-    state.findings.acme = {
-      code: "memory.differs",
-      level: "problem",
-      summary: "",
-      members: [on("n3").name],
-      evidence
-    }
-    state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
+    const damaged = [{ group: "acme", name: on("n3").name, reason: "its disk was full" }]
+    const faults = { n3: { diskFaults: async () => ({ isHung: false, timesFull: 0, damaged }) } }
+    state.faults = faults
     const files = backups.n3.files.map(({ name }) => name)
     yield* soon(() => open() === "n1 n2")
 
@@ -58,52 +52,106 @@ it.effect("a mark closes the port, outlasts its evidence and its node's copy, an
     assert.match(yield* run("group recover acme"), /n3\S+ is damaged/)
     assert.match(yield* run("status"), /n3\S+ is damaged/)
 
+    // The host keeps reporting what it has seen.
+    state.faults = faults
     assert.include(yield* run("group clear-mark acme n2"), "no member of group acme on n2 is marked")
     assert.match(yield* run("group clear-mark acme n3"), /^0/)
     yield* soon(() => open() === "n1 n2 n3" && backups.n3.files.length > files.length)
+    yield* Effect.sleep("5 seconds")
+    assert.strictEqual(open(), "n1 n2 n3")
   }).pipe(quickly)
 )
 
-it.effect("a replica in doubt after a full disk takes no backup, unless all are in doubt", () =>
+const differing = (members, witnesses) => ({
+  code: "memory.differs",
+  level: "problem",
+  impairs: "copy",
+  summary: "its rows differ",
+  members: members.map(({ name }) => name),
+  evidence: { kind: "differs", witnesses: witnesses.map(({ name }) => name) }
+})
+
+it.effect("a difference is a finding until all voters agree, and never starts a rebuild", () =>
   Effect.gen(function* () {
-    const { backups, on, says, state } = yield* platform
-    const evidence = { kind: "failedWrites", witnesses: [] }
-    state.findings.acme = {
-      code: "memory.unclear",
-      level: "note",
-      summary: "",
-      members: [on("n3").name],
-      evidence
-    }
+    const { backups, on, open, run, says, state, steps } = yield* platform
+    state.log.length = 0
     state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
-    yield* says("status", /n3.*no comparison has shown/)
+    state.findings.acme = differing([on("n3")], [on("n1"), on("n2")])
+    yield* says("status", /its rows differ.*replicas\.differs/)
     const { length } = backups.n3.files
-    state.faults.n1 = state.faults.n2 = state.faults.n3
-    yield* soon(() => backups.n3.files.length > length)
+    yield* says("status", /n3 takes no backups of acme/)
+    assert.lengthOf(backups.n3.files, length)
+    assert.strictEqual(open(), "n1 n2 n3")
+
+    Object.assign(state, { findings: {}, unchecked: [{ what: "the rows", needs: "a pause" }] })
+    yield* Effect.sleep("15 seconds")
+    assert.include(yield* run("status"), "replicas.differs")
+    state.unchecked = []
+    yield* until(run("status"), (text) => !text.includes("replicas.differs"))
+    assert.isEmpty(steps())
   }).pipe(quickly)
 )
 
-it.effect("a backup that ends just after a disk was full waits for the mark", () =>
+it.effect("a leader that differs from the other survivor is copied only once an operator has chosen it", () =>
+  Effect.gen(function* () {
+    const { on, request, run, says, start, state, steps, stop } = yield* platform
+    const [leader, other, dead] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
+      ({ node }) => node
+    )
+    state.down.add(dead)
+    yield* stop(dead)
+    state.findings.acme = differing([on(other)], [on(leader)])
+    state.log.length = 0
+    yield* start("n4")
+    yield* says("why replicas acme", /because the leader \S+ differs from other voters/)
+    assert.notInclude(steps().join(), "Promote")
+    assert.match(yield* run(`group clear-mark acme ${leader}`), /^0/)
+    yield* soon(() => steps().join().includes("Promote n4"))
+  }).pipe(quickly)
+)
+
+it.effect("a backup that ends just after a disk was full appears only after a clean comparison", () =>
   Effect.gen(function* () {
     const { backups, on, says, state } = yield* platform
-    const evidence = { kind: "failedWrites", witnesses: [] }
-    let filesBefore
+    let [filesBefore, timesFull] = [undefined, 0]
+    state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull }) }
     // The store reads its draft as it asks for the approval.
     const fillDisk = () => {
       filesBefore ??= backups.n3.files.length
-      state.findings.acme = {
-        code: "memory.unclear",
-        level: "note",
-        summary: "",
-        members: [on("n3").name],
-        evidence
-      }
-      state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 1 }) }
+      state.findings.acme = differing([on("n2")], [on("n1"), on("n3")])
+      timesFull += 1
       return {}
     }
     Object.defineProperty(backups.n3, "draft", { get: fillDisk })
     yield* says("status", /n3.*no comparison has shown/)
     assert.lengthOf(backups.n3.files, filesBefore)
+  }).pipe(quickly)
+)
+
+it.effect("a damaged voter keeps its seat while no node has room, so a dead one can still be replaced", () =>
+  Effect.gen(function* () {
+    const { layout, on, says, start, state, stop } = yield* platform
+    const damaged = [{ group: "acme", name: on("n2").name, reason: "its disk was full" }]
+    state.faults.n2 = { disk: async () => ({ totalBytes: 100e6, freeBytes: 7e6 }) }
+    yield* says("replicas", /93%/)
+    state.faults.n2.diskFaults = async () => ({ isHung: false, timesFull: 0, damaged })
+    yield* says("status", /no node can take its successor/)
+    state.down.add("n3")
+    yield* Effect.andThen(stop("n3"), start("n4"))
+    yield* soon(() => layout().acme.startsWith("n1 n2 n4"))
+  }).pipe(quickly)
+)
+
+it.effect("a discarded voter that still runs helps to replace a dead one", () =>
+  Effect.gen(function* () {
+    const { layout, run, start, state, stop } = yield* platform
+    state.faults.n2 = { disk: async () => ({ totalBytes: 100e6, freeBytes: 7e6 }) }
+    yield* run("pause")
+    assert.match(yield* run("group discard acme n2 --yes"), /^0/)
+    state.down.add("n3")
+    yield* Effect.andThen(stop("n3"), start("n4", "n5"))
+    yield* until(run("resume"), (text) => text.startsWith("0"))
+    yield* until(run("why replicas acme"), () => layout().acme.startsWith("n1 n4 n5"))
   }).pipe(quickly)
 )
 

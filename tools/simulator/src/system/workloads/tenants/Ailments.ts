@@ -17,8 +17,8 @@ import type { Ports } from "./Ports.ts"
 
 const kinds = [
   "corruptFile",
-  "droppedWrites",
-  "droppedCommits",
+  "snapshotOnFullDisk",
+  "twoSigns",
   "cut",
   "cut",
   "allDisksFull",
@@ -28,11 +28,11 @@ const kinds = [
 type Kind = (typeof kinds)[number]
 type Sign = NonNullable<Finding["evidence"]>["kind"]
 
-/** What the engine shows of the victim. Its counters miss a failed commit. */
+/** What the engine shows of the victim. Only a corrupt file and the host's word about a snapshot are physical evidence. */
 const signsOf: Record<Kind, ReadonlyArray<Sign>> = {
   corruptFile: ["corrupt"],
-  droppedWrites: ["failedWrites"],
-  droppedCommits: ["differs"],
+  snapshotOnFullDisk: [],
+  twoSigns: ["failedWrites", "differs"],
   cut: [],
   allDisksFull: ["failedWrites", "differs"],
   bareDifference: ["differs"]
@@ -53,6 +53,7 @@ export class Ailments {
   readonly #wereFull = new Set<Host>()
   #victim: Replica | undefined
   #signs: ReadonlyArray<Sign> = []
+  #hasBadSnapshot = false
 
   constructor(world: World, platform: Platform, ports: Ports) {
     this.#world = world
@@ -74,9 +75,10 @@ export class Ailments {
       await this.#decide({ _tag: "pause", untilMillis: victim.host.wallMillis() + 86_400_000 })
     this.#victim = victim
     this.#signs = signsOf[kind]
-    if (kind === "droppedWrites" || kind === "droppedCommits") this.#wereFull.add(victim.host)
+    this.#hasBadSnapshot = kind === "snapshotOnFullDisk"
+    if (this.#hasBadSnapshot || kind === "twoSigns") this.#wereFull.add(victim.host)
     if (kind === "allDisksFull") for (const host of hosts) this.#wereFull.add(host)
-    if (kind === "allDisksFull" || kind === "bareDifference")
+    if (kind === "allDisksFull" || kind === "bareDifference" || kind === "twoSigns")
       return this.#throughout(noticeMillis, "falseAlarm", () => {
         if (hosts.some((host) => host.disk.files.get(marksOf(host))?.text.includes('"damaged"') === true))
           return `after ${kind}, a replica is marked as damaged`
@@ -99,7 +101,20 @@ export class Ailments {
       host: {
         ...host,
         list: async () => (await host.list()).map((one) => Object.assign({}, one, { requireLeader: true })),
-        diskFaults: async () => ({ isHung: false, timesFull: Number(this.#wereFull.has(machine)) }),
+        diskFaults: async () => ({
+          isHung: false,
+          timesFull: Number(this.#wereFull.has(machine)),
+          damaged:
+            this.#hasBadSnapshot && this.#victim?.host === machine
+              ? [
+                  {
+                    group: this.#victim.group,
+                    name: this.#victim.name,
+                    reason: "its snapshot may lack writes"
+                  }
+                ]
+              : []
+        }),
         forwarder: this.#ports.forwarderOn(machine),
         backups: this.#backupsOf(host, machine)
       }
@@ -124,6 +139,7 @@ export class Ailments {
     if (random.chance(0.5) && rightful.voters.includes(victim)) {
       await this.#world.timeline.sleep(100)
       this.#signs = []
+      this.#hasBadSnapshot = false
       this.#wereFull.clear()
       this.#platform.powerOff(host, random.between(500, 3000))
       host.disk.replace(marksOf(host), undefined)
@@ -193,7 +209,10 @@ export class Ailments {
       take: async ({ group, name }, approve) => {
         const id = (await host.list()).find((one) => one.name === name)?.spec?.id ?? ""
         const verdict = await approve?.({})
-        if (name === this.#victim?.name && this.#victim.flaw !== undefined)
+        if (
+          name === this.#victim?.name &&
+          (this.#victim.flaw !== undefined || this.#signs.includes("differs"))
+        )
           this.#world.violate("damagedBackup", `a backup of the damaged ${name} of ${group} appears`)
         const file = {
           ...verdict,

@@ -1,10 +1,16 @@
 /** Damaged files, and databases that differ between nodes. */
-import { listed } from "../../../diagnosis/core/names.ts"
+import { fewOf, listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { withWitnesses } from "../../../raft/core/copyComparison.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
-import { computedColumns, differingData, oddSizes, oddSizesUnderWrites } from "../divergence.ts"
+import {
+  differingComputed,
+  differingData,
+  oddSizes,
+  oddSizesUnderWrites,
+  varyingParts
+} from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
 
@@ -102,19 +108,27 @@ const bySize = (facts: RqliteFacts): ReadonlyArray<Divergence> => {
   return members.length === 0 ? [] : [{ members, others, sign, hint }]
 }
 
+/** A statement that selects rows by such a value changes other rows on each node. */
+const possibleCause = (facts: RqliteFacts): string => {
+  const columns = differingComputed(facts)
+  return columns.length === 0 ? "" : `; a possible cause is ${fewOf(columns)}, which ${computedByEach}`
+}
+
+const computedByEach = "each node computes by itself, as with a DEFAULT from the time or at random"
+
 const byRows = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
-  differingData(facts, "rows").map(({ key, members, others }) => ({
+  differingData(facts, "rows", varyingParts(facts)).map(({ key, members, others }) => ({
     members,
     others,
-    sign: `the table ${key} has a different number of rows`,
+    sign: `the table ${key} has a different number of rows${possibleCause(facts)}`,
     hint: ""
   }))
 
 const byValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
-  differingData(facts, "values", computedColumns(facts)).map(({ key, members, others }) => ({
+  differingData(facts, "values", varyingParts(facts)).map(({ key, members, others }) => ({
     members,
     others,
-    sign: `the column ${key} has different values`,
+    sign: `the column ${key} has different values${possibleCause(facts)}`,
     // A node that is replaced would soon differ again.
     hint: "if a default, trigger or statement computes them from the time or at random, send fixed values instead; if not, "
   }))
@@ -126,7 +140,7 @@ const byComputedValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
     others,
     impairs: undefined,
     atStop: "tolerated",
-    sign: `each node has computed its own values for the column ${key}`,
+    sign: `each node has computed its own values for the column ${differingComputed(facts)[0] ?? key}`,
     hint: "send fixed values instead of CURRENT_TIMESTAMP or the like, and overwrite the old ones with an UPDATE; or else "
   }))
 
@@ -135,10 +149,11 @@ const diverged = rule({
   level: "problem",
   impairs: "copy",
   detect: (facts: RqliteFacts) =>
-    [
-      ...[byRows, byValues, bySize].flatMap((find) => find(facts)).map(withWitnesses),
-      ...byComputedValues(facts)
-    ].slice(0, 1),
+    // Random values fill pages unevenly, so the sizes count only if no such column differs.
+    [byRows, byValues, byComputedValues, bySize]
+      .flatMap((find) => find(facts))
+      .slice(0, 1)
+      .map(withWitnesses),
   summary: ({ members, others, sign }) =>
     `the data of ${listed(members)} differs from that of ${listed(others)}: ${sign}`,
   remedy: ({ hint, members }, facts) => hint + reconciling(facts, members),

@@ -14,24 +14,3 @@ export const backupProblem = (header: Uint8Array, sizeBytes: number): string | u
   const isWhole = sizeBytes % pageBytes === 0 && sizeBytes >= pageBytes * fields.getUint32(28)
   return isWhole ? undefined : `the backup is cut off; ${remedy}`
 }
-
-/** Why a backup is damaged, by what `PRAGMA quick_check` has said. A connection that only reads misjudges full-text indexes. */
-export const damageProblem = (verdict: string): string | undefined =>
-  /malformed|not a database|\*\*\* in database/.test(verdict) && !/fts\d/i.test(verdict)
-    ? "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"
-    : undefined
-
-/** Only "ok" is a pass. SQLite checks the pages first, so they are sound if its first finding is about a full-text index. */
-export const checkWarnings = ({
-  body,
-  status
-}: {
-  readonly body: string
-  readonly status: number
-}): ReadonlyArray<string> => {
-  const finding = /"values":\[\["(.*?)"\]/.exec(body)?.[1]
-  if (finding !== undefined)
-    return /^ok$|fts\d/i.test(finding) ? [] : [`warning: PRAGMA quick_check reports: ${finding}`]
-  const why = /"error":"(.*?)"[,}]/.exec(body)?.[1] ?? `HTTP status ${status}`
-  return [`warning: rqlite could not check the backup (${why}), so it may be damaged; check the group's data`]
-}

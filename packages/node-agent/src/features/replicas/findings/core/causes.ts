@@ -4,12 +4,14 @@ import type { Finding } from "@coterie/election"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState } from "../../state/core/groupStatus.ts"
 import { deadMachines } from "./machineDown.ts"
+import { diskFull, waitingForRoom } from "./marginRules.ts"
 import { denialOf, permissionMissing } from "./registryRules.ts"
 import { hostFailing } from "./rules.ts"
 
 export const causesIn = (round: Round): ReadonlyArray<Finding> => [
   ...deadMachines(round),
   ...failedDisks(round),
+  ...fullDisks(round),
   ...lockedOut(round)
 ]
 
@@ -25,6 +27,17 @@ const failedDisks = (round: Round): ReadonlyArray<Finding> =>
     if (finding === undefined || members.length === 0) return []
     return Object.assign(finding, { members, explains: ["member.silent", "replicas.cannotRun"] })
   })
+
+/** Room brings these replicas back, so the remedies of a lost quorum would mislead. */
+const fullDisks = (round: Round): ReadonlyArray<Finding> => {
+  const waiting = waitingForRoom(round)
+  return diskFull.find(round).flatMap((finding) => {
+    const members = (waiting.get(finding.subject ?? "") ?? []).map(({ name }) => name)
+    return members.length === 0
+      ? []
+      : Object.assign(finding, { members, explains: ["member.silent", "replicas.cannotRun"] })
+  })
+}
 
 /** A group that refuses the agents looks as if all of its members were down. */
 const lockedOut = (round: Round): ReadonlyArray<Finding> => {

@@ -23,7 +23,7 @@ const notRebuilt = rule({
   page: {
     meaning:
       "The agents do not replace a damaged voter, so its group survives fewer failures than it should.",
-    seen: "The other voters are not a sound majority, the replica was rebuilt less than a day ago, or the agents may not act now.",
+    seen: "The other voters are not a sound majority, no node has room for a successor, the replica was rebuilt less than a day ago, or the agents may not act now.",
     remedy:
       "Fix the cause that the finding names. `coterie group discard` rebuilds the voter, and `coterie group restore` the whole group."
   }

@@ -1,9 +1,9 @@
 /** These rules report a platform that works now, but may not survive the next failure. They apply only where the agents keep the registry. */
-import { type Rule, rule } from "@coterie/election/rules"
+import { listed, plural, type Rule, rule } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { isGivenUp, responds } from "../../state/core/ClusterState.ts"
+import { isGivenUp, type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 import { groupsThat } from "./groupsThat.ts"
@@ -18,24 +18,59 @@ const vitalZone = (voters: ReadonlyArray<string>, round: Round): string | undefi
     machinesIn(round).map(({ zone }) => zone)
   )
 
-const diskFull = rule({
+/** The three groups that take the most space on the node, largest first. */
+const largestOn = ({ groupReports }: NodeStatus): ReadonlyArray<string> =>
+  [...groupReports]
+    .map(([group, { replicas }]) => ({
+      group,
+      bytes: replicas.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)
+    }))
+    .filter(({ bytes }) => bytes > 0)
+    .toSorted((one, other) => other.bytes - one.bytes || (one.group < other.group ? -1 : 1))
+    .slice(0, 3)
+    .map(({ group }) => group)
+
+const waitingOn = ({ groupReports }: NodeStatus) =>
+  [...groupReports.values()].flatMap(({ replicas }) =>
+    replicas.filter(({ awaitsRoom }) => awaitsRoom === true)
+  )
+
+export const diskFull = rule({
   code: "replicas.diskFull",
   level: "problem",
   atStop: "tolerated",
   detect: (round: Round) =>
     machinesIn(round)
-      .filter((node) => excessOf(node) > 0)
-      .map(({ id }) => ({ members: [], subject: id })),
-  summary: ({ subject }) => `the replicas' disk on ${subject} is more than 95 % full`,
-  remedy: "free some space, or add a machine that can take its replicas",
+      .filter((node) => excessOf(node) > 0 || waitingOn(node).length > 0)
+      .map((node) => ({ members: [], subject: node.id, node })),
+  summary: ({ node, subject }) => {
+    const [first] = waitingOn(node).toSorted((one, other) => (one.sizeBytes ?? 0) - (other.sizeBytes ?? 0))
+    const state = excessOf(node) > 0 ? "is more than 95 % full" : "has been full"
+    return `the replicas' disk on ${subject} ${state}${first === undefined ? "" : `, and ${plural(waitingOn(node).length, "replica")} cannot start yet (${first.group}: ${first.problem})`}`
+  },
+  remedy: ({ node }) => {
+    const largest = largestOn(node)
+    // A new machine cannot take the replica of a group that has lost its quorum.
+    const room =
+      waitingOn(node).length > 0
+        ? "or enlarge the disk"
+        : "enlarge the disk, or add a machine that can take its replicas"
+    return largest.length === 0
+      ? `free some space, ${room}`
+      : `free some space, ${room}; most of its data belongs to ${listed(largest)}, and coterie group delete NAME --purge gives a group up`
+  },
   page: {
     meaning:
-      "The replicas on a node may soon be unable to write. The agents move them away, if another node has room.",
+      "The replicas on a node may soon be unable to write, or have been stopped because the disk was full. The agents move them away, if another node has room and their groups have a quorum. Stopped replicas start again by themselves once there is room.",
     seen: "The node's host measures the disk of `replicas.host.directory`.",
     remedy:
-      "Free some space, or add a machine. `coterie group discard GROUP --old` gives up the old replicas of a restore."
+      "Free some space, enlarge the disk, or add a machine. `coterie group delete NAME --purge` frees a group's space at once, and `coterie group discard GROUP --old` gives up the old replicas of a restore."
   }
 })
+
+/** The replicas that wait for room, by node. */
+export const waitingForRoom = (round: Round) =>
+  new Map(machinesIn(round).map((node) => [node.id, waitingOn(node)]))
 
 const awaitingVotes = (round: Round): ReadonlyArray<string> =>
   machinesIn(round).flatMap(({ awaitsVote, id }) =>

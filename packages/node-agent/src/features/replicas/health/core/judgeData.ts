@@ -1,64 +1,131 @@
-/** Decides what an inspection proves about the data of a group's replicas. */
+/**
+ * Decides what an inspection shows about a group's data. Only physical evidence sets a mark, and only a mark starts a repair.
+ *
+ * A comparison shows that replicas differ, but not which of them is right. Say a table has `id DEFAULT (random())`, and a client deletes a row by
+ * the id that it has read from the leader n1. Only n1 deletes that row, so it now differs from the majority, although it alone has what the client
+ * was told. Or n2 and n3 have both dropped a row: they agree, and a second insert of that row fails only on n1. Rebuilding n1 would lose
+ * acknowledged writes in both cases.
+ *
+ * So a broken page marks its replica, if another replica has passed the same check; `watchDamage.ts` adds what the host has seen of a full disk.
+ * Differences and failed writes become lasting findings. They hold back the steps that would spread one side, and an operator chooses the other.
+ * Only a comparison that includes every voter ends a finding: while n1 is down, n2 and n3 prove nothing by agreeing. No comparison ends a mark.
+ */
 import type { EngineReading, Finding } from "@coterie/election"
-import { listed } from "@coterie/election/rules"
 
 import { keepsMajority } from "../../model/core/identity.ts"
-import { markOf, type Marks } from "../../model/core/marks.ts"
+import { markKinds, type MarkKind, markOf, type Marks } from "../../model/core/marks.ts"
 import type { Named } from "../../model/core/membershipRecord.ts"
 
-export type DataVerdict =
-  | { readonly _tag: "Damaged"; readonly reason: string }
-  /** It differs from a majority that agrees, but nothing shows which side is right. */
-  | { readonly _tag: "Outvoted"; readonly reason: string }
-  /** It was compared with the others, and nothing is wrong with any of them. */
-  | { readonly _tag: "Clean" }
-  | { readonly _tag: "Unknown" }
-
-/**
- * A corrupt file is proof, unless all copies share it. Any other sign may mislead: after one replica has dropped a row, a duplicate fails only on
- * the sound ones. So it takes two of three: failed writes, differing data, and a disk that was full.
- */
-export const judgeData = (reading: EngineReading, replica: Named, marks: Marks): DataVerdict => {
-  const { group, name } = replica
-  const copies = reading.groups.find((one) => one.name === group)?.copies ?? []
-  const voters = copies.filter(({ canLead }) => canLead).map(({ member }) => member)
-  const findings = reading.findings.filter(({ evidence }) => evidence !== undefined)
-  const isMajority = (names: ReadonlyArray<string>) => keepsMajority(voters, names)
-  const wasFull = (member: string) => markOf(marks, { group, name: member }, "diskFull") !== undefined
-  const isCredible = (member: string) =>
-    !wasFull(member) &&
-    !markOf(marks, { group, name: member }) &&
-    witnessesOf(findings, member, "differs").length === 0
-  const against = (kind: Kind) => witnessesOf(findings, name, kind)
-
-  if (against("corrupt").length > 0) return { _tag: "Damaged", reason: "its database file is corrupt" }
-  const signs = [
-    wasFull(name) && "its disk was full",
-    isMajority(against("failedWrites").filter(isCredible)) && "writes have failed there",
-    isMajority(against("differs").filter(isCredible)) && differs
-  ].filter((sign) => sign !== false)
-  if (signs.length >= 2) return { _tag: "Damaged", reason: listed(signs) }
-  if (isMajority(against("differs").filter(isCredible))) return { _tag: "Outvoted", reason: differs }
-  const compared = copies.filter(({ state }) => state === "current").map(({ member }) => member)
-  const isComplete =
-    compared.includes(name) &&
-    isMajority(compared) &&
-    reading.unchecked.every(({ isLimit }) => isLimit === true)
-  return { _tag: isComplete && findings.length === 0 ? "Clean" : "Unknown" }
-}
-
-const differs = "its data differs from that of the majority"
-
-type Kind = NonNullable<Finding["evidence"]>["kind"]
-
-const witnessesOf = (findings: ReadonlyArray<Finding>, member: string, kind: Kind): ReadonlyArray<string> =>
+/** The members with broken pages. A fault that all copies share singles out none, since a rebuild would only copy it. */
+export const corruptIn = ({ findings }: EngineReading): ReadonlyArray<string> =>
   findings.flatMap(({ evidence, members }) =>
-    evidence?.kind === kind && members.includes(member) ? evidence.witnesses : []
+    evidence?.kind === "corrupt" && evidence.witnesses.length > 0 ? members : []
   )
 
-/** A rebuild would only copy such a fault. */
 export const isCorruptEverywhere = ({ findings }: EngineReading): boolean =>
   findings.some(
     ({ evidence, members }) =>
       evidence?.kind === "corrupt" && evidence.witnesses.length === 0 && members.length > 1
   )
+
+/** No replica's computed values are more right than another's, so the engine's rules tolerate such a difference. */
+export const isDrift = ({ atStop, evidence }: Finding): boolean =>
+  evidence !== undefined && atStop === "tolerated"
+
+/** A difference from a damaged replica needs no finding of its own. */
+export const isExplained = ({ evidence, members }: Finding, isMarked: (name: string) => boolean): boolean => {
+  const areMarked = (names: ReadonlyArray<string>) => names.length > 0 && names.every(isMarked)
+  return (
+    evidence !== undefined &&
+    (areMarked(members) || (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)))
+  )
+}
+
+/** One group in an inspection, without its damaged replicas. */
+const sceneOf = (reading: EngineReading, group: string, marks: Marks) => {
+  const isMarked = (name: string) => markOf(marks, { group, name }) !== undefined
+  const all = reading.groups.find(({ name }) => name === group)?.copies ?? []
+  const copies = all.filter(({ member }) => !isMarked(member))
+  return {
+    copies,
+    voters: copies.flatMap(({ canLead, member }) => (canLead ? member : [])),
+    findings: reading.findings.filter((one) => one.evidence !== undefined && !isExplained(one, isMarked))
+  }
+}
+
+/** Whether every voter was compared, as far as the engine can compare at all. */
+export const isComplete = (reading: EngineReading, group: string, marks: Marks): boolean => {
+  const { copies, voters } = sceneOf(reading, group, marks)
+  return (
+    voters.length > 0 &&
+    copies.every(({ canLead, state }) => !canLead || state === "current") &&
+    reading.unchecked.every(({ isLimit }) => isLimit === true)
+  )
+}
+
+/** Whether every voter was compared, and all agree. */
+export const isClean = (reading: EngineReading, group: string, marks: Marks): boolean =>
+  isComplete(reading, group, marks) && sceneOf(reading, group, marks).findings.every(isDrift)
+
+/** Whether the replica differs, and a majority of the voters does not. */
+export const isOutvoted = ({ group, name }: Named, voters: ReadonlyArray<string>, marks: Marks): boolean => {
+  const differs = (member: string) => markOf(marks, { group, name: member }, "differs") !== undefined
+  return (
+    differs(name) &&
+    keepsMajority(
+      voters,
+      voters.filter((voter) => !differs(voter))
+    )
+  )
+}
+
+export interface FindingChange extends Named {
+  readonly kind: MarkKind
+  readonly isSet: boolean
+  readonly reason?: string | undefined
+}
+
+/** The reason of a finding that a comparison has ended, and not an operator. */
+export const agreed = "a later comparison agreed"
+
+/** A summary names a tenant's tables, and every agent stores it. */
+const reasonLengthMax = 400
+
+/** The lasting findings that an inspection of one group begins or ends. */
+export const findingChanges = (
+  reading: EngineReading,
+  group: string,
+  marks: Marks
+): ReadonlyArray<FindingChange> => {
+  const { copies, findings, voters } = sceneOf(reading, group, marks)
+  const openOf = (name: string, kind: MarkKind) => markOf(marks, { group, name }, kind)
+  const begin = (names: ReadonlyArray<string>, kind: MarkKind, { summary }: Finding) =>
+    names.flatMap((name) =>
+      openOf(name, kind) ? [] : { group, name, kind, isSet: true, reason: summary.slice(0, reasonLengthMax) }
+    )
+  const end = (names: ReadonlyArray<string>, kinds: ReadonlyArray<MarkKind>) =>
+    names.flatMap((name) =>
+      kinds.flatMap((kind) => (openOf(name, kind) ? { group, name, kind, isSet: false, reason: agreed } : []))
+    )
+  const changes = findings.flatMap((finding): ReadonlyArray<FindingChange> => {
+    const { evidence: { kind, witnesses = [] } = {}, members } = finding
+    if (kind === "corrupt") return []
+    if (isDrift(finding))
+      return voters.some((name) => openOf(name, "drifts")) ? [] : begin(members, "drifts", finding)
+    if (kind === "failedWrites" || !members.some((name) => voters.includes(name)))
+      return begin(members, "differs", finding)
+    const isDecided = keepsMajority(voters, witnesses)
+    if (isDecided)
+      return [
+        ...begin(members, "differs", finding),
+        ...(findings.length === 1 ? end(witnesses, ["differs"]) : [])
+      ]
+    // Without a majority, each side is in doubt, unless an earlier comparison had one.
+    const sides = [...members, ...witnesses]
+    return voters.some((name) => openOf(name, "differs")) ? [] : begin(sides, "differs", finding)
+  })
+  if (!isClean(reading, group, marks)) return changes
+  const compared = copies.flatMap(({ member, state }) => (state === "current" ? member : []))
+  const ended = markKinds.filter((kind) => kind !== "damaged" && (kind !== "drifts" || findings.length === 0))
+  return [...changes, ...end(compared, ended)]
+}

@@ -2,7 +2,17 @@
 import type { Mark } from "../Mark.ts"
 import { keyOf, type Named } from "./membershipRecord.ts"
 
-export type MarkKind = "damaged" | "diskFull"
+/**
+ * Only `damaged` starts a repair. The others are findings, which a comparison ends; `health/core/judgeData.ts` has the rule.
+ * - `drifts`: it differs only in values that each replica computes by itself.
+ * - `diskFull`: an earlier release saw its disk full, and has not compared it since.
+ * - `differs`: its data differs from that of other replicas.
+ *
+ * When there are too many, they are forgotten in this order.
+ */
+export const markKinds = ["drifts", "diskFull", "differs", "damaged"] as const
+
+export type MarkKind = (typeof markKinds)[number]
 
 /** By `markKey`. The first ones are forgotten first. */
 export type Marks = ReadonlyMap<string, Mark>
@@ -25,6 +35,9 @@ const marksMax = 4000
 const rankOf = (mark: Mark | undefined): number =>
   mark === undefined ? -1 : 2 * mark.revision + Number(mark.isSet)
 
+const weightOf = ({ isSet, kind }: Mark): number =>
+  isSet || kind === "damaged" ? (markKinds as ReadonlyArray<string>).indexOf(kind) : -1
+
 /** The later revision wins, and a set mark wins a tie. Returns the same map if nothing is new. */
 export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
   const news = heard.filter((mark) => rankOf(mark) > rankOf(known.get(markKey(mark, mark.kind))))
@@ -36,8 +49,6 @@ export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
     merged.set(key, { ...known.get(key), ...mark })
   }
   return new Map(
-    [...merged]
-      .toSorted(([, one], [, other]) => Number(one.kind === "damaged") - Number(other.kind === "damaged"))
-      .slice(-marksMax)
+    [...merged].toSorted(([, one], [, other]) => weightOf(one) - weightOf(other)).slice(-marksMax)
   )
 }

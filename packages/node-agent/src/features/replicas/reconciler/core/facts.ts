@@ -63,10 +63,7 @@ const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["re
   })
 }
 
-export const distrustedIn = ({ conflicts, identity }: GroupStatus) => [
-  ...conflicts.keys(),
-  ...(identity?.discarded ?? [])
-]
+export const distrustedIn = ({ conflicts, leaving }: GroupStatus) => [...conflicts.keys(), ...leaving]
 
 export const readingRequest = ({ status, cluster }: GroupSnapshot): StepRequest => {
   const { group, wanted = 0 } = status

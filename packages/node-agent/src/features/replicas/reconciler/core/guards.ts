@@ -10,7 +10,8 @@ import { mayDelete, type ReplicaState } from "../../state/core/classifyReplica.t
 /** Each of the two agents gives what it knows. */
 interface StepEvidence {
   readonly isOpening?: boolean
-  readonly damagedLeader?: string | undefined
+  /** Why the leader must not be copied, such as "n1.3fa2c01b is damaged". */
+  readonly unsoundLeader?: string | undefined
   readonly inspectionFailure?: string | undefined
   /** The search for damage, with the step that has caused it and the readings around it. */
   readonly inspection?: {
@@ -51,11 +52,19 @@ const stillOpening: Guard = (step, { isOpening }) =>
     ? { _tag: "Wait", summary: `waiting for ${step.order.name} to open its data` }
     : undefined
 
-/** A new replica gets its data from the leader. */
-const copiesDamage: Guard = (step, { damagedLeader }) =>
-  damagedLeader !== undefined && step._tag === "Host" && step.order._tag === "Start"
-    ? blocked(`waiting to ${step.summary}, because the leader ${damagedLeader} is damaged`)
+/**
+ * A new replica gets its data from the leader. If the leader n1 differs from n2, and n3 is dead, a copy of n1 would outvote n2, which may be the
+ * only one that is right. So no move begins, and a learner that has been copied already gets no vote.
+ */
+const copiesDamage: Guard = (step, { unsoundLeader }) => {
+  const spreadsIt =
+    step._tag === "Host"
+      ? ["Prepare", "Start", "StopLearner"].includes(step.order._tag)
+      : step._tag === "Change" && step.change._tag === "Promote"
+  return unsoundLeader !== undefined && spreadsIt
+    ? blocked(`waiting to ${step.summary}, because the leader ${unsoundLeader}`)
     : undefined
+}
 
 const inspectionFailed: Guard = ({ summary }, { inspectionFailure: why }) =>
   why === undefined ? undefined : blocked(`waiting to ${summary}, because ${why}`)

@@ -44,6 +44,8 @@ export interface GroupStatus extends GroupReport, Identified {
   /** Empty if no replica responds. */
   readonly members: ReadonlyArray<MemberStatus>
   readonly voters: ReadonlyArray<MemberStatus>
+  /** The discarded replicas that the group can do without now. They count as not responding. */
+  readonly leaving: ReadonlyArray<string>
   /** The intents that were not given up. */
   readonly moves: ReadonlyArray<ReplicaIntent>
   /** The replicas that are no members and have no intent. */
@@ -92,9 +94,11 @@ const combine = (
   const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !conflicts.has(name))
   const view = bestView(heard)
   const reported = view === undefined ? [] : membersIn(view, heard, nodes)
-  const members = (progress?.reading?.members ?? reported).map(({ answers, isVoter, name }) => {
+  const listed = progress?.reading?.members ?? reported
+  const leaving = leavingOf(identity?.discarded ?? [], listed)
+  const members = listed.map(({ answers, isVoter, name }) => {
     const node = nodeOfMember(name, nodes)
-    const isDiscarded = identity?.discarded.includes(name) === true
+    const isDiscarded = leaving.includes(name)
     const isDead =
       isVoter &&
       node !== undefined &&
@@ -121,12 +125,28 @@ const combine = (
     outage,
     members,
     voters,
+    leaving,
     moves,
     strays: strays.filter((one) => !isOutOfReach(one)),
     states
   }
   const status = { group, wanted, progress, ...stored, ...derived, ...identified }
   return { ...status, isSettled: isSettled(status, reported, nodes) }
+}
+
+/**
+ * A discarded voter may still be needed for the majority. If n2 is discarded and n3 then dies, n1 alone could neither remove n2 nor admit a new
+ * replica. So n2 counts as a voter again until n3 has been replaced.
+ */
+const leavingOf = (
+  discarded: ReadonlyArray<string>,
+  members: Readonly<ReturnType<typeof membersIn>>
+): ReadonlyArray<string> => {
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const others = voters.filter(({ answers, name }) => answers && !discarded.includes(name))
+  return 2 * others.length > voters.length
+    ? discarded
+    : discarded.filter((name) => !voters.some((one) => one.name === name))
 }
 
 const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes: ClusterState["nodes"]) =>

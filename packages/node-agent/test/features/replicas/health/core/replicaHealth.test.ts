@@ -59,7 +59,7 @@ it.each([
 ])("a voter that is %s, beside one that is %s, gets a handover: %s", (b, c, expected) => {
   const copies = ["a", "b", "c"].map((member) => ({ member, canLead: true, state: "current" }))
   const groups = [{ kind: "group", name: "g", leader: "a", copies }]
-  const reading = withHealth({ groups, findings: [] }, ({ name }) => ({
+  const reading = withHealth({ groups, findings: [] }, new Map(), ({ name }) => ({
     state: { a: "healthy", b, c }[name]
   }))
   assert.strictEqual(whyPassedOver(reading, reading.groups[0], "b") === undefined, expected)
