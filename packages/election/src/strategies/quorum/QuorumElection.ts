@@ -2,7 +2,7 @@
  * `Election` by a deterministic rule over heartbeats: the live member with the smallest id leads, if a majority of the configured members
  * is alive.
  *
- * It needs no votes, leases or disk, and elects within one heartbeat of reaching a quorum. Each node decides from its own view, so a
+ * It needs no votes, leases or disk, and elects within two heartbeats of reaching a quorum. Each node decides from its own view, so a
  * one-way or partial network fault can cause two leaders at once. `term` is local: never use it as a fencing token. The rule is in
  * `core/quorumElection.ts`.
  */
@@ -28,16 +28,16 @@ export const QuorumElectionOptions = Schema.Struct({
    */
   masterCooldown: duration("120 seconds"),
   /**
-   * `strict` (the default) counts only configured members. A leader that loses its quorum stops leading immediately, and its work stops at
-   * the next heartbeat. `exact` reproduces the original rule with its quirks: every node that is heard from counts, and a leader leads
-   * until its next decision.
+   * `strict` (the default) counts only configured members, and a node that starts follows the incumbent. A leader that loses its quorum
+   * stops leading immediately, and its work stops at the next heartbeat. `exact` reproduces the original rule with its quirks: every node
+   * that is heard from counts, a node that starts elects at once, and a leader leads until its next decision.
    */
   mode: withDefault(Schema.Literals(["exact", "strict"]), "strict")
 })
 /** Options of `QuorumElection`. */
 export type QuorumElectionOptions = (typeof QuorumElectionOptions)["~type.make.in"]
 
-/** What a node says of itself in each beat and answer. `term` and `leader` are for people and metrics: no decision uses them. */
+/** What a node says of itself in each beat and answer. No decision uses `term`. */
 const Payload = Schema.Struct({
   term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   leader: Schema.NullOr(NodeId),
@@ -186,20 +186,20 @@ const riderOf = (node: Node): HeartbeatPiggyback => {
     request: () => payload,
     onTick: node.apply((nowMillis) => ({ _tag: "Tick", nowMillis })),
     onBeat: Effect.fnUntraced(function* (from, received) {
-      const standby = yield* readPayload(node, from, received)
-      yield* node.apply((nowMillis) => ({ _tag: "Beat", from, standby, nowMillis }))
+      const said = yield* readPayload(node, from, received)
+      yield* node.apply((nowMillis) => ({ _tag: "Beat", from, ...said, nowMillis }))
       return yield* payload
     }),
     onReply: Effect.fnUntraced(function* (from, received) {
-      const standby = yield* readPayload(node, from, received)
-      yield* node.apply((nowMillis) => ({ _tag: "Reply", from, standby, nowMillis }))
+      const said = yield* readPayload(node, from, received)
+      yield* node.apply((nowMillis) => ({ _tag: "Reply", from, ...said, nowMillis }))
     })
   }
 }
 
 /**
- * Returns whether the peer stands back; undefined when it does not say, as after the end of its election. A payload that cannot be read is
- * counted, and the contact still counts as contact.
+ * Returns whether the peer stands back, and whom it names as the leader; undefined when it does not say, as after the end of its election. A
+ * payload that cannot be read is counted, and the contact still counts as contact.
  */
 const readPayload = Effect.fnUntraced(function* (
   node: Node,
@@ -216,7 +216,7 @@ const readPayload = Effect.fnUntraced(function* (
   if (leader !== undefined && payload.value.leader !== null && payload.value.leader !== leader) {
     yield* Metric.update(metrics.disagreements, 1)
   }
-  return payload.value.standby
+  return { standby: payload.value.standby, leader: payload.value.leader ?? undefined }
 })
 
 const report = Effect.fnUntraced(function* (self: NodeId, effect: Core.QuorumEffect) {

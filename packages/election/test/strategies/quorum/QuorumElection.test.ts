@@ -43,6 +43,8 @@ const handDriven = Effect.fnUntraced(function* (self: string, configured: Readon
   const configRider = riders.get("election.config")
   if (rider === undefined || configRider === undefined)
     return yield* Effect.die("the election does not ride on heartbeats")
+  // The first round finds nobody, so the node no longer listens for an incumbent.
+  yield* Effect.andThen(rider.onTick, rider.onTick)
   return { election: Context.get(context, Election), rider, configRider, stop: Scope.close(scope, Exit.void) }
 })
 
@@ -136,11 +138,11 @@ describe("QuorumElection", () => {
       })
   )
 
-  it.effect("follows no claim of a peer, and counts that it disagrees", () =>
+  it.effect("keeps its leader when a peer names another, and counts that it disagrees", () =>
     measured(
       Effect.gen(function* () {
         const { election, rider } = yield* handDriven("b", members)
-        yield* rider.onBeat("a", { term: 7, leader: "c", standby: false })
+        yield* rider.onBeat("a", { term: 6, leader: "a", standby: false })
         yield* rider.onBeat("a", { term: 7, leader: "c", standby: false })
         assert.deepStrictEqual(yield* election.leadership, { leader: "a", term: 1 })
         assert.strictEqual(
@@ -150,6 +152,15 @@ describe("QuorumElection", () => {
         )
       })
     )
+  )
+
+  it.effect.each(["onBeat", "onReply"] as const)("follows the incumbent that it learns of in %s", (hook) =>
+    Effect.gen(function* () {
+      const { election, rider } = yield* handDriven("a", members)
+      yield* rider[hook]("b", { term: 2, leader: "b", standby: false })
+      yield* rider.onTick
+      assert.strictEqual((yield* election.leadership).leader, "b")
+    })
   )
 
   it.effect("counts a payload that it cannot read, and still counts the contact", () =>

@@ -4,6 +4,12 @@
  *
  * Each node decides from its own view, without voting or persistence. So two nodes with different views can both lead: the scripts in
  * `test/testdata/quorum` show when.
+ *
+ * A node without a leader has no incumbent to keep. Suppose that a restarts after b has taken over. By the original rule, a elects itself at
+ * once, and b leads beside it for the whole cooldown. So in `strict` mode, nodes listen to whom their peers name as the leader:
+ *
+ * - A node without a leader follows a member that says it leads. It elects only when its peers have had time to name one.
+ * - If two nodes lead all the same, as after a pause or a cut, the larger id gives way as soon as it hears the smaller.
  */
 import { type Contact, contact, isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
@@ -19,7 +25,7 @@ export interface QuorumRules {
   readonly cooldownMillis: number
   /**
    * `strict` counts and elects configured members only, and an incumbent without a quorum does not lead. `exact` counts whoever was heard
-   * from, self always, and an incumbent leads until the next decision, as the original does.
+   * from, self always, ignores whom others name, and an incumbent leads until the next decision, as the original does.
    */
   readonly mode: "exact" | "strict"
 }
@@ -28,6 +34,8 @@ export interface QuorumRules {
 interface MemberContact extends Contact {
   /** It resigned and asks not to be elected for now. */
   readonly standby: boolean
+  /** The leader that its last message named. Always undefined in `exact` mode. */
+  readonly names: string | undefined
 }
 
 /** What one node knows and last decided. */
@@ -40,6 +48,10 @@ export interface QuorumElectionState {
   readonly term: number
   /** After a resignation: until when this node asks not to be elected. */
   readonly standbyUntilMillis: number
+  /** Rounds of heartbeats since the start, counted up to `roundsToListen`. */
+  readonly rounds: number
+  /** Since when this node has had a quorum, but has waited to learn the incumbent. */
+  readonly listensSinceMillis: number | undefined
 }
 
 /** A message of another node; `standby` is left out when it does not say whether it stands back: then nothing has changed. */
@@ -47,6 +59,8 @@ interface Heard<Tag> {
   readonly _tag: Tag
   readonly from: string
   readonly standby?: boolean | undefined
+  /** Who leads in the sender's view, if any node does. */
+  readonly leader?: string | undefined
   readonly nowMillis: number
 }
 
@@ -71,7 +85,7 @@ export type ChangeCause =
   | "quorum-lost"
   /** The incumbent is no longer alive. */
   | "leader-dead"
-  /** A smaller id has been alive for the whole cooldown. */
+  /** A smaller id has been alive for the whole cooldown, or leads already. */
   | "preferred"
   /** The incumbent asked not to lead. */
   | "resigned"
@@ -97,15 +111,23 @@ export const initial = (rules: QuorumRules): QuorumElectionState => ({
   contacts: new Map(),
   leader: undefined,
   term: 0,
-  standbyUntilMillis: Number.NEGATIVE_INFINITY
+  standbyUntilMillis: Number.NEGATIVE_INFINITY,
+  rounds: 0,
+  listensSinceMillis: undefined
 })
+
+/** The first round has been answered or has timed out when the second is sent. */
+const roundsToListen = 2
 
 /** Applies one event. Events of one node must carry non-decreasing times. */
 export const step = (state: QuorumElectionState, event: QuorumEvent): QuorumStep => {
   switch (event._tag) {
     case "Start":
-    case "Tick":
       return decide(markSelf(state, event.nowMillis), event.nowMillis)
+    case "Tick": {
+      const rounds = Math.min(state.rounds + 1, roundsToListen)
+      return decide(markSelf({ ...state, rounds }, event.nowMillis), event.nowMillis)
+    }
     case "Beat":
       return heard(state, event, decide)
     case "Reply":
@@ -144,20 +166,22 @@ const heard = (
   state: QuorumElectionState,
   {
     from,
+    leader,
     standby = state.contacts.get(from)?.standby ?? false,
     nowMillis
   }: Extract<QuorumEvent, { readonly from: string }>,
   next: (state: QuorumElectionState, nowMillis: number) => QuorumStep
 ): QuorumStep => {
   if (from === "" || from === state.rules.self) return next(state, nowMillis)
-  if (isCounted(state.rules, from)) return next(mark(state, from, standby, nowMillis), nowMillis)
+  const names = state.rules.mode === "strict" ? leader : undefined
+  if (isCounted(state.rules, from)) return next(mark(state, from, { standby, names }, nowMillis), nowMillis)
   const [decided, effects] = next(state, nowMillis)
   return [decided, [{ _tag: "StrangerIgnored", from }, ...effects]]
 }
 
 const markSelf = (state: QuorumElectionState, nowMillis: number): QuorumElectionState =>
   isCounted(state.rules, state.rules.self)
-    ? mark(state, state.rules.self, nowMillis < state.standbyUntilMillis, nowMillis)
+    ? mark(state, state.rules.self, { standby: nowMillis < state.standbyUntilMillis }, nowMillis)
     : state
 
 const isCounted = ({ mode, members, self }: QuorumRules, id: string): boolean =>
@@ -166,11 +190,11 @@ const isCounted = ({ mode, members, self }: QuorumRules, id: string): boolean =>
 const mark = (
   state: QuorumElectionState,
   id: string,
-  standby: boolean,
+  { names, standby }: { readonly standby: boolean; readonly names?: string | undefined },
   nowMillis: number
 ): QuorumElectionState => {
   const heardNow = contact(state.contacts.get(id), nowMillis, state.rules.deadAfterMillis)
-  return { ...state, contacts: new Map(state.contacts).set(id, { ...heardNow, standby }) }
+  return { ...state, contacts: new Map(state.contacts).set(id, { ...heardNow, standby, names }) }
 }
 
 /** Who leads now. */
@@ -179,13 +203,37 @@ const decide = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   if (live.length < quorumNeeded(state)) return lead(state, undefined, "quorum-lost")
   const eligible = withoutStandby(state, live)
   const candidates = eligible.length > 0 ? eligible : live
-  if (state.leader === undefined) return lead(state, candidates[0], "bootstrap")
+  if (state.leader === undefined) return bootstrap(state, live, candidates, nowMillis)
   if (!live.includes(state.leader)) return lead(state, candidates[0], "leader-dead")
   if (!candidates.includes(state.leader)) return lead(state, candidates[0], "resigned")
   return lead(state, preferred(state, candidates, nowMillis) ?? state.leader, "preferred")
 }
 
-/** The first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win before the smallest. */
+/** Follows an incumbent if there is one, and otherwise elects the first candidate. */
+const bootstrap = (
+  state: QuorumElectionState,
+  live: ReadonlyArray<string>,
+  candidates: ReadonlyArray<string>,
+  nowMillis: number
+): QuorumStep => {
+  const { contacts, listensSinceMillis = nowMillis, rounds, rules } = state
+  const incumbent = candidates.find((id) => contacts.get(id)?.names === id)
+  if (incumbent !== undefined || rules.mode === "exact")
+    return lead(state, incumbent ?? candidates[0], "bootstrap")
+  const hasAsked = rounds >= roundsToListen || live.length >= rules.members.length
+  const named = live.flatMap((id) => contacts.get(id)?.names ?? [])
+  // A leader that stays unreachable is dead to this node, like any other.
+  const awaitsNamed =
+    named.some((id) => !live.includes(id)) && nowMillis - listensSinceMillis < rules.deadAfterMillis
+  return hasAsked && !awaitsNamed
+    ? lead(state, candidates[0], "bootstrap")
+    : [{ ...state, listensSinceMillis }, []]
+}
+
+/**
+ * The first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win before the smallest. No
+ * cooldown protects an incumbent against a member that leads already, or that the incumbent itself follows.
+ */
 const preferred = (
   { contacts, leader = "", rules }: QuorumElectionState,
   candidates: ReadonlyArray<string>,
@@ -193,7 +241,9 @@ const preferred = (
 ): string | undefined =>
   candidates.find((id) => {
     const known = contacts.get(id)
-    return id < leader && known !== undefined && nowMillis - known.liveSinceMillis >= rules.cooldownMillis
+    if (id >= leader || known === undefined) return false
+    const leads = known.names === id || contacts.get(leader)?.names === id
+    return leads || nowMillis - known.liveSinceMillis >= rules.cooldownMillis
   })
 
 /**
@@ -203,7 +253,12 @@ const preferred = (
 const resign = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   const { self, cooldownMillis } = state.rules
   if (state.leader !== self) return [state, []]
-  const resting = mark({ ...state, standbyUntilMillis: nowMillis + cooldownMillis }, self, true, nowMillis)
+  const resting = mark(
+    { ...state, standbyUntilMillis: nowMillis + cooldownMillis },
+    self,
+    { standby: true },
+    nowMillis
+  )
   return lead(resting, withoutStandby(resting, liveSet(resting, nowMillis))[0], "resigned")
 }
 
@@ -211,7 +266,8 @@ const withoutStandby = (state: QuorumElectionState, live: ReadonlyArray<string>)
   live.filter((id) => state.contacts.get(id)?.standby !== true)
 
 /** A change of leader raises the term. */
-const lead = (state: QuorumElectionState, leader: string | undefined, cause: ChangeCause): QuorumStep => {
+const lead = (before: QuorumElectionState, leader: string | undefined, cause: ChangeCause): QuorumStep => {
+  const state = { ...before, listensSinceMillis: undefined }
   if (leader === state.leader) return [state, []]
   const term = state.term + 1
   return [

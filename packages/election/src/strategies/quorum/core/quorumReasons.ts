@@ -84,6 +84,8 @@ const rank = ({ candidates, nowMillis, state }: View, id: string, aliveMillis: n
     return standsBack(id === rules.self ? state.standbyUntilMillis - nowMillis : undefined)
   }
   if (leader === undefined) {
+    if (id === rules.self && state.listensSinceMillis !== undefined)
+      return because("waiting", "is waiting to hear whether another member leads")
     return candidates[0] === id
       ? because("waiting", "leads at the next decision")
       : because("lessPreferred", `${candidates[0]} comes first`)

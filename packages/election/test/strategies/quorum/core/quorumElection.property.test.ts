@@ -22,6 +22,7 @@ const history = fc.array(
     _tag: fc.constantFrom("Tick", "Beat", "Reply", "Resign"),
     from: fc.constantFrom(...ids),
     standby: fc.integer({ min: 0, max: 3 }).map((draw) => draw === 0),
+    leader: fc.constantFrom(undefined, ...ids),
     afterMillis: fc.constantFrom(0, 1, 10, 20, 39, 40, 41)
   }),
   { maxLength: 80 }
@@ -106,8 +107,8 @@ describe("quorum election properties", () => {
       fc.property(rules, history, (rules, history) => {
         for (const { event, state } of statesOf(rules, eventsOf(history))) {
           if (event._tag === "Reply" || event._tag === "Resign") continue
-          if (!hasQuorum(state, event.nowMillis)) assert.isUndefined(state.leader)
-          else assert.include(liveSet(state, event.nowMillis), state.leader)
+          const decides = hasQuorum(state, event.nowMillis) && state.listensSinceMillis === undefined
+          assert.include(decides ? liveSet(state, event.nowMillis) : [undefined], state.leader)
         }
       })
     )
@@ -179,8 +180,8 @@ describe("quorum election properties", () => {
       forMillis: fc.integer({ min: 0, max: 6_000 })
     })
     fc.assert(
-      fc.property(fc.array(fault, { maxLength: 30 }), (faults) => {
-        const world = new QuorumWorld(ids, { ...seedTiming, cooldownMillis: 20_000 }, () => {})
+      fc.property(fc.array(fault, { maxLength: 30 }), fc.constantFrom("exact", "strict"), (faults, mode) => {
+        const world = new QuorumWorld(ids, { ...seedTiming, mode, cooldownMillis: 20_000 }, () => {})
         for (const id of ids) world.start(id)
         for (const { kind, from, to, forMillis } of faults) {
           if (kind === "cut") world.cut(from, to)

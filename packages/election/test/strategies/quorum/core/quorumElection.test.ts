@@ -123,7 +123,7 @@ describe("quorum election", () => {
 
   it("a leader without a quorum leads until its next decision in exact mode, and not in strict mode", () => {
     for (const mode of ["exact", "strict"] as const) {
-      const state = play(initial(rules("a", ["a", "b", "c"], { mode })), start(), beat("b"))
+      const state = play(initial(rules("a", ["a", "b", "c"], { mode })), start(), beat("b"), beat("c"))
       assert.isTrue(isLeader(state, 3_999), mode)
       assert.isFalse(hasQuorum(state, 4_000), mode)
       assert.strictEqual(isLeader(state, 4_000), mode === "exact", mode)

@@ -106,6 +106,7 @@ export class QuorumWorld {
       _tag: "Beat",
       from,
       standby: isStandby(this.node(from).state),
+      leader: this.node(from).state.leader,
       nowMillis: this.nowMillis
     })
     if (!this.#delivers(to, from)) return
@@ -113,6 +114,7 @@ export class QuorumWorld {
       _tag: "Reply",
       from: to,
       standby: isStandby(this.node(to).state),
+      leader: this.node(to).state.leader,
       nowMillis: this.nowMillis
     })
   }
