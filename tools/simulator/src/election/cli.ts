@@ -3,17 +3,19 @@ import { parseArgs } from "node:util"
 
 import { oneOf, whole } from "../flags.ts"
 import { changingVoters, missedFirstList } from "../voters/run.ts"
+import { deploys } from "./deploys.ts"
 import type { ElectionReportOptions, ElectionRow } from "./report.ts"
 import { nodesMax, strategies } from "./run.ts"
 import { scenarios } from "./scenarios.ts"
 
 const ofStore = scenarios.flatMap(({ name, needsStore }) => (needsStore ? [name] : []))
+const ofLeased = [changingVoters, missedFirstList, ...deploys.map(({ name }) => name)]
 
 /** How the command is called. */
 export const usage = `usage: npm run sim -- election [--runs N] [--seed S] [--scenario NAME] [--nodes N] [--strategy ${strategies.join("|")}] [--json]
 scenarios: ${scenarios.map(({ name }) => `"${name}"`).join(", ")}
 of these only for --strategy lease: ${ofStore.map((name) => `"${name}"`).join(", ")}
-only for --strategy leased: "${changingVoters}", "${missedFirstList}"`
+only for --strategy leased: ${ofLeased.map((name) => `"${name}"`).join(", ")}`
 
 /** What the command is to do. */
 export interface ElectionCommand extends ElectionReportOptions {
@@ -31,11 +33,7 @@ export const readCommand = (args: ReadonlyArray<string>): ElectionCommand | stri
       values.strategy === undefined ? undefined : oneOf("strategy", strategies, values.strategy)
     if (strategy !== undefined && strategy !== "lease" && ofStore.some((name) => name === scenario))
       return `--scenario "${scenario}" is for --strategy lease, not "${strategy}"`
-    if (
-      strategy !== undefined &&
-      strategy !== "leased" &&
-      (scenario === changingVoters || scenario === missedFirstList)
-    )
+    if (strategy !== undefined && strategy !== "leased" && ofLeased.some((name) => name === scenario))
       return `--scenario "${scenario}" is for --strategy leased, not "${strategy}"`
     return {
       json: values.json,
@@ -62,7 +60,7 @@ const flags = {
   json: { type: "boolean", default: false }
 } as const
 
-const scenarioNames = [changingVoters, missedFirstList, ...scenarios.map(({ name }) => name)]
+const scenarioNames = [...ofLeased, ...scenarios.map(({ name }) => name)]
 
 const header = [
   "| scenario | nodes | strategy | two leaders, mean | no leader | gap mean | gap p99 | fenced violations | failed by a copy behind a cut |",

@@ -144,6 +144,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
       case "Lost":
       case "ConfigNews":
       case "Doubled":
+      case "OtherLeader":
       case "Ignored":
         this.#told(effect, this.#state)
     }

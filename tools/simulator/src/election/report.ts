@@ -1,5 +1,6 @@
 /** Runs every scenario many times and sums up what each strategy showed. */
 import { changingVoters, missedFirstList, runVoters } from "../voters/run.ts"
+import { deploys, runDeploy } from "./deploys.ts"
 import type { ElectionMeasure } from "./measure.ts"
 import { runElection, strategies, type Strategy, timing } from "./run.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
@@ -103,6 +104,20 @@ export const electionReport = function* (options: ElectionReportOptions): Genera
     }
   }
   for (const scenario of [changingVoters, missedFirstList]) yield* changingVotersRows(scenario, options)
+  yield* deployRows(options)
+}
+
+/** Each deploy has its own number of nodes. */
+const deployRows = function* (options: ElectionReportOptions): Generator<ElectionRow> {
+  const { firstSeed, runs, strategy = "leased" } = options
+  for (const deploy of strategy === "leased" ? deploys : []) {
+    const { from, name, to } = deploy
+    const nodes = new Set(from.voters + to.voters).size
+    if (options.scenario === undefined ? (options.nodes ?? nodes) !== nodes : options.scenario !== name)
+      continue
+    const measures = Array.from({ length: runs }, (_, index) => runDeploy(deploy, firstSeed + index))
+    yield summarize(measures, { scenario: name, nodes, strategy }, firstSeed)
+  }
 }
 
 /** Only the leased quorum has voters that change. */

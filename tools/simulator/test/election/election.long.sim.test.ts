@@ -5,6 +5,7 @@
 import { assert, describe, it } from "vitest"
 
 import { replay } from "../../src/election/cli.ts"
+import { deploys } from "../../src/election/deploys.ts"
 import type { ElectionMeasure } from "../../src/election/measure.ts"
 import { electionReport, failureOf, isKnownLimit } from "../../src/election/report.ts"
 import { type ElectionRun, runElection, type Strategy } from "../../src/election/run.ts"
@@ -122,9 +123,19 @@ describe("voters change while nodes restart at random", () => {
     assert.deepStrictEqual(failuresOf(seedCount(40), changing(4)), [])
   })
 
-  it("two voters more at once, which is against the rule: two leaders", () => {
+  it("two voters more at once, while cuts keep the two lists from hearing each other: two leaders", () => {
     assert.isDefined(firstFailureOf(40, changing(5)))
   })
+})
+
+describe("nodes that hear each other never lead together, and a finished deploy has a leader", () => {
+  const runs = seedCount(400)
+  for (const { name } of deploys)
+    it(`${name}, ${runs} seeds`, () => {
+      const [row] = electionReport({ runs, firstSeed: 1, scenario: name })
+      assert.isDefined(row)
+      assert.isUndefined(row.failure, replay(row))
+    })
 })
 
 describe("the leased quorum is quick", () => {

@@ -31,13 +31,13 @@ describe("while voters are replaced", () => {
 /** A seed that fails without the rule, and how. After a change to the simulation, search for new ones. */
 const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirstList?: boolean]> = {
   confirmedFirst: [246, /two lists have version/],
-  listOnDisk: [2, /leads with token \d+ after/],
-  oneVoterApart: [12, /comes up in term/],
-  newTerm: [1, /comes up in term/],
-  sameListForVotes: [418, /\w and \w lead/],
-  sameListForNote: [27, /comes up in term/],
-  voteOfFolder: [26, /comes up in term/],
-  founderVotes: [1, /elect no leader/, true],
+  listOnDisk: [27, /leads with token \d+ after/],
+  oneVoterApart: [1, /comes up in term/],
+  newTerm: [3, /comes up in term/],
+  sameListForVotes: [73, /leads with token \d+ after/],
+  sameListForNote: [46, /comes up in term/],
+  voteOfFolder: [17, /comes up in term/],
+  founderVotes: [7, /elect no leader/, true],
   onlyFounder: [6, /leads with token \d+ after/, true]
 }
 

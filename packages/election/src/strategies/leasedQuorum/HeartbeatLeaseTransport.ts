@@ -25,6 +25,16 @@ const GrantReport = Schema.Struct({
   remainingMillis: millis.check(Schema.isGreaterThanOrEqualTo(0)),
   established: Schema.Boolean
 })
+const claiming = {
+  settings: Schema.optionalKey(
+    Schema.Struct({
+      voters: Schema.Array(NodeId),
+      leaseMillis: millis.check(Schema.isGreaterThanOrEqualTo(0)),
+      listVersion: Schema.Int
+    })
+  ),
+  claim: Schema.optionalKey(GrantReport)
+}
 const refusals = ["booting", "held", "stale", "reserved", "deferred", "closed", "config"] as const
 const Messages = Schema.Array(
   Schema.Union([
@@ -34,7 +44,8 @@ const Messages = Schema.Array(
       sentAtMillis: millis,
       config: ElectionConfig,
       run,
-      yields: Schema.optionalKey(Schema.Boolean)
+      yields: Schema.optionalKey(Schema.Boolean),
+      ...claiming
     }),
     Schema.TaggedStruct("Answer", {
       kind,
@@ -48,6 +59,8 @@ const Messages = Schema.Array(
       run,
       yields: Schema.optionalKey(Schema.Boolean),
       asker: run,
+      ...claiming,
+      waitsFor: Schema.optionalKey(NodeId),
       rival: run,
       rivalMillis: Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))
     }),
@@ -96,6 +109,8 @@ const make = Effect.fnUntraced(function* () {
 
   yield* heartbeats.ride({
     name: channel,
+    // A node that lists this one must learn of its leader, even if this one does not list that node.
+    audience: "everybody",
     // A round without a message for a peer needs no beat. A message that the peer has answered has done its work.
     maySkipRepeats: true,
     request: (peer) =>
@@ -105,7 +120,10 @@ const make = Effect.fnUntraced(function* () {
       ),
     // A round without a single peer to beat is one all the same.
     onTick: Effect.andThen(beginRound, endRound),
-    onBeat: (from, payload) => exchange.answer(from, payload ?? []),
+    onBeat: (from, payload) =>
+      payload === undefined && !heartbeats.configured.includes(from)
+        ? Effect.undefined
+        : exchange.answer(from, payload ?? []),
     onReply: (from, payload) => exchange.accept(from, payload ?? [])
   })
 

@@ -1,7 +1,8 @@
 /**
  * The port that carries the messages of a leased quorum between its members.
  *
- * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from members.
+ * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from nodes of the cluster. Only
+ * members get votes; other nodes may get a response that says who leads.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Effect, type Scope } from "effect"

@@ -8,8 +8,8 @@ import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 /** Give every node the same options. Nodes with different leases don't vote for each other. */
 export const LeasedQuorumOptions = Schema.Struct({
   /**
-   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, keep each node down
-   * for the old lease during that restart. Default 4 s.
+   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, a network cut
+   * during that deploy can cause two leaders, unless each node stays down for the old lease. Default 4 s.
    */
   lease: duration(4000),
   /** How long before its votes expire a leader stops. At least `lease` × 2 × `drift` / (1 + `drift`). Default 5 % of `lease`. */

@@ -51,6 +51,11 @@ export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Ef
       return reportConfigNews(effect)
     case "Doubled":
       return reportDoubled(effect)
+    case "OtherLeader":
+      return Effect.logWarning(
+        "a node leads with other election settings, so this node neither bids nor votes for a new leader: finish the deploy, or give every node the same voters and lease",
+        { event: "election.other_leader", leader: effect.leader, ...effect.settings }
+      )
     case "Ignored":
       return countDropped("epoch", { from: effect.from, epoch: effect.epoch })
     case "Persist":

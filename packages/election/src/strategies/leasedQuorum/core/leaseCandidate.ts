@@ -1,10 +1,17 @@
-/** The candidate: when a node that does not lead makes a bid, how the bid is decided, and how a failed bid is withdrawn. */
+/**
+ * The candidate: when a node that does not lead makes a bid, how the bid is decided, and how a failed bid is withdrawn.
+ *
+ * Most rules here only make elections end sooner, but safety depends on this one: a vote counts only for the bid that it answers. Suppose that
+ * b grants a's bid for epoch 1, and its response is delayed. a abandons the bid and releases it, so b is free to elect c. If a then counted the
+ * late response for its next bid, a and c would both lead with b's vote.
+ */
 import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
 import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
 import { type Bid, isYounger, type LeasedQuorumState } from "./leasedQuorumState.ts"
 import { becomeHolder } from "./leaseHolder.ts"
 import type { LeaseAnswer, LeaseRelease } from "./leaseMessages.ts"
 import { couldWin, mayStillWin, preferredTo } from "./leasePreference.ts"
+import { awaitedClaim, awaitsResponse } from "./otherLeaders.ts"
 
 /** Bids once it is this node's turn: the smallest live member at once, each further one a moment later. */
 export const pollFollower = (state: LeasedQuorumState, nowMillis: number): Step => {
@@ -43,7 +50,7 @@ export const tryToBid = (state: LeasedQuorumState, nowMillis: number): Step => {
   return [settled, [...effects, ...lead]]
 }
 
-/** Counts a vote for the bid; a vote for an earlier one comes too late. */
+/** Counts a vote for the current bid, and for no other. */
 export const countCandidateVote = (
   state: LeasedQuorumState,
   bid: Bid,
@@ -67,16 +74,18 @@ export const countRefusal = (
   from: string,
   { epoch, grant }: LeaseAnswer,
   nowMillis: number
-): LeasedQuorumState => {
+): Step => {
   const { role } = state
-  if (role._tag !== "Candidate" || role.bid.epoch !== epoch || role.bid.refusedBy.includes(from)) return state
+  if (role._tag !== "Candidate" || role.bid.epoch !== epoch || role.bid.refusedBy.includes(from))
+    return [state, nothing]
   const givesWay =
     grant?.established === false && preferredTo(state, state.self, nowMillis).includes(grant.holder)
-  return {
-    ...state,
-    role: { ...role, bid: { ...role.bid, refusedBy: [...role.bid.refusedBy, from] } },
-    openSinceMillis: givesWay ? undefined : state.openSinceMillis
-  }
+  // The bid may have its quorum already, and have waited only for this response.
+  return settleBid(
+    givesWay ? { ...state, openSinceMillis: undefined } : state,
+    { ...role.bid, refusedBy: [...role.bid.refusedBy, from] },
+    nowMillis
+  )
 }
 
 /** Withdraws a bid that can no longer win or has timed out. The next bid follows after a random pause. */
@@ -87,6 +96,9 @@ export const pollCandidate = (
   random: number
 ): Step => {
   const { deferMillis, heartbeatMillis } = state.timing
+  if (awaitedClaim(state, nowMillis) !== undefined)
+    return abandon(state, bid, nowMillis, nowMillis + random * heartbeatMillis)
+  if (nowMillis < validUntil(state, bid.votes)) return settleBid(state, bid, nowMillis)
   const wasRefused = bid.refusedBy.length > 0
   // A refusal only means "not yet", so this pause is short.
   if (wasRefused && !mayStillWin(state, bid.refusedBy, nowMillis))
@@ -108,7 +120,10 @@ const timeoutMillis = (state: LeasedQuorumState, bid: Bid): number =>
 
 const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
   const validUntilMillis = validUntil(state, bid.votes)
-  return nowMillis >= validUntilMillis
+  const mustWait =
+    awaitedClaim(state, nowMillis) !== undefined ||
+    (awaitsResponse(state, bid, nowMillis) && nowMillis - bid.sentAtMillis < timeoutMillis(state, bid))
+  return nowMillis >= validUntilMillis || mustWait
     ? [{ ...state, role: { _tag: "Candidate", bid } }, nothing]
     : becomeHolder(state, bid, validUntilMillis, nowMillis)
 }

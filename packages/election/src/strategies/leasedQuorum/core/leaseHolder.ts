@@ -114,7 +114,9 @@ export const stopLeading = (
 ): Step => {
   if (role.stopping !== undefined) return [state, nothing]
   const { epoch } = role
-  const stopping: Stopping = { reason, to, epoch, renewUntilMillis: nowMillis + state.timing.drainMillis }
+  // Beside another leader, each renewal would prolong the overlap.
+  const renewUntilMillis = nowMillis + (reason === "outranked" ? 0 : state.timing.drainMillis)
+  const stopping: Stopping = { reason, to, epoch, renewUntilMillis }
   return [{ ...state, role: { ...role, stopping } }, [{ _tag: "StopLeading", epoch, stopping }]]
 }
 
@@ -146,7 +148,7 @@ const follow = (state: LeasedQuorumState, reason: LossReason, nowMillis: number)
   role: { _tag: "Follower" },
   openSinceMillis: undefined,
   unwillingUntilMillis:
-    reason === "expired" || reason === "preferred"
+    reason === "expired" || reason === "preferred" || reason === "outranked"
       ? state.unwillingUntilMillis
       : nowMillis + state.timing.cooldownMillis
 })

@@ -4,8 +4,22 @@
  * A grant belongs to a run, which is one process of a node. Nodes of older releases send no run id, and ignore those of others.
  */
 
+/** What `configOf` hashes. */
+export type LeaseSettings = {
+  readonly voters: ReadonlyArray<string>
+  readonly leaseMillis: number
+  readonly listVersion: number
+}
+
+/** For a receiver that may have other settings; see `otherLeaders.ts`. Earlier releases send neither field. */
+type Claiming = {
+  readonly settings?: LeaseSettings
+  /** The lease that the sender holds, bids for, or has voted for. */
+  readonly claim?: GrantReport
+}
+
 /** Asks an acceptor for its grant, or (`query`) only for what it knows. */
-export type LeaseRequest = {
+export type LeaseRequest = Claiming & {
   readonly _tag: "Request"
   readonly kind: "bid" | "renew" | "query"
   /** 0 for a query. */
@@ -36,7 +50,7 @@ export type GrantReport = {
 }
 
 /** Answer to a request; `verdict` is null for a query. */
-export type LeaseAnswer = {
+export type LeaseAnswer = Claiming & {
   readonly _tag: "Answer"
   readonly kind: LeaseRequest["kind"]
   readonly epoch: number
@@ -59,6 +73,8 @@ export type LeaseAnswer = {
   readonly rival?: string
   /** In how many ms the acceptor forgets `rival`, if that has been silent since the asker appeared, as after a restart. */
   readonly rivalMillis?: number
+  /** A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`, which earlier releases understand. */
+  readonly waitsFor?: string
 }
 
 /** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment. */
@@ -77,11 +93,16 @@ export type LeaseMessage = LeaseRequest | LeaseAnswer | LeaseRelease
  * Whether the acceptor refuses bids for a reason that can last seconds and that its grant doesn't show. Each bid costs a term and a write to disk,
  * so the asker waits for the answer to its next query instead.
  */
-export const withholdsVote = ({ grant, verdict, yields }: LeaseAnswer): boolean =>
-  yields === true || verdict === "booting" || verdict === "reserved" || (verdict === "held" && grant === null)
+export const withholdsVote = ({ grant, verdict, waitsFor, yields }: LeaseAnswer): boolean =>
+  yields === true ||
+  waitsFor !== undefined ||
+  verdict === "booting" ||
+  verdict === "reserved" ||
+  (verdict === "held" && grant === null)
 
 /** The highest epoch that a message speaks of. */
-export const epochIn = (message: LeaseMessage): number =>
-  message._tag === "Answer"
-    ? Math.max(message.epoch, message.promised, message.grant?.epoch ?? 0)
-    : message.epoch
+export const epochIn = (message: LeaseMessage): number => {
+  if (message._tag === "Release") return message.epoch
+  const epoch = Math.max(message.epoch, message.claim?.epoch ?? 0)
+  return message._tag === "Answer" ? Math.max(epoch, message.promised, message.grant?.epoch ?? 0) : epoch
+}

@@ -3,6 +3,7 @@ import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
+import { awaitedClaim } from "./otherLeaders.ts"
 
 /**
  * Live and willing members with a smaller id, smallest first; before a member that stands back, all willing ones. Before this node, when it was
@@ -41,8 +42,9 @@ const voters = (state: LeasedQuorumState, nowMillis: number): ReadonlyArray<stri
     return process === undefined || votes(process, nowMillis, runTimingOf(state.timing))
   })
 
-/** Whether enough live members have, as far as this node knows, a vote to give it. */
+/** Whether this node may bid, and enough live members have, as far as it knows, a vote to give it. */
 export const couldWin = (state: LeasedQuorumState, nowMillis: number): boolean => {
+  if (awaitedClaim(state, nowMillis) !== undefined) return false
   const free = voters(state, nowMillis).filter((id) => {
     if (state.peers.get(id)?.withholds === true) return false
     const grant = id === state.self ? activeGrant(state.acceptor, nowMillis) : state.peers.get(id)?.grant

@@ -100,8 +100,16 @@ const spendEpochs = (state: LeasedQuorumState, epoch: number): LeasedQuorumState
   spentEpoch: Math.max(state.spentEpoch, epoch)
 })
 
-/** A peer knows another process with this node's id: says so once, and stops leading as the younger. */
-export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: number): Step => {
+/**
+ * A peer knows another process with this node's id: says so once, and stops leading as the younger. A rival that `isSilent` since this process
+ * appeared is not reported: a peer with a longer lease remembers this node's predecessor for longer than this node expects.
+ */
+export const meetRival = (
+  state: LeasedQuorumState,
+  rival: string,
+  nowMillis: number,
+  isSilent: boolean
+): Step => {
   const { role, run, startedMillis, timing } = state
   const { besideMillis, overMillis } = runTimingOf(timing)
   const isPast = rival < run && nowMillis - startedMillis < overMillis + besideMillis
@@ -110,7 +118,7 @@ export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: nu
     role._tag === "Holder" && isYounger(state, nowMillis)
       ? stopLeading(state, role, { nowMillis, reason: "doubled", to: undefined })
       : [state, nothing]
-  if (state.namedRival === rival) return [next, stop]
+  if (isSilent || state.namedRival === rival) return [next, stop]
   const [elder, younger] = rival < run ? [rival, run] : [run, rival]
   return [{ ...next, namedRival: rival }, [...stop, { _tag: "Doubled", id: state.self, elder, younger }]]
 }

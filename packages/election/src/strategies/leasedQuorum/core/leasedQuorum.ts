@@ -7,7 +7,7 @@
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
-import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
+import { nothing, persisted, query, request, type Step, vote } from "./leaseBid.ts"
 import {
   abandon,
   countCandidateVote,
@@ -37,6 +37,15 @@ import {
 } from "./leaseMessages.ts"
 import { isWilling, preferredTo, successor } from "./leasePreference.ts"
 import { meetRival, noteProcess, toldRival } from "./leaseRival.ts"
+import {
+  awaitedClaim,
+  clashes,
+  forgetClaims,
+  hearClaim,
+  isOutranked,
+  withClaim,
+  withdrawClaim
+} from "./otherLeaders.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */
 export const startLeasedQuorum = (options: {
@@ -60,6 +69,8 @@ export const startLeasedQuorum = (options: {
     listVersion: options.listVersion ?? 0,
     config: configOf(members, options.timing, options.listVersion),
     others: new Map(),
+    clashing: [],
+    claims: [],
     timing: options.timing,
     contacts: new Map(),
     acceptor: startAcceptor(options.promised, options.nowMillis, options.timing),
@@ -76,11 +87,12 @@ export const startLeasedQuorum = (options: {
   }
 }
 
-/** One event in, the next state and what to do out. Messages from nodes that are no members change nothing. */
+/** One event in, the next state and what to do out. Of a message from a non-member, only its claim counts. */
 export const stepLeasedQuorum = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
   const [current, lost] = closeExpired(state, event.nowMillis)
   const [next, effects] = react(current, event)
-  return [next, lost.length === 0 ? effects : [...lost, ...effects]]
+  if (effects.length === 0) return [next, lost]
+  return [next, [...lost, ...effects.map((effect) => withClaim(next, effect, event.nowMillis))]]
 }
 
 const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
@@ -92,10 +104,7 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
         ? renew(state, state.role, event.nowMillis)
         : query(state, event.nowMillis)
     case "Received":
-      if (!isOtherMember(state, event.from)) return [state, nothing]
-      return epochIn(event.message) - state.highestEpoch > epochLeapMax
-        ? [state, [{ _tag: "Ignored", from: event.from, epoch: epochIn(event.message) }]]
-        : hear(state, event.from, event.message, event.nowMillis)
+      return received(state, event.from, event.message, event.nowMillis)
     case "ConfigHeard":
       return event.from === state.self ? [state, nothing] : configHeard(state, event)
     case "Relisted":
@@ -127,6 +136,54 @@ const epochLeapMax = 2 ** 32
 const isOtherMember = ({ members, self }: LeasedQuorumState, id: string): boolean =>
   id !== self && members.includes(id)
 
+const received = (
+  before: LeasedQuorumState,
+  from: string,
+  message: LeaseMessage,
+  nowMillis: number
+): Step => {
+  const isMember = isOtherMember(before, from)
+  const asksForClaim = message._tag === "Request" && message.settings !== undefined && from !== before.self
+  if (!isMember && !asksForClaim)
+    return [message._tag === "Release" ? withdrawClaim(before, from, message) : before, nothing]
+  if (epochIn(message) - before.highestEpoch > epochLeapMax)
+    return [before, [{ _tag: "Ignored", from, epoch: epochIn(message) }]]
+  // An answer has no hash, and its sender may not list this node, and so never send it a request.
+  const told = message._tag === "Answer" ? message.settings : undefined
+  const [heard, configNews] =
+    told === undefined
+      ? [before, nothing]
+      : configHeard(before, { config: configOf(told.voters, told, told.listVersion), from, nowMillis })
+  const [state, news] = meetClaim(heard, from, message, nowMillis)
+  const [next, effects] =
+    !isMember && asksForClaim
+      ? answerTo(state, from, message, { nowMillis, verdict: "config" })
+      : hear(state, from, message, nowMillis)
+  return [next, [...configNews, ...news, ...effects]]
+}
+
+/** Notes the claim in a message. Reports a leader with other settings once, and stops leading if that leader comes first. */
+const meetClaim = (
+  before: LeasedQuorumState,
+  from: string,
+  message: LeaseMessage,
+  nowMillis: number
+): Step => {
+  if (message._tag === "Release") return [withdrawClaim(before, from, message), nothing]
+  const state = hearClaim(before, from, message, nowMillis)
+  if (state.claims === before.claims) return [state, nothing]
+  const leadersIn = ({ claims }: LeasedQuorumState) =>
+    claims.filter(({ established, untilMillis }) => established && nowMillis < untilMillis)
+  const news = leadersIn(state)
+    .filter(({ holder }) => !leadersIn(before).some((known) => known.holder === holder))
+    .map(({ holder, settings }) => ({ _tag: "OtherLeader", leader: holder, settings }) as const)
+  const [next, stop] =
+    state.role._tag === "Holder" && isOutranked(state, nowMillis)
+      ? stopLeading(state, state.role, { nowMillis, reason: "outranked", to: undefined })
+      : [state, nothing]
+  return [next, [...news, ...stop]]
+}
+
 /**
  * The vote that this node has lent stays lent, and its promise stands. No bid spans two lists. A holder leads on with the lease that it has, and
  * bids for a new term at its next beat.
@@ -137,15 +194,17 @@ const relist = (
 ): Step => {
   const ofMembers = <A>(all: ReadonlyMap<string, A>) =>
     new Map([...all].filter(([id]) => members.includes(id)))
-  const next: LeasedQuorumState = {
+  const listed: LeasedQuorumState = {
     ...state,
     members: members.toSorted(),
     listVersion,
     config: configOf(members, state.timing, listVersion),
     others: new Map(),
+    clashing: [],
     contacts: ofMembers(state.contacts),
     peers: ofMembers(state.peers)
   }
+  const next = { ...listed, claims: state.claims.filter(({ settings }) => clashes(listed, settings)) }
   const { role } = state
   if (role._tag === "Follower") return [next, nothing]
   if (role._tag === "Candidate") return abandon(next, role.bid, nowMillis, nowMillis)
@@ -233,7 +292,8 @@ const configHeard = (
 ): Step => {
   const heardConfigs = { own: state.config, voters: state.members, others: state.others }
   const [others, news] = hearConfig(heardConfigs, from, config, nowMillis)
-  return [others === state.others ? state : { ...state, others }, news === undefined ? nothing : [news]]
+  const next = others === state.others ? state : { ...state, others }
+  return [config === state.config ? forgetClaims(next, from) : next, news === undefined ? nothing : [news]]
 }
 
 const onRequest = (
@@ -250,41 +310,63 @@ const onRequest = (
     if (!counts) verdict = "held"
     // As after a restart: what this process would lend, another with its id may have lent already.
     else if (isYounger(state, nowMillis)) verdict = "booting"
+    else if (waitsForOtherLeader(state, from, message, nowMillis)) verdict = "booting"
     else if (message.kind === "bid" && message.epoch <= state.spentEpoch) verdict = "stale"
     else if (message.kind === "bid" && isDeferred(state, from, nowMillis)) verdict = "deferred"
     else [next, verdict] = vote(state, from, message, nowMillis)
   }
   const [answering, sent] = answerTo(next, from, message, { nowMillis, verdict })
-  return [answering, [...persisted(state, next), ...sent, ...news]]
+  // This node may be the only one that hears both sides, and may stop before its next round.
+  const isNewVote = verdict === "granted" && message.kind === "bid"
+  const warnings = (isNewVote ? next.clashing : []).map(
+    (to) => ({ _tag: "Send", to, message: request(next, "query", 0, nowMillis) }) as const
+  )
+  return [answering, [...persisted(state, next), ...warnings, ...sent, ...news]]
+}
+
+/** A sitting leader keeps its votes, also for a rebid, unless the other leader comes first. Otherwise both would stop. */
+const waitsForOtherLeader = (
+  state: LeasedQuorumState,
+  from: string,
+  { kind, run = "" }: LeaseRequest,
+  nowMillis: number
+): boolean => {
+  if (awaitedClaim(state, nowMillis) === undefined) return false
+  const grant = activeGrant(state.acceptor, nowMillis)
+  const isSitting = kind === "renew" || (grant?.established === true && isOf(grant, from, run))
+  return !isSitting || isOutranked(state, nowMillis)
 }
 
 /** Tells the asker the verdict, what this node knows, and whether another process has the asker's id. */
 const answerTo = (
   state: LeasedQuorumState,
   from: string,
-  request: LeaseRequest,
+  asked: LeaseRequest,
   { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
 ): Step => {
-  const { run = "" } = request
+  const { run = "" } = asked
   const process = state.contacts.get(from)?.process
   const timing = runTimingOf(state.timing)
   const rival = rivalOf(process, run, timing)
   const rivalMillis = predecessorLeftMillis(process, run, nowMillis, timing)
   const yields = yieldsVote(state, nowMillis)
+  const waitsFor = awaitedClaim(state, nowMillis)?.holder
+  const mayVote = !yields && waitsFor === undefined && nowMillis >= state.acceptor.bootUntilMillis
   const answer: LeaseAnswer = {
     _tag: "Answer",
-    kind: request.kind,
-    epoch: request.epoch,
-    sentAtMillis: request.sentAtMillis,
+    kind: asked.kind,
+    epoch: asked.epoch,
+    sentAtMillis: asked.sentAtMillis,
     verdict,
     promised: Math.max(state.acceptor.promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
-    seesQuorum: !yields && nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
+    seesQuorum: mayVote && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
     run: state.run,
-    ...(request.run === undefined ? {} : { asker: request.run }),
+    ...(asked.run === undefined ? {} : { asker: asked.run }),
     ...(rival === undefined ? {} : { rival }),
     ...(rivalMillis === undefined ? {} : { rivalMillis }),
+    ...(waitsFor === undefined ? {} : { waitsFor }),
     ...(yields ? { yields } : {})
   }
   return [state, [{ _tag: "Send", to: from, message: answer }]]
@@ -317,12 +399,13 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
       seesQuorum: answer.seesQuorum,
       willing: answer.willing,
       withholds: withholdsVote(answer),
+      waitsFor: answer.waitsFor,
       rival: toldRival(state, from, answer, nowMillis)
     })
   }
   const [next, effects] = countVerdict(updated, from, answer, nowMillis)
   if (answer.rival === undefined) return [next, effects]
-  const [yielding, news] = meetRival(next, answer.rival, nowMillis)
+  const [yielding, news] = meetRival(next, answer.rival, nowMillis, answer.rivalMillis !== undefined)
   return [yielding, [...effects, ...news]]
 }
 
@@ -333,7 +416,7 @@ const countVerdict = (
   nowMillis: number
 ): Step => {
   if (answer.verdict !== "granted") {
-    return [answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : state, nothing]
+    return answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : [state, nothing]
   }
   switch (state.role._tag) {
     case "Follower":

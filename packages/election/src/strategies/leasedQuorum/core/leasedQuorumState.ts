@@ -9,7 +9,7 @@ import {
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
-import type { GrantReport, LeaseMessage } from "./leaseMessages.ts"
+import type { GrantReport, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
 
 /** Timing of a leased quorum; every member must use the same. */
 export interface LeasedQuorumTiming extends LeaseTiming {
@@ -39,7 +39,7 @@ export interface Bid {
 
 /** Why a holder stops leading of its own will. */
 export interface Stopping {
-  readonly reason: "resigned" | "transferred" | "preferred" | "doubled"
+  readonly reason: "resigned" | "transferred" | "preferred" | "doubled" | "outranked"
   /** Whom leadership is handed to; undefined for anybody. */
   readonly to: string | undefined
   /** The epoch whose work was told to stop. */
@@ -74,6 +74,8 @@ export interface PeerReport {
   readonly willing: boolean
   /** It would refuse a bid of this node though its vote is not lent: see `withholdsVote`. */
   readonly withholds: boolean
+  /** The node with other settings for which the peer is waiting. */
+  readonly waitsFor: string | undefined
   /** Another process with this node's id that the peer knows of, which of its processes said so, and until when that holds. */
   readonly rival: { readonly run: string; readonly toldBy: string; readonly untilMillis: number } | undefined
 }
@@ -81,6 +83,16 @@ export interface PeerReport {
 /** When a member was heard from, and by which of its processes. */
 export interface MemberContact extends Contact {
   readonly process: MemberRun
+}
+
+/** A node whose settings clash with ours may lead until `untilMillis`; see `otherLeaders.ts`. */
+export interface Claim {
+  readonly holder: string
+  readonly epoch: number
+  /** False for a bid, which may yet fail. */
+  readonly established: boolean
+  readonly settings: LeaseSettings
+  readonly untilMillis: number
 }
 
 /** State of one node of a leased quorum. */
@@ -99,6 +111,10 @@ export interface LeasedQuorumState {
   readonly config: string
   /** Nodes that have another configuration: members among them count as absent. */
   readonly others: OtherConfigs
+  /** Members whose settings clash with ours. */
+  readonly clashing: ReadonlyArray<string>
+  /** Sorted by their end. */
+  readonly claims: ReadonlyArray<Claim>
   readonly timing: LeasedQuorumTiming
   readonly contacts: ReadonlyMap<string, MemberContact>
   readonly acceptor: LeaseAcceptor
@@ -106,7 +122,7 @@ export interface LeasedQuorumState {
   readonly peers: ReadonlyMap<string, PeerReport>
   /** Highest epoch heard of anywhere. */
   readonly highestEpoch: number
-  /** Bids must be above this epoch, which a second process of some member may have used: see `spendEpochs`. */
+  /** Bids must be above this epoch, which a second process of some member, or a leader with other settings, may have used. */
   readonly spentEpoch: number
   /** Since when a bid of ours could win; undefined while it could not. */
   readonly openSinceMillis: number | undefined
@@ -169,6 +185,8 @@ export type LeasedQuorumEffect =
   | { readonly _tag: "Lost"; readonly epoch: number; readonly reason: LossReason }
   | ConfigNews
   | Doubled
+  /** This node has begun to wait for a leader with other settings. */
+  | { readonly _tag: "OtherLeader"; readonly leader: string; readonly settings: LeaseSettings }
   /** A member's message was not counted, as no election can have come to its epoch. */
   | { readonly _tag: "Ignored"; readonly from: string; readonly epoch: number }
 

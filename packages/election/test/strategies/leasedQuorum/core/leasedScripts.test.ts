@@ -12,6 +12,7 @@ const folder = new URL("../../../testdata/leased/", import.meta.url)
  * The commands of a script; times are ms of one clock that all nodes share, and messages arrive only on request:
  *   cluster a b c              members; starts nobody
  *   start a b / start a members=a,b     starts nodes with what is on their disks; a' is a second process of a, with a copy of its disk
+ *   start a lease=30000 list=2     with another lease, or version of the list
  *   crash a
  *   cut a->b / heal a->b       loses what a sends to b from now on
  *   wait 100                   lets time pass in which nothing happens
@@ -72,7 +73,10 @@ const interpreter = () => {
     },
     start: (words) => {
       const members = option(words, "members")?.split(",")
-      for (const id of words.filter((word) => !word.includes("="))) world.start(id, members)
+      const leaseMillis = Number(option(words, "lease") ?? leasedTiming.leaseMillis)
+      const listVersion = Number(option(words, "list") ?? 0)
+      for (const id of words.filter((word) => !word.includes("=")))
+        world.start(id, members, { leaseMillis, listVersion })
     },
     crash: (ids) => ids.forEach((id) => world.crash(id)),
     cut: (links) => links.forEach((link) => world.cut(...ends(link))),

@@ -58,7 +58,11 @@ export class LeasedWorld {
   }
 
   /** A place is named after its node; `a'` is a clone of `a`. */
-  start(place: string, members = this.members): void {
+  start(
+    place: string,
+    members = this.members,
+    { leaseMillis = leasedTiming.leaseMillis, listVersion = 0 } = {}
+  ): void {
     const id = nodeAt(place)
     this.#starts += 1
     this.nodes.set(
@@ -66,7 +70,8 @@ export class LeasedWorld {
       startLeasedQuorum({
         self: id,
         members,
-        timing: leasedTiming,
+        listVersion,
+        timing: { ...leasedTiming, leaseMillis },
         promised: this.#disks.get(place) ?? this.#disks.get(id) ?? 0,
         nowMillis: this.nowMillis,
         run: `run${this.#starts}`
@@ -159,6 +164,8 @@ const newsOf = (effect: Exclude<LeasedQuorumEffect, { readonly _tag: "Persist" |
       return `hears that ${effect.from} has ${effect.other?.difference ?? "our configuration"}`
     case "Doubled":
       return `finds two processes of ${effect.id}: ${effect.elder} goes on, not ${effect.younger}`
+    case "OtherLeader":
+      return `waits for ${effect.leader}, who leads ${effect.settings.voters.join(",")}`
     case "Ignored":
       return `ignores ${effect.from}, who speaks of ${effect.epoch}`
     case "Lead":
