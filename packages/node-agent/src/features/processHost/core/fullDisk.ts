@@ -87,7 +87,8 @@ export const afterPollWithRoom = (
 /** Why the replica may not start now. The text stays the same while it waits. */
 export const whyWaiting = ({ isFull: isStillFull, waiting }: FullDisk, key: string): string | undefined => {
   const bytes = waiting.get(key) ?? 0
-  if (bytes > 0) return `its disk has been full, and it starts again once ${formatBytes(bytes)} are free`
+  if (bytes > 0)
+    return `its disk has been full, and it starts again once ${formatBytes(bytes)} are free beyond the host's reserve`
   return isStillFull || waiting.has(key)
     ? "its disk has been full, and it starts again once there is room"
     : undefined

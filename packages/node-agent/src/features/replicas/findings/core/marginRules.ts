@@ -57,7 +57,7 @@ export const diskFull = rule({
         : "enlarge the disk, or add a machine that can take its replicas"
     return largest.length === 0
       ? `free some space, ${room}`
-      : `free some space, ${room}; most of its data belongs to ${listed(largest)}, and coterie group delete NAME --purge gives a group up`
+      : `free some space, ${room}; of its groups, ${listed(largest)} ${largest.length === 1 ? "takes" : "take"} the most space, and coterie group delete NAME --purge gives a group up`
   },
   page: {
     meaning:
