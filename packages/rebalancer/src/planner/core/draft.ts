@@ -4,7 +4,7 @@ import { type Layout, restore, standingOf } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { MoveCause } from "./plan.ts"
 import { type Imbalance, isProgress, rounding } from "./progress.ts"
-import { type Mended, repair, repairs } from "./repair.ts"
+import { type Mended, repair, repairs, urgentRepairs } from "./repair.ts"
 import { type Allowance, loadAfter, schedule } from "./schedule.ts"
 import { type Search, startSearch } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"
@@ -141,7 +141,11 @@ const draftStepwise = (task: Task): Draft => {
     if (draft.scheduled.order.length > 0) return draft
   }
   restore(layout, before)
-  balanceSingly(startSearch(layout, settings))
+  const search = startSearch(layout, settings)
+  // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its third will go to the
+  // empty node d, balancing must not fill d meanwhile.
+  if (task.unsettled.shards.size > 0) repair(search, false, urgentRepairs)
+  balanceSingly(search)
   return draftOf(
     task,
     { mended: new Map() },

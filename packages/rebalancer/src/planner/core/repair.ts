@@ -51,6 +51,9 @@ export const repairs: ReadonlyArray<Repair> = [
   { run: displaceForStranded }
 ]
 
+/** The repairs that give a home to copies that have none, or must leave theirs. */
+export const urgentRepairs = repairs.filter(({ isUrgent }) => isUrgent === true)
+
 /** Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied, and no copy is displaced. */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
   findRoomy(search)

@@ -75,6 +75,30 @@ describe("plans that are carried out until one is empty", () => {
     assert.isNotEmpty(planShards({ ...snapshot, movesAtOnce: 2, failed: [2] }, settings).moves)
   })
 
+  it.each([
+    ["lacks", ["c"], undefined],
+    ["has on a dead node", ["c", "x", "y"], "x"]
+  ])("leave the empty node to the replica that a moving shard %s", (_, replicas, from) => {
+    const planBeside = (others: number) =>
+      planShards(
+        makeSnapshot({
+          dimensions: ["replicas"],
+          nodes: "abcdxy".split("").map((id) => ({ id, condition: id < "x" ? "active" : "dead" })),
+          shards: [replicas, ...Array.from({ length: others }, () => ["a", "c", "d"])].map((on) => ({
+            replicas: on,
+            wanted: 3,
+            load: [1]
+          })),
+          pending: [{ shard: 0, from, to: "a" }]
+        })
+      )
+    assert.isEmpty(planBeside(1).moves)
+    assert.deepStrictEqual(
+      planBeside(4).moves.map(({ to }) => to),
+      ["b", "b"]
+    )
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

@@ -7,7 +7,6 @@ import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { groupToShed, roomOf, sizeOf } from "./diskRoom.ts"
 import {
   failedTargets,
-  isStalled,
   makeTargetFilter,
   openMoves,
   penaltyOf,
@@ -189,22 +188,15 @@ const whyMoved = (from: string, cause: string): Pick<PlannedMove, "cause" | "fro
     ? { from, cause: causes[cause] ?? "balance" }
     : { from: nodeAt(from), cause: "balance" }
 
-/** The planner sees only the open move of such a group. It would copy other replicas to the nodes that the group's next voters fill anyway. */
-const hasGrowingGroup = (cluster: ClusterStatus): boolean =>
-  openMoves(cluster).some(
-    ({ group, to }) => !isStalled(group) && new Set([...nodesOf(group), to]).size < wantedOfUs(group)
-  )
-
 /** Only a group that lacks a voter cannot wait for a new node's round trips. Balancing turns to a failed target when nothing else is left. */
 const mayBegin = (moves: ReplicaPlan["moves"], shed: ReadonlyMap<string, string>, cluster: ClusterStatus) => {
   const failed = failedTargets(cluster)
   const hasOthers = [...moves.values(), ...openMoves(cluster)].some(({ to }) => !failed.includes(to))
-  const isGrowing = hasGrowingGroup(cluster)
   return ([group, { cause, to }]: readonly [string, PlannedMove]): boolean => {
     if (cause === "dead" || cause === "missing") return true
     if (cluster.roundTrips?.isStarting === true) return false
     if (cause !== "balance" || shed.has(group)) return true
-    return !isGrowing && (!hasOthers || !failed.includes(to))
+    return !hasOthers || !failed.includes(to)
   }
 }
 
