@@ -196,7 +196,8 @@ describe("bounds", () => {
     assert.deepStrictEqual(bench.changes, ["Failed suspect>dead", "Reaped dead>-"])
     bench.nowMillis += tombstoneTtlMillis
     bench.state.due.sweep = bench.nowMillis
-    for (const name of ["heal", "seeds", "sync", "probe", "gossip"] as const) bench.state.due[name] = Infinity
+    for (const name of ["heal", "seeds", "sync", "probe", "gossip", "verdicts"] as const)
+      bench.state.due[name] = Infinity
     bench.tell({ _tag: "Tick" })
     assert.deepStrictEqual([table.ghosts, table.dead, counters.tombstonesExpired], [0, 0, 4])
     assert.deepStrictEqual([...table.roster.slots.keys()], ["me"])
