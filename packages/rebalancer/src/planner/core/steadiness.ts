@@ -1,14 +1,25 @@
 /**
- * Smooths noisy load readings.
+ * The planner distrusts the loads that it reads: it averages them, and acts only on what their noise cannot explain.
  *
- * Each shard's load is averaged over the latest readings. The deviation of whole nodes from these averages measures the noise, and a node
- * counts as hot only if noise cannot explain its load. If a node's load jumps in the same direction twice in a row, the change is real and
- * its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a jump: the averages follow
- * it.
+ * Suppose that n1 to n6 carry the same load, and each reading is off by 10 %. Some node then reads above 110 % in most rounds. A planner that
+ * believed it would move shards all day, and each move would make the true balance worse.
+ *
+ * So each shard's load is averaged over its latest figures. The deviation of whole nodes from these averages measures the noise. From the
+ * noise and the number of figures follows each node's doubt, the part by which its average may be wrong, and a node is hot only beyond its
+ * doubt. Averages alone would follow a real change slowly. So if a node deviates beyond noise in the same direction for two figures in a row,
+ * its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a jump: the averages follow it.
+ *
+ * A figure that is read ten times is one piece of evidence. If the loop sweeps every 30 s and the monitoring system refreshes every five
+ * minutes, an outlier at n1 is read ten times. Counted as ten figures, it would confirm itself as a jump, fill half of the average, and make
+ * the noise look small. So `repeats.ts` measures each figure's refresh period, and the window, the doubt and a jump count figures instead of
+ * rounds. A load that never changes has no period, and every reading of it counts: otherwise exact loads would stay in doubt forever.
+ *
+ * `restartedLoads.ts` handles the other reason for distrust: a load that starts again from zero after a move.
  */
 import type { Layout } from "./layout.ts"
+import { makeRepeats, noteRepeats, periodOf, type Repeats, roundsOf, roundsPerFigure } from "./repeats.ts"
 
-/** Readings that an average spans at most. */
+/** Figures that an average spans at most. */
 const window = 24
 
 /** Before anything is known, single readings of a node are taken to be off by this part. */
@@ -17,31 +28,36 @@ const noiseAtFirst = 0.15
 /** How many readings that first guess counts for: few, so that it matters only until there are some. */
 const firstGuessWeight = 1
 
-/** Readings that the estimate of the noise remembers. */
+/** Figures of nodes that the estimate of the noise remembers. */
 const noiseMemory = 400
 
 /** Doubt covers this many standard errors; a jump is a deviation of as many standard deviations. */
 const certainty = 3.5
+
+/** A deviation must last this many refresh periods to be a jump. One period may be a single figure, and a refresh may be a little late. */
+const periodsToJump = 1.25
 
 /** What is remembered between snapshots; changed in place. */
 export interface Steadiness {
   /** S x D: averages. */
   readonly average: Float64Array
   /** S: readings behind each average. */
-  readonly readings: Uint8Array
+  readonly readings: Uint16Array
+  readonly repeats: Repeats
   /** D: squared deviations of whole nodes, relative to their averages, and how many there were. */
   readonly deviation: Float64Array
   readonly observed: Float64Array
   /** D: readings in a row in which no shard had any of it, up to `window`. */
   readonly idle: Uint8Array
-  /** Nodes that deviated last time, with the direction, by id. */
-  suspects: ReadonlyMap<string, 1 | -1>
+  /** By id: for how many rounds in a row a node has deviated, negative if downwards. */
+  suspects: ReadonlyMap<string, number>
 }
 
 /** Nothing remembered yet, for this many shards and dimensions. */
 export const makeSteadiness = (shards: number, dimensions: number): Steadiness => ({
   average: new Float64Array(shards * dimensions),
-  readings: new Uint8Array(shards),
+  readings: new Uint16Array(shards),
+  repeats: makeRepeats(shards * dimensions),
   deviation: new Float64Array(dimensions).fill(firstGuessWeight * noiseAtFirst ** 2),
   observed: new Float64Array(dimensions).fill(firstGuessWeight),
   idle: new Uint8Array(dimensions),
@@ -51,11 +67,17 @@ export const makeSteadiness = (shards: number, dimensions: number): Steadiness =
 /** The same readings under new shard ids. `oldIds` has each shard's former id, or -1 for a new shard. */
 export const renumberReadings = (memory: Steadiness, oldIds: ReadonlyArray<number>): Steadiness => {
   const dimensions = memory.observed.length
-  const average = new Float64Array(oldIds.length * dimensions)
-  for (const [shard, old] of oldIds.entries())
-    if (old >= 0)
-      average.set(memory.average.subarray(old * dimensions, (old + 1) * dimensions), shard * dimensions)
-  return { ...memory, average, readings: Uint8Array.from(oldIds, (old) => memory.readings[old] ?? 0) }
+  const { average, readings, repeats } = makeSteadiness(oldIds.length, dimensions)
+  const carry = (to: Float64Array | Uint8Array, from: Float64Array | Uint8Array): void => {
+    for (let shard = 0; shard < oldIds.length; shard++)
+      for (let d = 0; d < dimensions && oldIds[shard]! >= 0; d++)
+        to[shard * dimensions + d] = from[oldIds[shard]! * dimensions + d]!
+  }
+  carry(average, memory.average)
+  for (const column of ["last", "run", "lastRun", "period"] as const)
+    carry(repeats[column], memory.repeats[column])
+  readings.set(oldIds.map((old) => memory.readings[old] ?? 0))
+  return { ...memory, average, readings, repeats }
 }
 
 /** What the readings so far say. */
@@ -84,6 +106,7 @@ export const takeReading = (
     of === "leaders"
       ? { first: 0, end: 1, loads: layout.lead }
       : { first: 1, end: layout.copies, loads: layout.follow }
+  noteRepeats(memory.repeats, role.loads)
   const sums = sumByNode(memory, layout, role)
   forgetEndedLoads(memory, role)
   followCommonChange(memory, sums)
@@ -94,7 +117,7 @@ export const takeReading = (
 
 /** Returns the `scatter` of `doubtOf`. */
 const updateAverages = (
-  { average, readings }: Steadiness,
+  { average, readings, repeats }: Steadiness,
   { copies, dimensions, home, nodes, shards, unreadable }: Layout,
   { end, first, loads }: Role,
   jumped: Uint8Array
@@ -113,10 +136,14 @@ const updateAverages = (
     if (isOnAny(unreadable, shard)) continue
     const starts = readings[shard] === 0 || isOnAny(jumped, shard)
     // Two readings agreed on the jump.
-    readings[shard] = starts ? (readings[shard] === 0 ? 1 : 2) : Math.min(window, readings[shard]! + 1)
-    const weight = starts ? 1 : 1 / readings[shard]!
+    readings[shard] = starts
+      ? readings[shard] === 0
+        ? 1
+        : 2
+      : Math.min(roundsOf(window), readings[shard]! + 1)
     for (let d = 0; d < dimensions; d++) {
       const index = shard * dimensions + d
+      const weight = starts ? 1 : 1 / Math.min(readings[shard]!, window * roundsPerFigure(repeats, index))
       const off = loads[index]! - average[index]!
       average[index]! += weight * off
       if (!starts) addScatter(shard, d, off)
@@ -131,14 +158,17 @@ interface NodeSums {
   /** N x D: by this reading, and by the averages before it. */
   readonly read: Float64Array
   readonly expected: Float64Array
-  /** N: shards, those without an average or a reading, and all readings of all of them. */
+  /** N x D: the mean refresh period of the node's figures, weighted by their averages. */
+  readonly period: Float64Array
+  /** N x D: the figures behind all of the node's averages. */
+  readonly figures: Float64Array
+  /** N: shards, and those without an average or a reading. */
   readonly shards: Float64Array
   readonly unread: Float64Array
-  readonly readings: Float64Array
 }
 
 const sumByNode = (
-  { average, readings }: Steadiness,
+  { average, readings, repeats }: Steadiness,
   layout: Layout,
   { end, first, loads }: Role
 ): NodeSums => {
@@ -149,20 +179,27 @@ const sumByNode = (
     expected: new Float64Array(nodes * dimensions),
     shards: new Float64Array(nodes),
     unread: new Float64Array(nodes),
-    readings: new Float64Array(nodes)
+    period: new Float64Array(nodes * dimensions),
+    figures: new Float64Array(nodes * dimensions)
   }
   for (let shard = 0; shard < layout.shards; shard++)
     for (let copy = first; copy < end; copy++) {
       const node = home[shard * copies + copy]!
       if (node < 0) continue
       sums.shards[node]! += 1
-      sums.readings[node]! += readings[shard]!
       if (readings[shard] === 0 || unreadable[node] === 1) sums.unread[node]! += 1
       for (let d = 0; d < dimensions; d++) {
-        sums.read[node * dimensions + d]! += loads[shard * dimensions + d]!
-        sums.expected[node * dimensions + d]! += average[shard * dimensions + d]!
+        const [index, at] = [shard * dimensions + d, node * dimensions + d]
+        const period = periodOf(repeats, index)
+        sums.read[at]! += loads[index]!
+        sums.expected[at]! += average[index]!
+        sums.period[at]! += period * average[index]!
+        // The present figure has been read before, unless it is refreshed in every round.
+        sums.figures[at]! += Math.min(window, (readings[shard]! + 1) / period - 1)
       }
     }
+  for (const [at, expected] of sums.expected.entries())
+    sums.period[at] = expected > 0 ? sums.period[at]! / expected : 1
   return sums
 }
 
@@ -200,12 +237,12 @@ const followCommonChange = (
   }
 }
 
-/** Marks nodes that deviate beyond noise for the second time in the same direction; learns how much noise there is from the others. */
+/** Marks nodes that deviate beyond noise for a second figure in the same direction; learns how much noise there is from the others. */
 const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string>): Uint8Array => {
   const { deviation, observed } = memory
-  const { dimensions, expected, read, unread } = sums
+  const { dimensions, expected, period, read, unread } = sums
   const jumped = new Uint8Array(ids.length)
-  const suspects = new Map<string, 1 | -1>()
+  const suspects = new Map<string, number>()
   const noise = Array.from({ length: dimensions }, (_, d) => noiseIn(memory, d))
   for (const [node, id] of ids.entries()) {
     for (let d = 0; d < dimensions; d++) {
@@ -214,8 +251,9 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
       const off = read[index]! / expected[index]! - 1
       if (Math.abs(off) > certainty * noise[d]!) {
         const direction = off > 0 ? 1 : -1
-        if (memory.suspects.get(id) === direction) jumped[node] = 1
-        suspects.set(id, direction)
+        const rounds = 1 + Math.max(0, direction * (memory.suspects.get(id) ?? 0))
+        if (rounds > periodsToJump * period[index]!) jumped[node] = 1
+        suspects.set(id, direction * rounds)
       }
       deviation[d]! += Math.min(off ** 2, (certainty * noise[d]!) ** 2)
       observed[d]! += 1
@@ -223,7 +261,8 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
   }
   for (const node of jumped.keys()) if (jumped[node] === 1) suspects.delete(ids[node]!)
   for (let d = 0; d < dimensions; d++) {
-    const fade = Math.min(1, noiseMemory / observed[d]!)
+    const meanPeriod = ids.length === 0 ? 1 : sumIn(period, dimensions, d) / ids.length
+    const fade = Math.min(1, (noiseMemory * meanPeriod) / observed[d]!)
     deviation[d]! *= fade
     observed[d]! *= fade
   }
@@ -235,24 +274,27 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
 const noiseIn = ({ deviation, observed }: Steadiness, d: number): number =>
   Math.sqrt(deviation[d]! / observed[d]!)
 
-const sumOf = (values: Float64Array): number => values.reduce((sum, value) => sum + value, 0)
+/** The sum of an N x D array in one dimension. */
+const sumIn = (values: Float64Array, dimensions: number, d: number): number =>
+  values.reduce((sum, value, index) => (index % dimensions === d ? sum + value : sum), 0)
 
 /** `scatter` is N x D: the squared deviations of each node's shards from their averages, in this reading. */
 const doubtOf = (
   memory: Steadiness,
-  { dimensions, expected, readings, shards }: NodeSums,
+  { dimensions, expected, figures, shards }: NodeSums,
   jumped: Uint8Array,
   scatter: Float64Array
 ): Float64Array => {
   const doubt = new Float64Array(scatter.length)
-  const meanReadings = sumOf(readings) / Math.max(1, sumOf(shards))
+  const allShards = Math.max(1, sumIn(shards, 1, 0))
+  const meanFigures = Array.from({ length: dimensions }, (_, d) => sumIn(figures, dimensions, d) / allShards)
   for (let node = 0; node < jumped.length; node++) {
-    // A node that only follows has no readings of its own, but the shards that it follows do.
-    const earlier = shards[node] === 0 ? meanReadings : readings[node]! / shards[node]!
-    // After a jump the averages are this one reading.
-    const behind = jumped[node] === 1 ? 1 : Math.min(window, 1 + earlier)
     for (let d = 0; d < dimensions; d++) {
       const index = node * dimensions + d
+      // A node that only follows has no readings of its own, but the shards that it follows do.
+      const earlier = shards[node] === 0 ? meanFigures[d]! : figures[index]! / shards[node]!
+      // After a jump the averages are this one reading.
+      const behind = jumped[node] === 1 ? 1 : Math.min(window, 1 + Math.max(0, earlier))
       // A few readings of a few nodes can agree by chance. So the first guess stands as far as the node's many shards confirm it.
       const ofShards = expected[index]! > 0 ? Math.sqrt(scatter[index]!) / expected[index]! : 0
       // Readings without any load agree too. Otherwise an unused dimension would keep the first guess forever.

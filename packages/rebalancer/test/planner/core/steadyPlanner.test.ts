@@ -2,6 +2,7 @@ import { assert, it } from "@effect/vitest"
 
 import { makeSnapshot } from "../../../src/planner/core/snapshot.ts"
 import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
+import { seededNoise } from "../../support/seededNoise.ts"
 
 /** Two nodes with equally many keys; the only shard of `a` takes this much processor time. */
 const reading = (cpu: number) => ({
@@ -77,4 +78,38 @@ it.each([
   })
   const plan = makeSteadyPlanner()
   assert.isNotEmpty(Array.from({ length: 14 }, () => plan(snapshot).moves).flat())
+})
+
+/** Six nodes have eight equal shards each, whose figures are off by 30 %. Returns the rounds in which shards moved. */
+const roundsWithMoves = (isRefreshed, loadOf = (_round: number, _shard: number) => 1) => {
+  const [noise, plan] = [seededNoise(7), makeSteadyPlanner()]
+  const nodes = "abcdef".split("").map((id) => ({ id }))
+  const shards = Array.from({ length: 48 }, (_, shard) => ({ replicas: [nodes[shard % 6].id], load: [0, 0] }))
+  return Array.from({ length: 400 }, (_, round) => round).filter((round) => {
+    for (const [shard, { load }] of shards.entries()) {
+      if (round === 0 || isRefreshed(round, shard)) load[0] = loadOf(round, shard) * Math.exp(0.3 * noise())
+      // The other kind of load is fresh in every round.
+      load[1] = 1 + 0.05 * noise()
+    }
+    const { moves } = plan(makeSnapshot({ dimensions: ["queries", "cpu"], nodes, shards }))
+    for (const { shard, to } of moves) shards[shard].replicas = [to]
+    return moves.length > 0
+  })
+}
+
+it.each([
+  ["all at once", (round) => round % 10 === 0],
+  ["node by node", (round, shard) => (round + (shard % 6)) % 10 === 0],
+  ["slowly on some nodes only", (round, shard) => shard % 2 === 0 || round % 10 === 0],
+  ["not at all for a while", (round) => round < 200 || round > 290]
+])("noise moves nothing for long if its figures are refreshed %s", (_, isRefreshed) =>
+  assert.isEmpty(roundsWithMoves(isRefreshed).filter((round) => round >= 120))
+)
+
+it("a sudden change in slowly refreshed loads is moved at its second figure", () => {
+  const rounds = roundsWithMoves(
+    (round) => round % 10 === 0,
+    (round, shard) => (round >= 200 && shard % 6 === 0 ? 3 : 1)
+  )
+  assert.closeTo(rounds.find((round) => round >= 120) ?? Infinity, 215, 5)
 })

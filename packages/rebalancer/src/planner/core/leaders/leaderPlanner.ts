@@ -1,6 +1,6 @@
 /** This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved leaders alone. */
 import { makeLayout } from "../layout.ts"
-import { makeSteadiness, type Steadiness, takeReading } from "../steadiness.ts"
+import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "../steadiness.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
 import { planLeaders } from "./planLeaders.ts"
 
@@ -53,14 +53,10 @@ export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderRe
 /** What is known about the writes of groups that are still there. */
 const carryOver = ({ reading: { groups }, steadiness }: LeaderMemory, reading: LeaderReading): Steadiness => {
   const indexes = new Map(groups.map(({ id }, index) => [id, index]))
-  const next = makeSteadiness(reading.groups.length, 1)
-  for (const [group, { id }] of reading.groups.entries()) {
-    const before = indexes.get(id)
-    if (before === undefined) continue
-    next.average[group] = steadiness.average[before]!
-    next.readings[group] = steadiness.readings[before]!
-  }
-  return { ...steadiness, average: next.average, readings: next.readings }
+  return renumberReadings(
+    steadiness,
+    reading.groups.map(({ id }) => indexes.get(id) ?? -1)
+  )
 }
 
 const layoutOf = ({ groups, nodes }: LeaderReading) => {
