@@ -17,7 +17,7 @@ export const PlannerOptions = Schema.Struct({
   settle: withDefault(between(0.005, 10), defaultSettings.settle),
   /** Maximum number of moves in one plan, 1 to 1,000,000. If you set it, it also limits the moves in progress. Default: a tenth of the shards, at least 10 and at most 10,000. */
   maxMoves: Schema.optionalKey(countBetween(1, 1_000_000)),
-  /** How many moves may enter one node at a time, and how many may leave it, 1 to 100,000. Default 256. */
+  /** How many moves may enter one node at a time, and how many may leave it unless it is dead or removed. Repairs spread over the nodes that have a turn left. 1 to 100,000. Default 256. */
   movesPerNode: withDefault(countBetween(1, 100_000), defaultSettings.movesPerNode),
   /** Breaks ties. The same snapshot, options and seed give the same plan on every machine. Default 1. */
   seed: withDefault(Schema.Int, defaultSettings.seed)

@@ -1,6 +1,6 @@
 /** Passes moves to the dispatcher without waiting for them. Each move ends by itself, and a failure is counted when it happens. */
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, FiberSet, type Scope } from "effect"
+import { Effect, FiberSet, Predicate, type Scope } from "effect"
 
 import {
   type Failures,
@@ -33,10 +33,16 @@ export interface Dispatches {
   readonly beginSweep: () => DispatchState
 }
 
-/** One call of the dispatcher. It fails as a whole, or returns the moves that failed. */
+/** A step that did not finish. */
+interface Unfinished {
+  readonly step: Step
+  readonly failure: DispatchFailed
+}
+
+/** One call of the dispatcher. It fails as a whole, or returns the steps that did not finish. */
 interface Call {
   readonly steps: ReadonlyArray<Step>
-  readonly run: () => Effect.Effect<ReadonlyArray<DispatchFailed>, Error>
+  readonly run: () => Effect.Effect<ReadonlyArray<Unfinished>, Error>
 }
 
 /** Keeps at most `maxPending` steps in progress at a time; interrupts them when the scope ends. */
@@ -100,6 +106,10 @@ export const makeDispatches = Effect.fnUntraced(function* (
   }
 })
 
+/** By its tag: a dispatcher may have its own copy of this package. */
+const isDispatchFailed = (error: Error): error is DispatchFailed =>
+  Predicate.isTagged(error, "DispatchFailed")
+
 const isDeferral = ({ hasOwnBackoff, isWithdrawn }: DispatchFailed): boolean =>
   isWithdrawn === true || hasOwnBackoff === true
 
@@ -107,20 +117,26 @@ const callsFor = (
   dispatcher: MigrationDispatcher["Service"],
   steps: ReadonlyArray<Step>
 ): ReadonlyArray<Call> => {
-  const take = (step: Step): ReturnType<Call["run"]> =>
+  const take = (step: Step): Effect.Effect<void, Error> =>
     isMove(step)
-      ? Effect.catchIf(Effect.as(dispatcher.dispatch(step), []), isDeferral, (failure) =>
-          Effect.succeed([failure])
-        )
-      : Effect.as(
-          dispatcher[`${step.kind}Replica`]?.(step) ?? Effect.die(`${step.kind}Replica returned no Effect`),
-          []
-        )
-  const alone = (step: Step): Call => ({ steps: [step], run: () => take(step) })
+      ? dispatcher.dispatch(step)
+      : (dispatcher[`${step.kind}Replica`]?.(step) ?? Effect.die(`${step.kind}Replica returned no Effect`))
+  const alone = (step: Step): Call => ({
+    steps: [step],
+    run: () =>
+      Effect.matchEffect(take(step), {
+        onSuccess: () => Effect.succeed([]),
+        onFailure: (failure) =>
+          isDispatchFailed(failure) && isDeferral(failure)
+            ? Effect.succeed([{ step, failure }])
+            : Effect.fail(failure)
+      })
+  })
   const [moves, dispatchAll] = [steps.filter(isMove), dispatcher.dispatchAll?.bind(dispatcher)]
-  return dispatchAll === undefined || moves.length === 0
-    ? steps.map(alone)
-    : [...steps.filter(isChange).map(alone), { steps: moves, run: () => dispatchAll(moves) }]
+  if (dispatchAll === undefined || moves.length === 0) return steps.map(alone)
+  const run = () =>
+    Effect.map(dispatchAll(moves), (failures) => failures.map((failure) => ({ step: failure.move, failure })))
+  return [...steps.filter(isChange).map(alone), { steps: moves, run }]
 }
 
 /** Makes the call, reports the steps that did not finish, and returns their outcomes by shard. */
@@ -128,8 +144,12 @@ const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlyMap<number, "defer
   Effect.suspend(run).pipe(
     Effect.tap(reportFailures),
     Effect.map(
-      (failures) =>
-        new Map(failures.map((one) => [one.move.shard, isDeferral(one) ? "deferred" : "failed"] as const))
+      (unfinished) =>
+        new Map(
+          unfinished.map(
+            ({ failure, step }) => [step.shard, isDeferral(failure) ? "deferred" : "failed"] as const
+          )
+        )
     ),
     Effect.catchCause((cause) =>
       Effect.as(report(steps, "failed", cause), new Map(steps.map(({ shard }) => [shard, "failed"] as const)))
@@ -137,14 +157,12 @@ const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlyMap<number, "defer
   )
 
 /** Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same reason. */
-const reportFailures = (failures: ReadonlyArray<DispatchFailed>) =>
+const reportFailures = (unfinished: ReadonlyArray<Unfinished>) =>
   Effect.forEach(
-    Map.groupBy(failures, ({ detail }) => detail).values(),
+    Map.groupBy(unfinished, ({ failure }) => failure.detail).values(),
     (alike) => {
-      const moves = alike.map(({ move }) => move)
-      return alike[0]?.isWithdrawn === true
-        ? countMoves("withdrawn", moves)
-        : report(moves, "failed", alike[0])
+      const [steps, failure] = [alike.map(({ step }) => step), alike[0]?.failure]
+      return failure?.isWithdrawn === true ? countMoves("withdrawn", steps) : report(steps, "failed", failure)
     },
     { discard: true }
   )

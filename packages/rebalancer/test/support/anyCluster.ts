@@ -67,7 +67,14 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
       kind === "groups" && { followerLoad: followerLoad.slice(0, width) }),
     ...(uses.includes("size") && { size })
   }))
-  const copies = Math.max(1, ...listed.map(({ replicas, wanted = 0 }) => Math.max(replicas.length, wanted)))
+  /** The most replicas that a shard of this tenant should have; other tenants may have more. */
+  const copiesOf = (tenant: number) =>
+    Math.max(
+      1,
+      ...listed
+        .filter((_, shard) => shards[shard].tenant === tenant)
+        .map(({ replicas, wanted }) => wanted ?? replicas.length)
+    )
   const pending = shards.flatMap(({ pending: move }, shard) => {
     const { replicas, wanted = 1 } = listed[shard]
     if (move === undefined || replicas.includes(idOf(move.to))) return []
@@ -88,7 +95,7 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
     ...(uses.includes("tenants") && {
       tenants: tenants.map(({ spareNodes, ...needs }, index) => ({
         ...needs,
-        nodesMax: spareNodes === undefined ? undefined : copies + spareNodes,
+        nodesMax: spareNodes === undefined ? undefined : copiesOf(index) + spareNodes,
         shards: [...shards.keys()].filter((shard) => shards[shard].tenant === index)
       }))
     }),

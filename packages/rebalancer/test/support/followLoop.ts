@@ -21,6 +21,7 @@ import {
   checkWave,
   demand,
   hasPlainHome,
+  isGone,
   isLeaving,
   replicasAfter
 } from "./followPlans.ts"
@@ -37,6 +38,9 @@ const settle = Effect.repeat(Effect.yieldNow, { times: 12 })
 
 const few = fc.integer({ min: 1, max: 4 })
 
+/** Every documented way in which a call of the dispatcher can fail. */
+const failures = ["fails", "throws", "throws at once", "withdrawn", "own backoff"]
+
 export const anyScenario = fc.record({
   options: fc.record(
     { maxMovesTotal: few, maxMovesPending: few, maxMovesPerGroup: few },
@@ -51,10 +55,12 @@ export const anyScenario = fc.record({
   fates: fc.array(
     fc.record({
       millis: fc.constantFrom(0, 9000, 25_000, 55_000),
-      end: fc.constantFrom("done", "done", "fails", "throws")
+      end: fc.oneof(fc.constant("done"), fc.constantFrom(...failures))
     }),
     { maxLength: 20, size: "max" }
   ),
+  /** If set, every step that does not succeed ends in this way, which must cause no backoff. Then no node is failing. */
+  deferral: fc.constantFrom(undefined, undefined, "withdrawn", "own backoff"),
   /** Every step to these nodes, and of these shards, fails until all else is placed. */
   failing: fc.option(
     fc.record({
@@ -77,14 +83,18 @@ export const anyScenario = fc.record({
 
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
-const makeWorld = (input, settings, { failing, fates, lagReadings = 0, methods, options, readMillis }) => {
+const makeWorld = (
+  input,
+  settings,
+  { deferral, failing, fates, lagReadings = 0, methods, options, readMillis }
+) => {
   const world = {
     cluster: copyOf({ pending: [], ...input }),
     running: new Set(),
     broken: [],
     steps: 0,
     successes: 0,
-    failingNodes: failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? [],
+    failingNodes: deferral ? [] : (failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? []),
     failingShards: failing?.shards.map((shard) => shard % input.shards.length) ?? [],
     /** Readings since its move, by shard. */
     lags: new Map(),
@@ -105,7 +115,7 @@ const makeWorld = (input, settings, { failing, fates, lagReadings = 0, methods, 
     if (step.kind === "drop") return carryOutDrop(copyOf(cluster), step, 0)
     const moves = others.filter(({ kind }) => kind !== "drop")
     demand(moves.length < (settings.maxMoves ?? Infinity), () => "maxMoves is exceeded")
-    for (const end of step.from === undefined ? ["to"] : ["from", "to"])
+    for (const end of step.from === undefined || isGone(cluster, step.from) ? ["to"] : ["from", "to"])
       demand(
         moves.filter((move) => move[end] === step[end]).length < (settings.movesPerNode ?? 256),
         () => `too many moves ${end} ${step[end]}`
@@ -118,38 +128,62 @@ const makeWorld = (input, settings, { failing, fates, lagReadings = 0, methods, 
     shard.replicas =
       step.kind === "drop" ? shard.replicas.filter((id) => id !== step.node) : replicasAfter(cluster, step)
   }
-  const take = (step, failure) =>
-    Effect.gen(function* () {
+  const nextFate = () => {
+    const { end, millis } = fates[world.steps] ?? { end: "done", millis: 100 }
+    return { end: end === "done" ? end : (deferral ?? end), millis }
+  }
+  const throwIfFated = () => {
+    if (nextFate().end !== "throws at once") return
+    world.steps++
+    throw new Error("no")
+  }
+  const take = (step, move, plainFailure = new DispatchFailed({ move, detail: "no" })) => {
+    throwIfFated()
+    return Effect.gen(function* () {
       // The loop would catch a throw.
       yield* Effect.catchDefect(
         Effect.sync(() => checkStart(step)),
         (error) => Effect.sync(() => world.broken.push(error))
       )
       running.add(step)
-      const { end, millis } = fates[world.steps++] ?? { end: "done", millis: 100 }
-      yield* Effect.sleep(millis)
-      if (end === "throws") return yield* Effect.die(failure)
-      if (end === "fails" || world.failingNodes.includes(step.to) || world.failingShards.includes(step.shard))
-        return yield* Effect.fail(failure)
+      const fate = nextFate()
+      world.steps++
+      yield* Effect.sleep(fate.millis)
+      const isFailing = world.failingNodes.includes(step.to) || world.failingShards.includes(step.shard)
+      const end = fate.end === "done" && isFailing ? (deferral ?? "fails") : fate.end
+      if (end.startsWith("throws")) return yield* Effect.die(plainFailure)
+      if (end === "fails") return yield* Effect.fail(plainFailure)
+      if (end !== "done")
+        return yield* new DispatchFailed({
+          move,
+          detail: end,
+          isWithdrawn: end === "withdrawn",
+          hasOwnBackoff: end === "own backoff"
+        })
       world.successes++
       if (step.kind !== "drop") world.lags.set(step.shard, 0)
       return finish(step)
     }).pipe(Effect.ensuring(Effect.sync(() => running.delete(step))))
+  }
 
   const dispatch = (move) => {
     if (!["leader", "replica"].includes(move.kind) || !move.source || !move.target)
       world.broken.push(new Error("dispatch got a step that is no move"))
-    return take({ ...move, from: move.source, to: move.target }, new DispatchFailed({ move, detail: "no" }))
+    return take({ ...move, from: move.source, to: move.target }, move)
   }
+  const change = (step, node) =>
+    take(step, { shard: step.shard, group: step.shard, source: node, target: node }, new Error("no"))
   const optional = {
-    addReplica: ({ node, shard }) => take({ kind: "replica", shard, to: node }, new Error("no")),
-    dropReplica: (drop) => take(drop, new Error("no")),
-    dispatchAll: (moves) =>
-      Effect.forEach(
+    addReplica: ({ node, shard }) => change({ kind: "replica", shard, to: node }, node),
+    dropReplica: (drop) => change(drop, drop.node),
+    dispatchAll: (moves) => {
+      throwIfFated()
+      return Effect.forEach(
         moves,
         (move) => Effect.match(dispatch(move), { onSuccess: () => [], onFailure: (failure) => [failure] }),
         { concurrency: "unbounded" }
-      ).pipe(Effect.map((failures) => failures.flat()))
+      ).pipe(Effect.map((failed) => failed.flat()))
+    }
   }
   const reported = (shard, index) => {
     const readings = world.lags.get(index) ?? lagReadings
@@ -222,9 +256,15 @@ export const followLoop = (input, settings, scenario) =>
     )
     let [leader, standby] = [yield* start, yield* start]
     let loop = yield* Effect.forkChild(leader.run())
-    const wait = Effect.map(Effect.andThen(TestClock.adjust(intervalMillis), settle), () =>
+    const wait = Effect.gen(function* () {
+      yield* Effect.andThen(TestClock.adjust(intervalMillis), settle)
       demand(world.broken.length === 0, () => world.broken[0].message)
-    )
+      const backoff = (yield* leader.lastDecided)?.snapshot.backoff
+      demand(
+        !scenario.deferral || backoff === undefined,
+        () => `a step that ended as "${scenario.deferral}" caused a backoff`
+      )
+    })
 
     for (const { kind, node } of [...scenario.events, { kind: "resume", node: 0 }]) {
       yield* wait

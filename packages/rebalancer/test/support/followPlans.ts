@@ -36,6 +36,7 @@ export const followPlans = (input, settings = {}) => {
 const nodeOf = ({ nodes }, id) => nodes.find((node) => node.id === id)
 const conditionOf = (cluster, id) => nodeOf(cluster, id).condition ?? "active"
 export const isLeaving = (cluster, id) => ["draining", "dead", "removed"].includes(conditionOf(cluster, id))
+export const isGone = (cluster, id) => ["dead", "removed"].includes(conditionOf(cluster, id))
 const tenantOf = ({ tenants }, shard) => tenants?.find(({ shards }) => shards.includes(shard))
 const say = ({ cause, from, kind, shard, to }) =>
   `the ${kind} move of ${shard} from ${from} to ${to} (${cause})`
@@ -86,7 +87,7 @@ export const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
   )
   const { pending = [] } = cluster
   for (const { id, limit = [] } of cluster.nodes) {
-    for (const end of ["from", "to"])
+    for (const end of isGone(cluster, id) ? ["to"] : ["from", "to"])
       demand(
         moves.filter((move) => move[end] === id).length <= movesPerNode,
         () => `too many moves ${end} ${id}`

@@ -1,8 +1,22 @@
 /**
- * The planner first repairs and then balances. It works in phases, and each phase leaves a usable placement.
+ * The planner's phases. Each works on one copy of the placement (`layout.ts`), and leaves it usable, so the search can stop when its effort
+ * runs out.
  *
- * Its goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few moves. It
- * rates a node by its fullest kind of load, and never adds different kinds together.
+ * The goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few
+ * moves. A node is rated by its fullest kind of load; different kinds are never added up.
+ *
+ * 1. Drop surplus copies (`dropSurplus.ts`). Moves in progress count as done.
+ * 2. Repair (`repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure domains and limits.
+ * 3. Balance, if a node is still out of balance beyond doubt (`trigger.ts`). Equal copies are simply counted (`evenCounts.ts`).
+ * 4. Redirect the repairs that would queue at one node (`spreadRepairs.ts`).
+ * 5. Turn the difference from the start into moves and waves (`netMoves.ts`, `schedule.ts`), and cut them to the allowed number.
+ *
+ * The order matters. Suppose that n1 is draining, n2 is hot and n3 is empty. Balancing first would move n2's shards to n3, and the drain would
+ * then overfill n3 or need the same shards to move again. Only the last phase makes moves, so a copy that the search takes from n1 to n2 and
+ * on to n3 moves once.
+ *
+ * Every plan must be an improvement by itself. If the cut leaves half of an exchange, the next plan would undo it, and the two would alternate
+ * forever. So `draft.ts` checks what is left after the cut, and otherwise falls back to moves that each help.
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { describePlan, describeRest } from "./describePlan.ts"
@@ -27,6 +41,7 @@ import { type PlannerSettings, withDefaults } from "./settings.ts"
 import { show } from "./shapes.ts"
 import { shed } from "./shed.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
+import { spreadRepairs } from "./spreadRepairs.ts"
 import { isOutOfBalance, unease } from "./trigger.ts"
 import { findOverLimit } from "./unmet.ts"
 import { findUnsettled } from "./unsettled.ts"
@@ -95,19 +110,14 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   )
   if (search.effort <= 0) prepared.onExhausted?.()
   const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
+  const task = { snapshot, layout, before, settings, unsettled: findUnsettled(snapshot, before, drops) }
+  if (!outcome.hasRuns) spreadRepairs(task)
+  const balanceSingly = (again: Search): void => {
+    if (hasCounts) evenCounts(again)
+    else if (outcome.wasHot) balance(again, settings, singleSteps)
+  }
   const decided = draftPlan(
-    {
-      snapshot,
-      layout,
-      before,
-      settings,
-      unsettled: findUnsettled(snapshot, before, drops),
-      imbalance: imbalanceIn(layout, settings, hasCounts),
-      balanceSingly: (again) => {
-        if (hasCounts) evenCounts(again)
-        else if (outcome.wasHot) balance(again, settings, singleSteps)
-      }
-    },
+    { ...task, imbalance: imbalanceIn(layout, settings, hasCounts), balanceSingly },
     outcome
   )
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }

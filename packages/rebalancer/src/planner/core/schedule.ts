@@ -111,6 +111,7 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
     movesPerNode,
     firstWaveMax,
     running: unsettled?.running ?? [],
+    gone: unsettled?.gone,
     limits: unsettled?.limits ?? before.rules.limits
   })
   const rehearsal = allowance.before && makeRehearsal(allowance.before, moves)

@@ -9,7 +9,7 @@ export interface PlannerSettings {
   readonly settle: number
   /** Most moves of one plan; moves off nodes that must be emptied count, and come first. Default: a tenth of the shards, at least 10 and at most 10,000. */
   readonly maxMoves?: number
-  /** Moves that may enter, and that may leave, one node in one wave. Default 256. */
+  /** Moves that may enter, and that may leave, one node in one wave. Any number may leave a dead or removed node. Default 256. */
   readonly movesPerNode: number
   /** How long to search, in loads compared: a measure that is the same on every machine. Default 300 million, some seconds. */
   readonly effort: number

@@ -387,9 +387,18 @@ const findTenantFault = ({ shards, tenants = [] }: ClusterSnapshot): string | un
     if (shared !== undefined) return `shard ${shared} has two tenants: it may have one`
     for (const shard of own) owned.add(shard)
     if (!(perNodeMax >= 1)) return `perNodeMax of tenant ${index} is ${perNodeMax}: it must be at least 1`
-    if (!(nodesMax >= shards.copies)) {
-      return `nodesMax of tenant ${index} is ${nodesMax}: copies of a shard are on different nodes, so ${shards.copies} is the least`
+    const least = own.reduce((most, shard) => Math.max(most, copiesWantedBy(shards, shard)), 1)
+    if (!(nodesMax >= least)) {
+      return `nodesMax of tenant ${index} is ${nodesMax}: copies of a shard are on different nodes, so ${least} is the least`
     }
   }
   return undefined
+}
+
+/** A shard that states no number keeps the one that it has. */
+const copiesWantedBy = ({ copies, replicas, wanted }: ShardColumns, shard: number): number => {
+  const stated = wanted?.[shard] ?? 0
+  return stated > 0
+    ? stated
+    : replicas.subarray(shard * copies, (shard + 1) * copies).filter((node) => node >= 0).length
 }

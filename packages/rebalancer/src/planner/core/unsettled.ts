@@ -11,6 +11,8 @@ export interface Unsettled {
   readonly shards: ReadonlySet<number>
   /** The pending moves, with nodes by index; -1 for none. */
   readonly running: ReadonlyArray<{ readonly shard: number; readonly from: number; readonly to: number }>
+  /** N: 1 for a node that is dead or removed. It sends no data, so its moves do not wait for each other. */
+  readonly gone: Uint8Array
   /** N x D: the limits, less the room that is kept. Undefined without limits. */
   readonly limits: Float64Array | undefined
 }
@@ -33,6 +35,7 @@ export const findUnsettled = (
       from: indexes.get(from) ?? -1,
       to: indexes.get(to) ?? -1
     })),
+    gone: Uint8Array.from(nodes, ({ condition }) => Number(condition === "dead" || condition === "removed")),
     shards: new Set([...pending.map(({ shard }) => shard), ...leaderless]),
     limits: limits && withRoomKept(limits.slice(), snapshot, layout, leaderless)
   }

@@ -8,6 +8,7 @@ export interface WaveLimits {
   readonly movesPerNode: number
   /** The moves in progress, which count as part of the first wave. */
   readonly running: Unsettled["running"]
+  readonly gone: Unsettled["gone"] | undefined
   /** Maximum number of moves in the first wave. */
   readonly firstWaveMax: number
   /** N x D */
@@ -21,14 +22,15 @@ export interface WaveLimits {
 export const makeWaves = (
   layout: Layout,
   moves: NetMoves,
-  { firstWaveMax, limits, movesPerNode, running }: WaveLimits
+  { firstWaveMax, gone, limits, movesPerNode, running }: WaveLimits
 ) => {
   const departures = makeTurns(layout.nodes, movesPerNode)
   const arrivals = makeTurns(layout.nodes, movesPerNode)
   const room = limits && makeRoom(layout, moves, limits)
   const seats = makeSeats(layout, moves, running)
+  const sends = (node: number): boolean => node >= 0 && gone?.[node] !== 1
   for (const { from, to } of running) {
-    if (from >= 0) departures.take(from, 0)
+    if (sends(from)) departures.take(from, 0)
     if (to >= 0) arrivals.take(to, 0)
   }
   let inFirstWave = running.length
@@ -41,11 +43,11 @@ export const makeWaves = (
     for (let next = -1; next !== wave;) {
       next = wave
       wave = arrivals.firstFree(to, wave)
-      if (from >= 0) wave = departures.firstFree(from, wave)
+      if (sends(from)) wave = departures.firstFree(from, wave)
     }
     if (wave === 0) inFirstWave++
     arrivals.take(to, wave)
-    if (from >= 0) departures.take(from, wave)
+    if (sends(from)) departures.take(from, wave)
     seats.take(index, wave)
     room?.take(index, wave)
     return wave

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { type ClusterSnapshot, makeSnapshot } from "../../../src/planner/core/snapshot.ts"
+import { followPlans } from "../../support/followPlans.ts"
 import { afterPlan, loadsOf, planUnlimited } from "../../support/plans.ts"
 import { seededRandom } from "../../support/seededNoise.ts"
 
@@ -46,7 +47,9 @@ const bestMaximum = (loads: ReadonlyArray<number>, nodes: number): number => {
 
 const eager = { start: 0.002, settle: 0.001 }
 
-/** Three copies, racks, two kinds of load, one node draining. */
+const copiesOf = (shard: number): number => 1 + (shard % 4)
+
+/** One to four copies of each shard, four racks, two kinds of load, one node draining. */
 const constrained = (seed: number): ClusterSnapshot => {
   const random = seededRandom(seed)
   return makeSnapshot({
@@ -56,10 +59,10 @@ const constrained = (seed: number): ClusterSnapshot => {
       domains: [`rack ${index % 4}`],
       ...(index === seed % 12 ? { condition: "draining" as const } : {})
     })),
-    shards: Array.from({ length: 120 }, () => {
+    shards: Array.from({ length: 120 }, (_, shard) => {
       const first = Math.floor(random() ** 2 * 12)
       return {
-        replicas: [first, (first + 1) % 12, (first + 2) % 12].map((index) => `n${index}`),
+        replicas: Array.from({ length: copiesOf(shard) }, (__, copy) => `n${(first + copy) % 12}`),
         load: [random() * 10, random() * 10]
       }
     })
@@ -89,14 +92,34 @@ describe("a plan", () => {
       const snapshot = constrained(seed)
       const after = afterPlan(snapshot, planUnlimited(snapshot))
       for (let shard = 0; shard < 120; shard++) {
-        const nodes = [...after.shards.replicas.subarray(shard * 3, shard * 3 + 3)]
+        const nodes = [...after.shards.replicas.subarray(shard * 4, shard * 4 + 4)].filter(
+          (node) => node >= 0
+        )
         assert.strictEqual(
           new Set(nodes.map((node) => node % 4)).size,
-          3,
+          copiesOf(shard),
           `seed ${seed}, shard ${shard}: ${nodes.join(" ")}`
         )
         assert.notInclude(nodes, seed % 12)
       }
+    }
+  })
+
+  it("leaves equal nodes at most one replica apart, however many replicas each shard has and wants", () => {
+    for (const seed of seeds) {
+      const random = seededRandom(seed)
+      const ids = Array.from({ length: 5 + (seed % 4) }, (_, index) => `n${index}`)
+      const shards = Array.from({ length: 30 }, () => ({
+        replicas: ids.slice(0, Math.floor(random() * 5)),
+        wanted: 1 + Math.floor(random() * 5),
+        load: [1]
+      }))
+      const input = { dimensions: ["replicas"], nodes: ids.map((id) => ({ id })), shards }
+      const held = followPlans(input, { movesPerNode: 1 + (seed % 3) }).cluster.shards.flatMap(
+        ({ replicas }) => replicas
+      )
+      const counts = ids.map((id) => held.filter((one) => one === id).length)
+      assert.isAtMost(Math.max(...counts) - Math.min(...counts), 1, `seed ${seed}`)
     }
   })
 
