@@ -23,6 +23,7 @@ import { Heartbeats } from "./heartbeat/Heartbeats.ts"
 import { HeartbeatTransport } from "./heartbeat/HeartbeatTransport.ts"
 import { makePiggybacks } from "./heartbeat/piggybacks.ts"
 import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
+import { withPeers } from "./heartbeat/withPeers.ts"
 import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
 import { keepRunning } from "./platform/keepRunning.ts"
@@ -61,6 +62,12 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     leave: Effect.andThen(node.enter("left", "left on purpose"), makeGoodbyes(node, exchange)),
     setMetadata: makeSetMetadata(node.publishMetadata)
   })
+  const calls = PeerCalls.of({
+    addressOf: (peer) => Effect.sync(() => node.addressOf(peer)),
+    call: makeCall(node, exchange),
+    answer: inbound.answer,
+    answerByDefault: inbound.answerByDefault
+  })
   const heartbeats = Heartbeats.of({
     self: options.self,
     get configured() {
@@ -77,13 +84,8 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
       .pipe(Effect.andThen(round), Effect.andThen(FiberSet.awaitEmpty(inFlight))),
     ride: piggybacks.ride
   })
-  const calls = PeerCalls.of({
-    addressOf: (peer) => Effect.sync(() => node.addressOf(peer)),
-    call: makeCall(node, exchange),
-    answer: inbound.answer
-  })
   return Context.make(Membership, membership).pipe(
-    Context.add(Heartbeats, heartbeats),
+    Context.add(Heartbeats, withPeers(heartbeats, { membership, calls })),
     Context.add(PeerCalls, withStreams(calls, transport.streams))
   )
 })

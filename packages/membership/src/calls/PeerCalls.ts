@@ -74,6 +74,11 @@ export class PeerCalls extends Context.Service<
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>
     ): Effect.Effect<void, never, Scope.Scope>
+    /** Like `answer`, but leaves the name free. It gets only the calls that no handler of `answer` and no earlier default takes. */
+    readonly answerByDefault?: (
+      name: string,
+      handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>
+    ) => Effect.Effect<void, never, Scope.Scope>
     /** Present when the transport can carry streams. */
     readonly streams?: PeerStreams
   }

@@ -11,6 +11,7 @@ export type CallHandler = (from: NodeId, payload: Schema.Json) => Effect.Effect<
 export interface CallAnswers {
   readonly find: (name: string) => CallHandler | undefined
   readonly answer: PeerCalls["Service"]["answer"]
+  readonly answerByDefault: PeerCalls["Service"]["answer"]
 }
 
 /** The refusal of a call that has no handler. Keep the text: callers of earlier releases recognize the refusal by it. */
@@ -18,8 +19,9 @@ export const nobodyAnswers = (name: string): string => `this node has no handler
 
 export const makeCallAnswers = (): CallAnswers => {
   const answers = new Map<string, CallHandler>()
+  const defaults = new Set<{ readonly name: string; readonly handler: CallHandler }>()
   return {
-    find: (name) => answers.get(name),
+    find: (name) => answers.get(name) ?? [...defaults].find((one) => one.name === name)?.handler,
     answer: (name, handler) =>
       Effect.acquireRelease(
         Effect.suspend(() => {
@@ -28,6 +30,13 @@ export const makeCallAnswers = (): CallAnswers => {
           return Effect.void
         }),
         () => Effect.sync(() => answers.delete(name))
+      ),
+    answerByDefault: (name, handler) => {
+      const entry = { name, handler }
+      return Effect.acquireRelease(
+        Effect.sync(() => void defaults.add(entry)),
+        () => Effect.sync(() => defaults.delete(entry))
       )
+    }
   }
 }

@@ -6,7 +6,8 @@
  */
 import { Context, type Effect, type Schema, type Scope } from "effect"
 
-import type { NodeId } from "../Membership.ts"
+import type { PeerCalls } from "../calls/PeerCalls.ts"
+import type { Membership, NodeId } from "../Membership.ts"
 
 /** What one piggyback does at each step of a heartbeat exchange. */
 export interface HeartbeatPiggyback {
@@ -40,6 +41,8 @@ export class Heartbeats extends Context.Service<
     readonly self: NodeId
     /** The voters, sorted. This node need not be one of them. Over HTTP every member is a voter, unless voters are named. */
     readonly configured: ReadonlyArray<NodeId>
+    /** The membership and the calls of the same cluster. With them, nodes without a vote can follow an election. */
+    readonly peers?: { readonly membership: Membership["Service"]; readonly calls: PeerCalls["Service"] }
     /** Time between rounds, and the deadline of each call, in ms. */
     readonly intervalMillis: number
     /** A peer is dead once it has been unreachable for longer than this, in ms. */

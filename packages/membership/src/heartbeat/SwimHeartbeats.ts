@@ -20,10 +20,11 @@ import { Heartbeats } from "./Heartbeats.ts"
 import { makePiggybacks } from "./piggybacks.ts"
 import { makeSentPayloads } from "./sentPayloads.ts"
 import { answerBeats, makeSwimRound } from "./swimRound.ts"
+import { withPeers } from "./withPeers.ts"
 
 /** Give all members the same options. `deadAfter` affects only elections, because SWIM decides who is alive. */
 export const SwimHeartbeatsOptions = Schema.Struct({
-  /** The 1 to 9 members that take part in elections. This node need not be one of them. */
+  /** The 1 to 9 members that take part in elections. Any other member only follows them, and never leads. */
   voters: Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isMaxLength(votersMax)),
   ...beatTiming
 }).check(
@@ -53,7 +54,8 @@ export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInva
 const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   yield* warnOfUnknownIn("SwimHeartbeats", SwimHeartbeatsOptions.ast, input)
   const { deadAfter, interval, voters } = yield* checked(SwimHeartbeatsOptions, SwimHeartbeatsInvalid, input)
-  const { changes, self } = yield* Membership
+  const membership = yield* Membership
+  const { changes, self } = membership
   const calls = yield* PeerCalls
   let configured = voters.toSorted()
   // A node without a vote takes no part in elections, whoever beats it.
@@ -82,7 +84,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
     heartbeatLoop.whileRunning,
     Effect.forkScoped
   )
-  return Heartbeats.of({
+  const heartbeats = Heartbeats.of({
     self,
     get configured() {
       return configured
@@ -94,14 +96,15 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
     beatNow: answered.pipe(Effect.andThen(round), Effect.andThen(answered)),
     ride: piggybacks.ride
   })
+  return withPeers(heartbeats, { membership, calls })
 })
 
 /** Provides `Heartbeats` for a cluster that runs SWIM. */
 export const SwimHeartbeats = {
   /**
    * Sends the first heartbeats one interval after the layer is built. It stops with its scope, or when this node leaves. On a non-voting
-   * node, `configured` still lists the voters: documents and round trips are exchanged as usual, but the piggybacks of elections reach no
-   * peer.
+   * node, `configured` still lists the voters: documents and round trips are exchanged as usual, and an election asks the voters who
+   * leads.
    */
   layer: (
     options: SwimHeartbeatsOptionsInput

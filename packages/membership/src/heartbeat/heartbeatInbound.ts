@@ -16,6 +16,7 @@ export interface Inbound {
   readonly handle: (request: HeartbeatRequest) => Effect.Effect<HeartbeatReply>
   /** Answers calls of this name until the scope closes. Dies when the name is taken. */
   readonly answer: PeerCalls["Service"]["answer"]
+  readonly answerByDefault: PeerCalls["Service"]["answer"]
 }
 
 /** The inbound side of a node; refusals are counted. */
@@ -66,7 +67,8 @@ export const makeInbound = (node: HeartbeatNode, piggybacks: Piggybacks): Inboun
         const refused = admit(node, request)
         return refused === undefined ? accept(request) : Effect.succeed(refused)
       }).pipe(Effect.tap((reply) => (reply._tag === "Refusal" ? countRefused(reply) : Effect.void))),
-    answer: answers.answer
+    answer: answers.answer,
+    answerByDefault: answers.answerByDefault
   }
 }
 

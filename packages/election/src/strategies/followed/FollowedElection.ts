@@ -29,11 +29,17 @@ const Options = Schema.Struct({
   termsFence: withDefault(Schema.Boolean, false)
 })
 
-/** Provides `Election` for a node that has no vote, and only learns from the voters who leads. */
+/**
+ * Provides `Election` for a node that has no vote, and only learns from the voters who leads. `LeasedQuorumElection` and `QuorumElection`
+ * do this by themselves on such a node.
+ */
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
-    Layer.effect(Election, Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), make))
+    Layer.effect(
+      Election,
+      Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), makeFollower)
+    )
 }
 
 /** What a node without a vote was told last. */
@@ -42,7 +48,7 @@ interface Told {
   readonly quorum: Quorum
 }
 
-const make = Effect.fnUntraced(function* (options: FollowOptions) {
+export const makeFollower = Effect.fnUntraced(function* (options: FollowOptions) {
   const membership = yield* Membership
   const { self } = membership
   const told = yield* SubscriptionRef.make<Told>({

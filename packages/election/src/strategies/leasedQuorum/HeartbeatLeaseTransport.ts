@@ -130,6 +130,7 @@ const make = Effect.fnUntraced(function* () {
   return LeaseTransport.of({
     self: heartbeats.self,
     members: heartbeats.configured,
+    heartbeats,
     intervalMillis: heartbeats.intervalMillis,
     deadAfterMillis: heartbeats.deadAfterMillis,
     send: exchange.send,

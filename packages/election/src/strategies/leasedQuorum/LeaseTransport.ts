@@ -4,7 +4,7 @@
  * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from nodes of the cluster. Only
  * members get votes; other nodes may get a response that says who leads.
  */
-import type { NodeId } from "@coterie/membership"
+import type { Heartbeats, NodeId } from "@coterie/membership"
 import { Context, type Effect, type Scope } from "effect"
 
 import type { LeaseMessage } from "./core/leaseMessages.ts"
@@ -27,8 +27,10 @@ export class LeaseTransport extends Context.Service<
   {
     /** This node's id. */
     readonly self: NodeId
-    /** Every member including self, sorted. */
+    /** The voters, sorted. They include this node, unless it can follow them over `heartbeats`. */
     readonly members: ReadonlyArray<NodeId>
+    /** The heartbeats that carry the messages, if any. */
+    readonly heartbeats?: Heartbeats["Service"]
     /** Time between rounds in ms. */
     readonly intervalMillis: number
     /** How long a member may be unreachable before it counts as dead, in ms. */

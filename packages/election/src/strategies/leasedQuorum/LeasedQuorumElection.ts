@@ -20,10 +20,11 @@ import { keepPolling } from "../../leadership/keepPolling.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { voteOrFollow } from "../followed/voteOrFollow.ts"
 import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
-import { continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
+import { configOf, continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
 import { makeLeasedQuorumNode } from "./leasedQuorumNode.ts"
 import {
   failOverOf,
@@ -40,14 +41,14 @@ export const LeasedQuorumElection = {
   /**
    * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work takes to stop, and at
    * most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because voting without it could elect two leaders.
-   * An invalid option is a defect (`OptionInvalid`).
+   * On a node that is not among the voters, it only learns who leads. An invalid option is a defect (`OptionInvalid`).
    */
   layer: (
     options: LeasedQuorumOptionsInput = {}
   ): Layer.Layer<Election, PromiseStoreFailed, LeaseTransport | PromiseStore> =>
     Layer.effect(
       Election,
-      Effect.flatMap(checkLayerOptions("LeasedQuorumElection", LeasedQuorumOptions, options), make)
+      Effect.flatMap(checkLayerOptions("LeasedQuorumElection", LeasedQuorumOptions, options), takePart)
     )
 }
 
@@ -76,9 +77,21 @@ const followVoters = Effect.fnUntraced(function* (node: Node) {
   )
 })
 
-const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
+const takePart = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
   const transport = yield* LeaseTransport
   yield* outlastsRound(options, transport)
+  // With `ChangingVoters`, the configured list does not tell who votes, so the caller chooses each node's role.
+  if (transport.heartbeats === undefined || Option.isSome(yield* Effect.serviceOption(ChangingVoters)))
+    return yield* vote(options)
+  return yield* voteOrFollow(transport.heartbeats, vote(options), {
+    config: configOf(transport.members, timingOf(options, transport)),
+    termsFence: true,
+    failOver: failOverOf(options, transport)
+  })
+})
+
+const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
+  const transport = yield* LeaseTransport
   const { self } = transport
   // Outlives the handover at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)

@@ -17,6 +17,7 @@ import { electionConfig } from "../../leadership/core/otherConfigs.ts"
 import { makeElectionReporter } from "../../leadership/electionMetrics.ts"
 import { mustLead, refuseTransfer, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { voteOrFollow } from "../followed/voteOrFollow.ts"
 import * as Core from "./core/quorumElection.ts"
 import { explainQuorum } from "./core/quorumReasons.ts"
 
@@ -68,9 +69,15 @@ export const QuorumElection = {
   layer: (options: QuorumElectionOptions = {}): Layer.Layer<Election, never, Heartbeats> =>
     Layer.effect(
       Election,
-      Effect.flatMap(checkLayerOptions("QuorumElection", QuorumElectionOptions, options), make)
+      Effect.flatMap(checkLayerOptions("QuorumElection", QuorumElectionOptions, options), takePart)
     )
 }
+
+const takePart = Effect.fnUntraced(function* (options: typeof QuorumElectionOptions.Type) {
+  const heartbeats = yield* Heartbeats
+  const config = electionConfig(heartbeats.configured, "quorum")
+  return yield* voteOrFollow(heartbeats, make(options), { config, termsFence: false })
+})
 
 const make = Effect.fnUntraced(function* (options: typeof QuorumElectionOptions.Type) {
   const heartbeats = yield* Heartbeats

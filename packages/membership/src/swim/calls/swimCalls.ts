@@ -43,7 +43,8 @@ export const makeSwimCalls = (
     peerCalls: PeerCalls.of({
       addressOf: outbound.addressOf,
       call: outbound.call,
-      answer: answers.answer
+      answer: answers.answer,
+      answerByDefault: answers.answerByDefault
     }),
     hear: ({ address, from }, message) => {
       if (message._tag === "Call") return answer({ from, address, call: message })
