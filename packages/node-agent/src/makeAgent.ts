@@ -1,3 +1,4 @@
+import type { Election } from "@coterie/election"
 import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import type { AgentFailed } from "./AgentFailed.ts"
@@ -32,8 +33,8 @@ export interface CustomAgent<F> {
   main(program?: Program): void
 }
 
-/** The services that a feature of the list needs and no earlier one provides. */
-type Unmet<List, Provided = Runtime> = List extends readonly [infer First, ...infer Rest]
+/** The services that a feature of the list needs and no earlier one provides. Whether there is an `Election` shows only at the start. */
+type Unmet<List, Provided = Election | Runtime> = List extends readonly [infer First, ...infer Rest]
   ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
   : never
 

@@ -1,8 +1,9 @@
 /** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
-import { Heartbeats } from "@coterie/membership"
+import { Election } from "@coterie/election"
+import { Heartbeats, Membership } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
-import { AgentFailed } from "../AgentFailed.ts"
+import type { AgentFailed } from "../AgentFailed.ts"
 import type { ApiServer } from "../api/ApiServer.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { listen } from "../api/server/listen.ts"
@@ -18,12 +19,14 @@ import type { GivenTransports } from "./cluster/startCluster.ts"
 import { FilesInUse } from "./credentials/FilesInUse.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
 import { CurrentConfig } from "./CurrentConfig.ts"
+import { AgentElection } from "./election/AgentElection.ts"
 import { electionLayer } from "./election/electionLayer.ts"
 import { EngineHealth } from "./engines/EngineHealth.ts"
 import { engineKindsOf, Engines } from "./engines/Engines.ts"
 import { makeEngineHealth } from "./engines/makeEngineHealth.ts"
 import { OpenEngines, openEngines } from "./engines/OpenEngines.ts"
 import { EventLog, makeEventLog } from "./events/EventLog.ts"
+import { explainDefect } from "./explainDefect.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
 import { serveRuntime } from "./serveRuntime.ts"
@@ -83,6 +86,9 @@ const startFeatures = Effect.fnUntraced(function* (
 ) {
   yield* serveRuntime(features)
   yield* reportCredentials
+  const { election } = yield* AgentElection
+  const elected: Context.Context<never> = election ? Context.make(Election, election) : Context.empty()
+  const membership = yield* Membership
   let provided = Context.makeUnsafe<unknown>(new Map())
   for (const feature of features) {
     const layer = yield* Effect.promise(async () => feature.layer?.(config, parts))
@@ -90,10 +96,11 @@ const startFeatures = Effect.fnUntraced(function* (
     // Fresh, because two agents in one program must not share a feature's state.
     const services = yield* Layer.build(Layer.fresh(layer)).pipe(
       Effect.provideContext(provided),
-      Effect.catchDefect((defect) =>
-        Context.isServiceNotFoundError(defect) ? missingService(feature, defect.key) : Effect.die(defect)
-      )
+      Effect.provideContext(elected),
+      Effect.catchDefect((defect) => explainDefect(feature.name, defect))
     )
+    if ((Context.getOrUndefined(services, Membership) ?? membership) !== membership)
+      yield* Effect.logWarning(replacesMembership, { feature: feature.name })
     provided = Context.merge(provided, services)
   }
   yield* watchProblems
@@ -103,11 +110,5 @@ const startFeatures = Effect.fnUntraced(function* (
   return services
 })
 
-/** The type checker reports a missing feature too, but many programs run without it. A built-in service has its feature's name in its key. */
-const missingService = ({ name }: Feature, key: string) => {
-  const owner = /^@coterie\/node-agent\/features\/(\w+)\//.exec(key)?.[1]
-  const needed = owner === undefined ? `a feature that provides ${key}` : `the feature ${owner}`
-  return Effect.fail(
-    new AgentFailed({ key: "features", detail: `${name} needs ${needed}; list that before ${name}` })
-  )
-}
+const replacesMembership =
+  "this feature provides a Membership of its own, which all later features get instead of the agent's; use the agent's Membership, or hide yours with Layer.provide"

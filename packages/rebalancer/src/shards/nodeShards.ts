@@ -4,9 +4,10 @@
  */
 import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Effect, RcRef, Scope } from "effect"
+import { Effect, type Scope } from "effect"
 
 import { answerQuestions } from "./answerQuestions.ts"
+import { handlersOf, makeSharedResource } from "./calls/sharedResource.ts"
 import { coordinateShards } from "./coordinator/coordinateShards.ts"
 import type { ShardTiming } from "./coordinator/core/coordinatorState.ts"
 import type { Answer, Ask, Renewal } from "./core/messages.ts"
@@ -34,17 +35,11 @@ export interface NodeShards {
   ) => Effect.Effect<DirectoryAnswer, DirectoryUnavailable | ShardsUnknown>
 }
 
-/** By the calls of a node: all layers of one process share what its node says. */
-const nodes = new WeakMap<PeerCalls["Service"], RcRef.RcRef<NodeShards>>()
+const sharedNode = makeSharedResource<NodeShards>()
 
 /** The shards of this node; they end with the last scope that uses them. */
 export const nodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
-  const calls = yield* PeerCalls
-  const known = nodes.get(calls)
-  if (known !== undefined) return yield* RcRef.get(known)
-  const opened = yield* Scope.provide(RcRef.make({ acquire: makeNodeShards(timing) }), yield* Scope.make())
-  nodes.set(calls, opened)
-  return yield* RcRef.get(opened)
+  return yield* sharedNode(handlersOf(yield* PeerCalls), makeNodeShards(timing))
 })
 
 const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {

@@ -1,5 +1,5 @@
 /** Starts the feature `drain`. */
-import type { Decided } from "@coterie/rebalancer"
+import { type Decided, Decisions } from "@coterie/rebalancer"
 import { DateTime, Effect, Layer } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"
@@ -16,6 +16,13 @@ import { leadershipWorkload } from "./workloads/leadershipWorkload.ts"
 import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
+/** The libraries' layers look for `Decisions`. Without it, `Shards.layer` or the rebalancer's loop in a later feature would ignore drains. */
+const forLibraries: Layer.Layer<never, never, Overrides> = Layer.unwrap(
+  Overrides.useSync(({ decisions }) =>
+    decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)
+  )
+)
+
 /** Provides `Overrides`, `Turns` and `Workloads`, makes this node follow the overrides, and serves their routes. */
 export const drainLayer = Layer.effectDiscard(
   Effect.gen(function* () {
@@ -27,7 +34,7 @@ export const drainLayer = Layer.effectDiscard(
     yield* serveOverrides
   })
 ).pipe(
-  Layer.provideMerge(Layer.effect(Turns, makeTurns)),
+  Layer.provideMerge([Layer.effect(Turns, makeTurns), forLibraries]),
   Layer.provideMerge([Layer.effect(Overrides, makeOverrides), Layer.sync(Workloads, makeWorkloads)])
 )
 

@@ -1,6 +1,7 @@
 /** Rebalances shards that the user's own code reads and moves. */
+import type { LeaderLease } from "@coterie/election"
 import type { ControlStore, LoadMetrics, MigrationDispatcher } from "@coterie/rebalancer"
-import type { Layer } from "effect"
+import { Effect, Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
@@ -37,3 +38,15 @@ export const rebalancer = defineFeature({
       ? (await import("./layer.ts")).rebalancerLayer(config.rebalancer, parts.rebalancing)
       : (await import("./offLayer.ts")).offLayer("the rebalancer is off; set rebalancer.enabled: true")
 })
+
+/**
+ * Gives the feature `rebalancer` a dispatcher whose layer needs `LeaderLease`. Return it from an earlier feature, beside `Placement`. The
+ * layer is built each time that this agent becomes the leader, and closed when it stops leading. If the layer fails, moves fail with its
+ * error, and it is built again after 10 s.
+ */
+export const fencedDispatcher = <E, R>(
+  dispatcher: Layer.Layer<MigrationDispatcher, E, R>
+): Layer.Layer<never, never, Exclude<R, LeaderLease>> =>
+  Layer.unwrap(
+    Effect.promise(async () => (await import("./shards/FencedDispatcher.ts")).keepForTerms(dispatcher))
+  )

@@ -1,5 +1,5 @@
 /** Starts the feature `rebalancer` over the ports that earlier features provide. */
-import { MigrationDispatcher, Placement, Planner } from "@coterie/rebalancer"
+import { Placement, Planner } from "@coterie/rebalancer"
 import { Context, Effect, Layer, Option } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -11,6 +11,7 @@ import type { RebalancerConfig } from "./config.ts"
 import { electionGate } from "./electionGate.ts"
 import { serveBalance } from "./handlers.ts"
 import { type CompatPorts, compatPortsOfFeatures, nodedbCompatLayer } from "./nodedbCompatLayer.ts"
+import { FencedDispatcher, givenDispatcher } from "./shards/FencedDispatcher.ts"
 import { makeShardBalance } from "./shards/makeShardBalance.ts"
 import { ShardBalance } from "./shards/ShardBalance.ts"
 import { shardBalancer } from "./shards/shardBalancer.ts"
@@ -36,11 +37,11 @@ export const rebalancerLayer = (
 const givenPorts = Layer.unwrap(
   Effect.gen(function* () {
     const placement = yield* Effect.serviceOption(Placement)
-    const dispatcher = yield* Effect.serviceOption(MigrationDispatcher)
-    if (Option.isNone(placement) || Option.isNone(dispatcher)) {
+    const dispatcher = yield* givenDispatcher
+    if (Option.isNone(placement) || dispatcher === undefined) {
       const missing = [
         ...(Option.isNone(placement) ? ["Placement"] : []),
-        ...(Option.isNone(dispatcher) ? ["MigrationDispatcher"] : [])
+        ...(dispatcher === undefined ? ["MigrationDispatcher"] : [])
       ]
       return yield* new AgentFailed({
         key: "rebalancer.enabled",
@@ -49,7 +50,7 @@ const givenPorts = Layer.unwrap(
     }
     return Layer.merge(
       Layer.succeedContext(
-        Context.add(Context.make(Placement, placement.value), MigrationDispatcher, dispatcher.value)
+        Context.add(Context.make(Placement, placement.value), FencedDispatcher, dispatcher)
       ),
       Option.match(yield* Effect.serviceOption(Planner), {
         onNone: () => Planner.layer(),

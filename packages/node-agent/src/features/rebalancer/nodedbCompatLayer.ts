@@ -1,7 +1,6 @@
 /** Runs the older rule, `nodedbCompat`, over a control store. It has no mode, no plan to show and no reload. */
 import {
   ControlStore,
-  Decisions,
   layerKickOnMembershipChange,
   LoadMetrics,
   MigrationDispatcher,
@@ -16,7 +15,6 @@ import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { Overrides } from "../drain/Overrides.ts"
 import { type RebalancerConfig, sweepOptions } from "./config.ts"
 import { electionGate } from "./electionGate.ts"
 import { offLayer } from "./offLayer.ts"
@@ -52,17 +50,7 @@ export const nodedbCompatLayer = (settings: RebalancerConfig["rebalancer"], port
     Layer.effectDiscard(runRebalancer),
     layerKickOnMembershipChange,
     offLayer("the rule nodedbCompat shows no plan; provide Placement instead of ControlStore")
-  ).pipe(
-    Layer.provideMerge(
-      Layer.provide(Rebalancer.layer(sweepOptions(settings)), [electionGate, ports, operatorsDecisions])
-    )
-  )
-
-const operatorsDecisions = Layer.unwrap(
-  Overrides.useSync(({ decisions }) =>
-    decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)
-  )
-)
+  ).pipe(Layer.provideMerge(Layer.provide(Rebalancer.layer(sweepOptions(settings)), [electionGate, ports])))
 
 const runRebalancer = Effect.gen(function* () {
   const rebalancer = yield* Rebalancer

@@ -1,7 +1,7 @@
 /** Starts the feature `shards`. */
 import { Election } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
-import { Decisions, DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
+import { DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { Context, Effect, Layer } from "effect"
@@ -12,7 +12,6 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { override, unpin } from "../drain/decide.ts"
-import { Overrides } from "../drain/Overrides.ts"
 import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { ShardPinsApi } from "./api.ts"
@@ -49,14 +48,8 @@ export const shardsLayer = (config: RuntimeConfig) =>
 const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const { election } = yield* AgentElection
   if (election?.termsFence !== true) return undefined
-  const { decisions } = yield* Overrides
   const layer = ShardDirectory.layer({ interval: config.membership.interval }).pipe(
-    Layer.provide([
-      decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions),
-      Layer.succeed(Election, election),
-      // The same calls as a program that embeds the agent has, so that its own shards share this node's reports.
-      Layer.succeed(PeerCalls, (yield* PeerNetwork).calls)
-    ])
+    Layer.provide([Layer.succeed(Election, election), Layer.succeed(PeerCalls, (yield* PeerNetwork).calls)])
   )
   return Context.get(yield* Layer.build(layer), ShardDirectory)
 })

@@ -9,7 +9,7 @@ import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"
 import { type Attempt, type NoAnswer, noChannels, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
 import { readRequest, readResponse, writeRequest, writeResponse } from "./callMessages.ts"
 import { makeCallQueue } from "./callQueue.ts"
-import { makeSharedResource } from "./sharedResource.ts"
+import { handlersOf, makeSharedResource } from "./sharedResource.ts"
 
 const callsPerPeerMax = 32
 const questionBytesMax = 65_536
@@ -30,7 +30,7 @@ const timeoutOf = ({ timeoutMillis = Infinity }: Attempt): Duration.Duration =>
 /** Takes calls for these shards until the scope closes, and returns how to reach an owner. */
 export const useMessageCalls = Effect.fnUntraced(function* (name: string, deliver: Send) {
   const calls = yield* PeerCalls
-  const { kinds, sendTo } = yield* sharedCalls(calls, openCalls(calls))
+  const { kinds, sendTo } = yield* sharedCalls(handlersOf(calls), openCalls(calls))
   yield* Effect.acquireRelease(
     Effect.sync(() => kinds.set(name, deliver)),
     () => Effect.sync(() => kinds.delete(name))

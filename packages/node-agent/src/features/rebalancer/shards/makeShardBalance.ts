@@ -5,6 +5,7 @@ import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import {
   type Decided,
   type ElectionGate,
+  type MigrationDispatcher,
   type Plan,
   PlacementUnavailable,
   shouldKick
@@ -23,6 +24,7 @@ import { makePlanRuns } from "../balance/planRuns.ts"
 import type { RebalancerConfig } from "../config.ts"
 import { plannedMoves, wavesOf } from "../core/planMoves.ts"
 import { describeFailures, type ShardFacts, shardRules } from "../core/rules.ts"
+import { FencedDispatcher, withDispatcher } from "./FencedDispatcher.ts"
 import { moveShards, type ShardParts } from "./moveShards.ts"
 import type { BalanceProgress, ShardBalance } from "./ShardBalance.ts"
 import { dispatchWave, watchedMoves } from "./watchedMoves.ts"
@@ -52,20 +54,34 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
     applyRules(shardRules, { ...planning.facts(), ...ofMoves, hold: held })
   )
   const parts = { settings, planning, moves, hold, findings }
-  const byHand = yield* makeManualBalance(parts)
+  let ofTerm: MigrationDispatcher["Service"] | undefined
+  const byHand = yield* makeManualBalance(parts, () => ofTerm)
   const services = yield* Effect.context<AgentElection | ElectionGate | Membership | Overrides>()
-  yield* (yield* AgentElection).whileLeading(
+  const { changes } = yield* Membership
+  const lead = (dispatcher: MigrationDispatcher["Service"]) =>
     balanceLoop(settings, {
       advise: Effect.flatMap(planning.placement.read, planning.planner.plan),
-      outdated: (yield* Membership).changes.pipe(
+      outdated: changes.pipe(
         Stream.filter(({ member, previous }) => shouldKick(previous, member.state)),
         Stream.concat(Stream.never),
         Stream.runHead,
         // Members often change together.
         Effect.andThen(Effect.sleep("1 second"))
       ),
-      act: (_, reloaded) => moveShards(parts, reloaded)
-    }).pipe(Effect.ensuring(byHand.runs.interrupt), Effect.provideContext(services))
+      act: (_, reloaded) => moveShards(parts, dispatcher, reloaded)
+    }).pipe(Effect.provideContext(services))
+  yield* (yield* AgentElection).whileLeading(
+    withDispatcher(yield* FencedDispatcher, (dispatcher) =>
+      Effect.acquireUseRelease(
+        Effect.sync(() => (ofTerm = dispatcher)),
+        lead,
+        () =>
+          Effect.andThen(
+            Effect.sync(() => (ofTerm = undefined)),
+            byHand.runs.interrupt
+          )
+      )
+    )
   )
   yield* onReload(({ rebalancer }: RebalancerConfig, changed) =>
     Effect.succeed(
@@ -107,7 +123,11 @@ interface ShownPlan {
   readonly atMillis: number
 }
 
-const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settings }: ShardParts) {
+/** `ofTerm` returns the dispatcher while this agent leads. */
+const makeManualBalance = Effect.fnUntraced(function* (
+  { moves, planning, settings }: ShardParts,
+  ofTerm: () => MigrationDispatcher["Service"] | undefined
+) {
   const overrides = yield* Overrides
   const { election } = yield* AgentElection
   const runs = yield* makePlanRuns(describeFailures)
@@ -154,8 +174,11 @@ const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settin
     shown = undefined
     const detail = yield* refusal(wanted.decided)
     if (detail !== undefined) return yield* new BalanceRefused({ detail })
+    const dispatcher = ofTerm()
+    if (dispatcher === undefined)
+      return yield* new BalanceRefused({ detail: "the dispatcher is still starting; try again" })
     const waves = wavesOf(wanted.plan.moves).map((wave) => plannedMoves(wave))
-    return yield* runs.start(waves, dispatchWave(moves.dispatcher(refusal(wanted.decided))))
+    return yield* runs.start(waves, dispatchWave(moves.dispatcher(dispatcher, refusal(wanted.decided))))
   })
   return { plan, pause, apply, runs }
 })

@@ -1,7 +1,6 @@
 /** The sweeps that move a user's shards in mode `act`. */
 import type { Finding } from "@coterie/election"
 import {
-  Decisions,
   layerKickOnMembershipChange,
   MigrationDispatcher,
   Placement,
@@ -29,18 +28,22 @@ export interface ShardParts {
 }
 
 /** Sweeps until `reloaded` succeeds, and then waits for the moves that are under way. */
-export const moveShards = Effect.fnUntraced(function* (parts: ShardParts, reloaded: Effect.Effect<unknown>) {
+export const moveShards = Effect.fnUntraced(function* (
+  parts: ShardParts,
+  dispatcher: MigrationDispatcher["Service"],
+  reloaded: Effect.Effect<unknown>
+) {
   const { hold, moves, planning, settings } = parts
-  const { changes, decisions } = yield* Overrides
+  const { changes } = yield* Overrides
   const refusal = sweepRefusal(settings, yield* AgentElection)
   const ports = Context.make(Placement, planning.placement).pipe(
     Context.add(Planner, planning.planner),
-    Context.add(MigrationDispatcher, moves.dispatcher(refusal))
+    Context.add(MigrationDispatcher, moves.dispatcher(dispatcher, refusal))
   )
-  const layer = Layer.provide(Rebalancer.layerPlacement(sweepOptions(yield* SubscriptionRef.get(settings))), [
-    Layer.succeedContext(ports),
-    decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)
-  ])
+  const layer = Layer.provide(
+    Rebalancer.layerPlacement(sweepOptions(yield* SubscriptionRef.get(settings))),
+    Layer.succeedContext(ports)
+  )
   yield* moves.idle.await
   yield* Effect.gen(function* () {
     const rebalancer = yield* Rebalancer

@@ -1,6 +1,11 @@
 /** The user's dispatcher, with the moves under way counted and the failed ones remembered. */
 import { monotonicMillis } from "@coterie/membership"
-import { DispatchFailed, MigrationDispatcher, type DecidedPlan, type PlannedMove } from "@coterie/rebalancer"
+import {
+  DispatchFailed,
+  type MigrationDispatcher,
+  type DecidedPlan,
+  type PlannedMove
+} from "@coterie/rebalancer"
 import { Effect, Latch } from "effect"
 
 /** Moves that were dispatched together and have not ended. */
@@ -17,9 +22,8 @@ const agesOf = (batches: Iterable<Batch>, nowMillis: number) =>
 const failEach = (moves: ReadonlyArray<PlannedMove>, why: Pick<DispatchFailed, "detail" | "isWithdrawn">) =>
   Effect.succeed(moves.map((move) => new DispatchFailed({ move, ...why })))
 
-/** Wraps the port of the context. A throw of the user's code becomes `DispatchFailed`. */
+/** A throw of the user's code becomes `DispatchFailed`. */
 export const watchedMoves = Effect.gen(function* () {
-  const given = yield* MigrationDispatcher
   const idle = yield* Latch.make(true)
   const failed = new Map<number, DispatchFailed>()
   const batches = new Set<Batch>()
@@ -49,8 +53,11 @@ export const watchedMoves = Effect.gen(function* () {
     )
 
   return {
-    /** A dispatcher that asks `refusal` right before each start, and withdraws the moves if it gives a reason. */
-    dispatcher: (refusal: Effect.Effect<string | undefined>): MigrationDispatcher["Service"] => {
+    /** Wraps `given`: it asks `refusal` right before each start, and withdraws the moves if it gives a reason. */
+    dispatcher: (
+      given: MigrationDispatcher["Service"],
+      refusal: Effect.Effect<string | undefined>
+    ): MigrationDispatcher["Service"] => {
       const start: typeof track = (moves, work) =>
         track(moves, () =>
           Effect.flatMap(refusal, (detail) =>

@@ -2,6 +2,7 @@
 import {
   type ClusterSnapshot,
   type Decided,
+  Decisions,
   type ElectionGate,
   type MigrationDispatcher,
   type Placement,
@@ -10,7 +11,7 @@ import {
   Rebalancer,
   type SweepDecision
 } from "@coterie/rebalancer"
-import { type Context, Duration, Effect, Layer, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import { slotPlanning } from "./slotPlans.ts"
 
@@ -90,7 +91,9 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
         // A slot is a move, and a plan may move them all.
         maxMovesPending: slotPlanning.maxMoves
       }).pipe(Layer.provide([planner, Layer.succeedContext(ports)]))
-    )
+    ),
+    // The loop must not apply drains and pauses too: they name agents, and its own rule for a pause would hold pins back.
+    Effect.updateContext((services: Context.Context<never>) => Context.omit(Decisions)(services))
   )
 }
 
