@@ -42,7 +42,7 @@ import { temporaryFolder } from "./temporaryFolder.ts"
 const mine = (layer) => defineFeature({ name: "mine", layer: () => layer })
 
 const start = Effect.fnUntraced(function* (features, keys = {}, parts = {}) {
-  const agent = makeAgent<any>(features)
+  const agent = makeAgent(features)
   const config = yield* agent.configFrom({
     cluster: "test",
     node: { id: "a", stateFolder: yield* temporaryFolder },
@@ -50,7 +50,7 @@ const start = Effect.fnUntraced(function* (features, keys = {}, parts = {}) {
     peer: { listen: "127.0.0.1:0" },
     ...keys
   })
-  return (yield* Layer.build(agent.layer(config, parts))) as Context.Context<any>
+  return (yield* Layer.build(agent.layer(config, parts))) as Context.Context<unknown>
 })
 
 /** Runs a test, which gets the log so far. */
@@ -107,8 +107,8 @@ const makeData = () => {
   return { owners, tokens, open, dispatcher, until, placement: Layer.succeed(Placement, { read }) }
 }
 const drainNode = (agent, node) =>
-  Effect.flatMap(Context.get(agent, Overrides).required, ({ decide }) =>
-    Effect.eventually(decide({ _tag: "drain", node }))
+  Effect.flatMap(Context.get(agent, Overrides).required, (decisions) =>
+    Effect.eventually(decisions.decide({ _tag: "drain", node }))
   )
 
 describe("a layer that the agent runs already", () => {
@@ -128,8 +128,8 @@ describe("a layer that the agent runs already", () => {
     ["LeaderOverrides", [drain, mine(overrides)], "use its service Overrides"],
     ["LeaderLocality after locality", [drain, groups, locality, mine(placeLeaders)], "either that feature"],
     ["LeaderLocality before locality", [drain, groups, mine(placeLeaders), locality], "either that feature"]
-  ])
-    test(`${String(name)} keeps the agent from starting, which names the way out`, function* () {
+  ] as const)
+    test(`${name} keeps the agent from starting, which names the way out`, function* () {
       const failure = yield* Effect.flip(start(features, {}, { consensusGroups: engine }))
       assert.deepInclude(failure, { _tag: "AgentFailed", key: "features" })
       assert.include(failure.message, advice)
@@ -174,7 +174,7 @@ describe("a feature", () => {
       Rebalancer.use((sweeps) => sweeps.run()),
       loop
     )
-    const leading = Layer.effectDiscard(AgentElection.use(({ whileLeading }) => whileLeading(run)))
+    const leading = Layer.effectDiscard(AgentElection.use((agents) => agents.whileLeading(run)))
     yield* drainNode(yield* start([drain, mine(leading), rebalancer]), "x")
     yield* until("yyyy")
   })
@@ -195,13 +195,13 @@ describe("a feature", () => {
   })
 })
 
-describe("a fenced dispatcher", () => {
-  const balancing = (placement, dispatcher, mode = "act") =>
-    start([drain, mine(Layer.merge(placement, fencedDispatcher(dispatcher))), rebalancer], {
-      rebalancer: { enabled: true, mode, interval: "1s" },
-      election: { cooldown: "1s" }
-    })
+const balancing = (placement, dispatcher, mode = "act") =>
+  start([drain, mine(Layer.merge(placement, fencedDispatcher(dispatcher))), rebalancer], {
+    rebalancer: { enabled: true, mode, interval: "1s" },
+    election: { cooldown: "1s" }
+  })
 
+describe("a fenced dispatcher", () => {
   test("is built for each term, with that term's token", function* () {
     const { dispatcher, open, placement, tokens, until } = makeData()
     const agent = yield* balancing(placement, dispatcher)

@@ -43,10 +43,9 @@ export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   }).pipe(
     Effect.provideService(Membership, peers.membership),
     Effect.provideService(PeerCalls, peers.calls),
-    Effect.tap(watchConfigs(heartbeats, config)),
-    Effect.map((follower): Election["Service"] => ({ ...follower, failOver }))
+    Effect.tap(watchConfigs(heartbeats, config))
   )
-  const election = votes ? yield* vote : yield* follow
+  const election: Election["Service"] = votes ? yield* vote : { ...(yield* follow), failOver }
 
   const { answerByDefault } = peers.calls
   if (answerByDefault === undefined) return election

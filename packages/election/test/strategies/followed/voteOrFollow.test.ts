@@ -58,7 +58,7 @@ const pass = (seconds) => Effect.repeat(TestClock.adjust("250 millis"), { times:
 
 const start = Effect.fnUntraced(function* (layer) {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const services = yield* Layer.buildWithScope(Layer.fresh<any, never, never>(layer), scope)
+  const services = yield* Layer.buildWithScope(Layer.fresh<Election | PeerCalls, never, never>(layer), scope)
   return { ...Context.get(services, Election), services, stop: Scope.close(scope, Exit.void) }
 })
 const leadersOf = (nodes) =>

@@ -8,6 +8,8 @@ import {
 } from "@coterie/rebalancer"
 import { Effect, Latch } from "effect"
 
+type Dispatcher = MigrationDispatcher["Service"]
+
 /** Moves that were dispatched together and have not ended. */
 interface Batch {
   readonly moves: ReadonlyArray<PlannedMove>
@@ -54,10 +56,7 @@ export const watchedMoves = Effect.gen(function* () {
 
   return {
     /** Wraps `given`: it asks `refusal` right before each start, and withdraws the moves if it gives a reason. */
-    dispatcher: (
-      given: MigrationDispatcher["Service"],
-      refusal: Effect.Effect<string | undefined>
-    ): MigrationDispatcher["Service"] => {
+    dispatcher: (given: Dispatcher, refusal: Effect.Effect<string | undefined>): Dispatcher => {
       const start: typeof track = (moves, work) =>
         track(moves, () =>
           Effect.flatMap(refusal, (detail) =>
@@ -97,10 +96,9 @@ export type Moves = Effect.Success<typeof watchedMoves>
 const concurrency = 256
 
 /** Carries out one wave, and returns the moves that failed. */
-export const dispatchWave =
-  (dispatcher: MigrationDispatcher["Service"]) => (moves: ReadonlyArray<PlannedMove>) =>
-    dispatcher.dispatchAll?.(moves) ??
-    Effect.map(
-      Effect.forEach(moves, (move) => Effect.result(dispatcher.dispatch(move)), { concurrency }),
-      (results) => results.flatMap((result) => (result._tag === "Failure" ? [result.failure] : []))
-    )
+export const dispatchWave = (dispatcher: Dispatcher) => (moves: ReadonlyArray<PlannedMove>) =>
+  dispatcher.dispatchAll?.(moves) ??
+  Effect.map(
+    Effect.forEach(moves, (move) => Effect.result(dispatcher.dispatch(move)), { concurrency }),
+    (results) => results.flatMap((result) => (result._tag === "Failure" ? [result.failure] : []))
+  )
