@@ -46,8 +46,8 @@ const leftOut = [
   ...(report === undefined || isNightly ? [] : nightly)
 ]
 
-/** In CI, `packages:try` runs the same programs as this file. */
-const doubles = report === undefined ? [] : ["**/pagePrograms.*"]
+/** In CI, `packages:try` runs the same programs as these files. */
+const doubles = report === undefined ? [] : ["**/pagePrograms.*", "**/kvExample.*"]
 
 /** Without engines, their suites only say so, and are soon done. */
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))

@@ -6,6 +6,7 @@
  * - `lead` and `runShards` in one file of esbuild, and on Bun; a custom agent in one file too.
  * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
  * - `examples/custom-agent.ts` as a daemon and a command line, installed by pnpm.
+ * - `examples/kv.ts` as a cluster that loses its leader, and as agents.
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
@@ -26,6 +27,7 @@ import { tryApplications } from "./tryApplications.ts"
 import { tryBundledAgent, tryBundles } from "./tryBundles.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
+import { tryKvAgents, tryKvNodes } from "./tryKv.ts"
 import { tryPage, tryShardsPage } from "./tryPage.ts"
 import { compile, installInto, run, type Written } from "./UserFolder.ts"
 import { withDaemon } from "./withDaemon.ts"
@@ -166,8 +168,7 @@ const timeHelp = (bin: string): number => {
   return times.toSorted((a, b) => a - b)[5] ?? Number.NaN
 }
 
-const tryPackages = async (): Promise<void> => {
-  const files = pack()
+const tryEachAlone = (files: ReadonlyMap<string, string>): void => {
   for (const name of names) {
     const folder = install([name], effectRange(name), files)
     checkPacked(name, folder)
@@ -176,6 +177,11 @@ const tryPackages = async (): Promise<void> => {
       `@coterie/${name}: installs alone with its README and licence, types resolve, its examples run`
     )
   }
+}
+
+const tryPackages = async (): Promise<void> => {
+  const files = pack()
+  tryEachAlone(files)
   const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
   const tools = installTools(oldestNode)
   const { supported } = tools
@@ -194,8 +200,9 @@ const tryPackages = async (): Promise<void> => {
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
-  const [custom = "", withSql = "", ...programs] = compile(folder, [
+  const [custom = "", kv = "", withSql = "", ...programs] = compile(folder, [
     read("examples/custom-agent.ts"),
+    read("examples/kv.ts"),
     `import { makeAgent } from "@coterie/node-agent/compose"
      import { builtInFeatures } from "@coterie/node-agent/features"
      makeAgent(builtInFeatures).main()`,
@@ -209,6 +216,7 @@ const tryPackages = async (): Promise<void> => {
   console.log(
     `all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`
   )
+  await tryKv(supported, kv)
   const strict = installWithPnpm(
     tools.pnpm,
     join(home, "pnpm"),
@@ -225,6 +233,12 @@ const tryPackages = async (): Promise<void> => {
     console.log(`${packages.join(", ")}: the same with effect ${oldest} on Node ${oldestNode}`)
   }
   await tryProgram(files.get("coterie") ?? "", tools, oldestNode)
+}
+
+const tryKv = async (node: string, program: string): Promise<void> => {
+  await tryKvNodes([node, program])
+  await tryKvAgents([node, program])
+  console.log("examples/kv.ts: every key has one owner after a kill of the leader, a join and a drain")
 }
 
 /** Runs compiled agents, and the package's own program, in a folder that pnpm has installed. */
