@@ -126,7 +126,8 @@ export interface BackupStore {
   /** Backs up a voter that has caught up. It has no timeout. Before the file appears, pass the result of your own check to `approve`, which rejects a bad one. */
   take(
     replica: Replica,
-    approve?: (file: { readonly damage?: string; readonly unchecked?: string }) => Promise<BackupVerdict>
+    approve?: (file: { readonly damage?: string; readonly unchecked?: string }) => Promise<BackupVerdict>,
+    onProgress?: (writtenBytes: number) => void
   ): Promise<StoredBackup>
   /** The stream fails if `list` has no such name. */
   read(name: string): AsyncIterable<Uint8Array>
