@@ -83,18 +83,16 @@ const named = (key: string): NamedKey => ({
 })
 
 const readKept = Effect.fnUntraced(function* (path: string) {
-  const damaged = (detail: string) =>
-    new KeyringFileFailed({
-      reason: "file",
-      detail: `${path} ${detail}; restore it, or remove it to start with the configured keys`
-    })
+  const failed = (detail: string) => new KeyringFileFailed({ reason: "file", detail: `${path} ${detail}` })
   const text = yield* Effect.tryPromise({
     try: () => readFile(path, "utf8").catch(missing),
-    catch: (cause) => damaged(`cannot be read: ${codeOf(cause)}`)
+    catch: (cause) => failed(`cannot be read: ${codeOf(cause)}; check its owner and permissions`)
   })
   if (text === undefined) return undefined
   // The cause would quote keys.
-  const { configured, keys } = yield* Effect.mapError(decode(text), () => damaged("is damaged"))
+  const { configured, keys } = yield* Effect.mapError(decode(text), () =>
+    failed("is damaged; restore it, or remove it to start with the configured keys")
+  )
   return { keys: keys.map(named), configured }
 })
 
