@@ -39,7 +39,8 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
     stream: ({ url }) => streamSnapshot({ engine: login(), key }, url),
     findDamage: checkPages
   },
-  ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
+  // etcd would send the traffic between its members to a proxy, and it talks to nobody else.
+  ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)|^(HTTPS?_PROXY|https?_proxy)$/,
   restoreSpace: 2,
   dataMarker: walPath,
   electionTimeoutMillis: (flags) => Number(valueOf(flags, "election-timeout") ?? 1000),
