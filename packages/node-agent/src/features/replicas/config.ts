@@ -22,7 +22,7 @@ const replicasKeys = {
   giveUpAfter: withDefault(
     durationBetween("1s", "24h"),
     "10m",
-    "A move that shows no progress for this long is cancelled. Keep it above the time that copying your largest group takes."
+    "A move that shows no progress for this long is cancelled. A copy that keeps growing makes progress. After a cancelled copy, the next one gets twice as long."
   ),
   interval: withDefault(
     durationBetween("100ms", "10m"),

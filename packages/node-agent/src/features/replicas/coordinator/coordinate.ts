@@ -4,6 +4,7 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
+import { shortDuration } from "../../../core/shortDuration.ts"
 import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
@@ -38,6 +39,8 @@ import {
   type Backoff,
   blamedReplicas,
   type GroupProgress,
+  isCopying,
+  patienceAfter,
   type ProgressLimits,
   type Silences
 } from "../state/core/GroupProgress.ts"
@@ -67,6 +70,8 @@ export interface CoordinatorOptions {
 interface Memory {
   readonly progressByGroup: Map<string, GroupProgress>
   readonly backoffs: Map<string, Backoff>
+  /** For the groups whose last copy was given up, the multiple of `giveUpAfter` that the next one gets. */
+  readonly patience: Map<string, number>
   readonly identities: Map<string, GroupIdentity>
   readonly bootstraps: Map<string, Bootstrap>
   /** Every node that membership has listed, here or at another agent. */
@@ -204,6 +209,7 @@ const deletedIn = ({ entries }: Registry): EndedIds => ({
 const noMemory = (): Memory => ({
   progressByGroup: new Map(),
   backoffs: new Map(),
+  patience: new Map(),
   identities: new Map(),
   bootstraps: new Map(),
   earlier: new Set(),
@@ -286,7 +292,7 @@ const untilDue = ({ busy, progressByGroup }: Memory, now: number): number =>
 const runTask = Effect.fnUntraced(function* (
   task: Task,
   tools: GroupTools,
-  { backoffs, beginning, busy, progressByGroup }: Memory,
+  { backoffs, beginning, busy, patience, progressByGroup }: Memory,
   { settings, silences }: CoordinatorOptions
 ) {
   const { group } = task
@@ -298,7 +304,12 @@ const runTask = Effect.fnUntraced(function* (
     })
   const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
   const before = progressByGroup.get(group)
-  const progress = afterStep(before, result, yield* limits, silences.get(group))
+  const [factor, usual] = [patience.get(group) ?? 1, yield* limits]
+  const giveUpMillis = factor * usual.giveUpMillis
+  const progress = afterStep(before, result, { ...usual, giveUpMillis }, silences.get(group))
+  const next = patienceAfter(factor, before, progress)
+  if (next > 1) patience.set(group, next)
+  else patience.delete(group)
   progressByGroup.set(group, progress)
   if (progress.silentSince.size > 0) silences.set(group, progress)
   else silences.delete(group)
@@ -306,10 +317,9 @@ const runTask = Effect.fnUntraced(function* (
   for (const name of blamedReplicas(before, progress)) {
     const givenUp = `the move of ${group} was given up at "${result.summary}"`
     const cause = result.replicas.find((replica) => replica.name === name)?.problem
-    yield* avoid(
-      nodeOfReplica(name, new Set()) ?? name,
-      cause === undefined ? givenUp : `${givenUp}: ${cause}`
-    )
+    const slow = `, after ${shortDuration(giveUpMillis)} without progress; the next attempt gets ${shortDuration(next * usual.giveUpMillis)}, and a slow copy may need a higher replicas.giveUpAfter`
+    const why = cause === undefined ? (isCopying(progress.step) ? slow : "") : `: ${cause}`
+    yield* avoid(nodeOfReplica(name, new Set()) ?? name, `${givenUp}${why}`)
   }
   busy.delete(group)
   beginning.delete(group)

@@ -43,6 +43,8 @@ interface MoveProgress {
   /** How often each step was chosen. Only a step that is new counts as progress, so a replica that keeps crashing makes none. */
   readonly steps: ReadonlyMap<string, number>
   readonly entriesBehind: number
+  /** The largest size of the new replicas so far. A copy that starts over makes no progress until it has passed that. */
+  readonly sizeBytes: number
 }
 
 /** What came of one step. */
@@ -56,7 +58,11 @@ export interface StepResult
   /** The new replicas of the moves that are open afterwards. */
   readonly moving: ReadonlyArray<string>
   /** The replicas as their hosts listed them before the step. */
-  readonly replicas: ReadonlyArray<{ readonly name: string; readonly problem?: string | undefined }>
+  readonly replicas: ReadonlyArray<{
+    readonly name: string
+    readonly problem?: string | undefined
+    readonly sizeBytes?: number | undefined
+  }>
 }
 
 export interface ProgressLimits {
@@ -160,7 +166,8 @@ const progressAfter = (before: MoveProgress | undefined, result: StepResult, now
     beganAt: now,
     progressAt: now,
     steps: new Map<string, number>(),
-    entriesBehind: Infinity
+    entriesBehind: Infinity,
+    sizeBytes: 0
   }
   // A pause is not the move's fault.
   if (!result.mayAct) return { ...last, progressAt: now }
@@ -168,13 +175,37 @@ const progressAfter = (before: MoveProgress | undefined, result: StepResult, now
   const count = last.steps.get(key) ?? 0
   const learner = result.reading?.members.find(({ name }) => result.moving.includes(name))
   const entriesBehind = learner?.entriesBehind ?? Infinity
+  // While a snapshot arrives, the engine shows no progress, but the replica's directory grows.
+  const arriving = isCopying(stepOf(result))
+    ? result.replicas.filter(({ name }) => result.moving.includes(name))
+    : []
+  const sizeBytes = arriving.reduce((sum, one) => sum + (one.sizeBytes ?? 0), 0)
+  const hasGained = entriesBehind < last.entriesBehind || sizeBytes > last.sizeBytes
   return {
     beganAt: last.beganAt,
-    progressAt: count === 0 || entriesBehind < last.entriesBehind ? now : last.progressAt,
+    progressAt: count === 0 || hasGained ? now : last.progressAt,
     steps: new Map([...last.steps, [key, count + 1]]),
-    entriesBehind: Math.min(entriesBehind, last.entriesBehind)
+    entriesBehind: Math.min(entriesBehind, last.entriesBehind),
+    sizeBytes: Math.max(sizeBytes, last.sizeBytes)
   }
 }
+
+/** The move is waiting for its new replica to get the group's data. */
+export const isCopying = ({ kind, stage }: Step): boolean => kind === "Wait" && stage !== "caughtUp"
+
+/** A copy may be arriving unseen, as on a host that reports no sizes. With the same time for each attempt, it would start over for ever. */
+export const patienceAfter = (
+  factor: number,
+  before: GroupProgress | undefined,
+  progress: GroupProgress
+): number => {
+  if (blamedReplicas(before, progress).length > 0)
+    return isCopying(progress.step) ? Math.min(2 * factor, patienceMax) : factor
+  return progress.step.action === "Finish" ? 1 : factor
+}
+
+/** The longest attempt, as a multiple of `giveUpAfter`. */
+const patienceMax = 16
 
 /** A node whose host has failed, or to which a move was given up. */
 export interface Backoff {

@@ -3,7 +3,8 @@ import { assert, it } from "vitest"
 import {
   afterStep,
   backOff,
-  blamedReplicas
+  blamedReplicas,
+  patienceAfter
 } from "../../../../../src/features/replicas/state/core/GroupProgress.ts"
 
 const limits = (seconds: number) => ({ now: seconds * 1000, pollMillis: 10_000, giveUpMillis: 100_000 })
@@ -13,7 +14,8 @@ const waiting = {
   isDone: false,
   mayAct: true,
   hadPlan: false,
-  moving: ["new"]
+  moving: ["new"],
+  replicas: []
 }
 
 /** The track after one result every 10 s. */
@@ -70,4 +72,28 @@ it("blames only the node whose step has failed when two moves are given up toget
   assert.deepStrictEqual(progress.givenUp, ["a", "b"])
   assert.deepStrictEqual(blamedReplicas(before, progress), ["a"])
   assert.deepStrictEqual(blamedReplicas(progress, progress), [])
+})
+
+const holding = (sizeBytes: number) => ({ replicas: [{ name: "new", sizeBytes }] })
+
+it("leaves a copy to finish while it grows, but not one that starts over or is stuck for another reason", () => {
+  assert.deepStrictEqual(after(30, holding).givenUp, [])
+  assert.deepStrictEqual(after(15, (index) => holding(index % 4)).givenUp, ["new"])
+  assert.deepStrictEqual(after(11, (index) => ({ ...holding(index), kind: "Blocked" })).givenUp, ["new"])
+})
+
+const next = (factor, result) =>
+  patienceAfter(
+    factor,
+    after(10, () => result),
+    after(11, () => result)
+  )
+
+it("gives the next copy twice as long, until a move finishes", () => {
+  assert.deepStrictEqual(
+    [1, 2, 16].map((factor) => next(factor, {})),
+    [2, 4, 16]
+  )
+  assert.strictEqual(next(2, { kind: "Blocked" }), 2)
+  assert.strictEqual(next(4, { kind: "Host", host: { order: { _tag: "Finish" } }, moving: [] }), 1)
 })
