@@ -26,6 +26,8 @@ export const countKeys = async (path: string): Promise<number> => {
     await walkBucket(file, "key", (revision, record) =>
       revision.length > revisionBytes ? keys.delete(keyOf(record)) : keys.add(keyOf(record))
     )
+    // A restore raises the revision by writing a record without a key.
+    keys.delete("")
     return keys.size
   } finally {
     await file.close()

@@ -71,6 +71,9 @@ it.skipIf(!engine.available)(
     const rewritten = await databaseWith("rewritten", "ababababab".split(""))
     const small = await machine(engine, { flags: [...flags, "--quota-backend-bytes=1000000"] })
     assert.match(await failureOf(small.found("full", full)), /needs .* raise --quota-backend-bytes/)
-    await call(await small.found("rewritten", rewritten), "kv/put", { key: btoa("c") })
+    const restored = await small.found("rewritten", rewritten)
+    await call(restored, "kv/put", { key: btoa("c") })
+    await small.host.stop(restored)
+    assert.strictEqual(await countKeys(small.pathOf(restored, "data/member/snap/db")), 3)
   }
 )

@@ -1,7 +1,8 @@
 /** When the nodes take and delete backups, and what operators see of them. */
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, FiberSet } from "effect"
 
+import { DiskUnavailable } from "../../../src/runtime/replicaFailure.ts"
 import { makeFleet, quickly, three, until } from "./fleet.ts"
 import { storeOf } from "./memoryServices.ts"
 
@@ -61,5 +62,22 @@ it.effect("failing and overdue backups are findings that block neither a stop no
     yield* says("status", /^(?![^]*backup)/)
     n1.list = () => Promise.reject(new Error("the mount hangs"))
     yield* says("status", /n1 takes no backups of acme: .*the mount hangs/)
+  }).pipe(quickly)
+)
+
+it.effect("group backup passes over a node whose directory hangs, and shows its progress", () =>
+  Effect.gen(function* () {
+    const fleet = yield* platform
+    const [{ take }, sleep] = [fleet.n1, yield* FiberSet.makeRuntimePromise()]
+    fleet.n1.take = async (replica, approve, onProgress) => {
+      onProgress(2048)
+      await sleep(Effect.sleep("15 seconds"))
+      return take(replica, approve)
+    }
+    for (const store of [fleet.n2, fleet.n3]) store.list = store.take = () => new Promise(() => {})
+    assert.match(yield* fleet.run("group backup acme"), /^0: [^]*n1 has written 2[^]*n1 wrote/)
+    fleet.n1.list = () => Promise.reject(new DiskUnavailable({ message: "the share hangs" }))
+    for (const store of [fleet.n2, fleet.n3]) store.list = fleet.n1.list
+    assert.match(yield* fleet.run("group backup acme"), /^[1-9].*on n1, n2 and n3, .*the share hangs/)
   }).pipe(quickly)
 )

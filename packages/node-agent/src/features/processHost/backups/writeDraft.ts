@@ -24,7 +24,8 @@ export const removeDraft = (path: string): Effect.Effect<void> =>
 export const writeDraft = Effect.fnUntraced(function* (
   path: string,
   expectedBytes: number,
-  source: Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>
+  source: Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>,
+  onProgress?: (writtenBytes: number) => void
 ) {
   const directory = dirname(path)
   const what = `write a backup to ${directory}`
@@ -43,7 +44,7 @@ export const writeDraft = Effect.fnUntraced(function* (
   )
   const write = Effect.flatMap(fromSentence(source), (chunks) =>
     tryTo("finish the backup", async (signal) => {
-      await pipeline(syncing(chunks, file, directory), output, { signal })
+      await pipeline(syncing(chunks, file, directory, onProgress), output, { signal })
       await file.sync()
     })
   )
@@ -64,10 +65,17 @@ export const requireRoom = async (directory: string, bytes: number): Promise<voi
 }
 
 /** Each sync runs while the next part arrives. */
-async function* syncing(chunks: AsyncIterable<Uint8Array>, file: FileHandle, directory: string) {
-  let [unsynced, sync] = [0, Promise.resolve()]
+async function* syncing(
+  chunks: AsyncIterable<Uint8Array>,
+  file: FileHandle,
+  directory: string,
+  onProgress?: (writtenBytes: number) => void
+) {
+  let [written, unsynced, sync] = [0, 0, Promise.resolve()]
   for await (const chunk of chunks) {
     yield chunk
+    written += chunk.length
+    onProgress?.(written)
     unsynced += chunk.length
     if (unsynced < bytesPerSync) continue
     await sync

@@ -8,13 +8,19 @@ import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { EndpointsReport } from "../model/responses.ts"
 import { BackupFailed } from "./routes.ts"
 
-/** Tries one voter after the other. The leader comes last, because every write waits for it. */
+/** Tries one voter after the other. The leader comes late, because every write waits for it. The nodes that could not list their backups come last. */
 export const backUpNow = Effect.fnUntraced(function* (
   { takeAt }: BackupTaker,
-  { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">
+  { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">,
+  unreachable: ReadonlyArray<string>
 ) {
+  const order = endpoints
+    .toReversed()
+    .toSorted(
+      (one, other) => Number(unreachable.includes(one.node)) - Number(unreachable.includes(other.node))
+    )
   const failures = new Map<string, ReadonlyArray<string>>()
-  for (const { name, node } of endpoints.toReversed()) {
+  for (const { name, node } of order) {
     const result = yield* Effect.result(takeAt(node, { group, name }))
     if (result._tag === "Success") return { schema: "group-backup/v1" as const, group, ...result.success }
     const why = messageOf(result.failure)

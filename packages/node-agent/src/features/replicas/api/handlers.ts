@@ -124,11 +124,16 @@ export const serveGroupList = Effect.fnUntraced(function* (
       })),
     backUp: ({ params, request }) =>
       checkFields(request, { body: [] }).pipe(
-        Effect.andThen(endpoints(params.group)),
-        Effect.flatMap((voters) => backUpNow(taker, voters))
+        Effect.andThen(Effect.all([endpoints(params.group), nodes.backupsOf(params.group)])),
+        Effect.flatMap(([voters, { unreachable }]) => backUpNow(taker, voters, unreachable))
       ),
     backups: ({ params: { group } }) =>
-      Effect.map(nodes.backupsOf(group), (all) => ({ schema: "group-backups/v1" as const, group, ...all })),
+      Effect.map(Effect.all([nodes.backupsOf(group), taker.runningOf(group)]), ([all, running]) => ({
+        schema: "group-backups/v1" as const,
+        group,
+        ...all,
+        ...(running.length > 0 && { running })
+      })),
     address: ({ params }) =>
       Effect.map(address(params.group), (found) => ({ schema: "group-address/v1" as const, ...found })),
     endpoints: ({ params }) =>

@@ -9,7 +9,7 @@ import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import type { GroupChange, GroupChangeReport } from "../model/responses.ts"
 import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
-import { changePatience, pollRecord, printChange } from "./groups.ts"
+import { changePatience, pollRecord, printChange, untilServing } from "./groups.ts"
 
 interface Consent {
   readonly group: string
@@ -25,7 +25,8 @@ type Send<R> = (
 const confirmChange = Effect.fnUntraced(function* <R>(
   { dryRun, yes }: Consent,
   send: Send<R>,
-  ...closing: Array<string>
+  closing: ReadonlyArray<string> = [],
+  beforeClosing: (group: string) => ReturnType<typeof untilServing> = () => Effect.void
 ) {
   const preview = yield* send({ dryRun: true })
   if (dryRun || preview.isDone) return yield* printChange(preview, preview.sentences)
@@ -33,8 +34,9 @@ const confirmChange = Effect.fnUntraced(function* <R>(
   if (!yes) yield* confirm
   const report = yield* send({ id: preview.id, replica: preview.replica })
   const news = report.sentences.filter((sentence) => !preview.sentences.includes(sentence))
+  if (!report.isDone) yield* Effect.andThen(note(news.join("\n")), untilRecovered(report))
+  yield* beforeClosing(report.group)
   if (report.isDone) return yield* printChange(report, [...news, ...closing])
-  yield* Effect.andThen(note(news.join("\n")), untilRecovered(report))
   yield* printChange({ ...report, isDone: true, sentences: preview.sentences }, closing)
 })
 
@@ -73,7 +75,8 @@ export const recover = ({ again, node: from, ...params }: Consent & Pick<Replica
         ({ replicas }) => replicas.recover({ params, payload: { ...how, from, again } }),
         changePatience
       ),
-    recorded(params)
+    [recorded(params)],
+    untilServing
   )
 
 interface RestoreFlags extends Consent, LoginFlags {
@@ -107,7 +110,8 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   yield* confirmChange(
     flags,
     (how) => (how.dryRun === true ? preview : withBackup(send(how, Duration.infinity))),
-    `restored; coterie group show ${group} shows how the group regains its replicas`
+    [`restored; coterie group show ${group} shows how the group regains its replicas`],
+    untilServing
   )
 }, Effect.scoped)
 
@@ -126,7 +130,7 @@ export const discard = Effect.fnUntraced(function* ({
   const { group } = params
   if (old === (node !== undefined)) return yield* usageError("give either a node, or --old")
   if (node !== undefined)
-    return yield* confirmChange(params, (how) => sendDiscard(group, node, how), recorded(params))
+    return yield* confirmChange(params, (how) => sendDiscard(group, node, how), [recorded(params)])
   yield* pollRecord(group)
   const { groups } = yield* ask(ReplicasApi, ({ replicas }) => replicas.replicas())
   const all = groups.find((one) => one.group === group)?.replicas.filter(({ isOld }) => isOld === true) ?? []
@@ -139,5 +143,5 @@ export const discard = Effect.fnUntraced(function* ({
     const isDone = reports.every((one) => one.isDone)
     return { schema: "group-change/v1" as const, group, id: reports[0]?.id, isDone, sentences }
   })
-  yield* confirmChange(params, send, recorded(params))
+  yield* confirmChange(params, send, [recorded(params)])
 })

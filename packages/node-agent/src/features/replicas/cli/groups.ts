@@ -109,6 +109,9 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
 const addressOf = (group: string) =>
   ask(GroupListApi, ({ groupList }) => groupList.address({ params: { group } }))
 
+const endpointsOf = (group: string) =>
+  ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))
+
 const urlsOf = ({ addresses }: typeof AddressReport.Type): string => addresses.map(({ url }) => url).join(",")
 
 const noteOmitted = ({ omitted = [] }: typeof AddressReport.Type) =>
@@ -132,6 +135,26 @@ const untilListening = Effect.fnUntraced(function* ({ group, port, voters }: Gro
   const sentence = `group ${group} is whole, but ${count} of its ${voters} voters can be reached at its port; ${problem}`
   return yield* count === 0 ? refusedError(sentence) : Effect.as(note(sentence), urlsOf(report))
 })
+
+/** After a recovery or restore. Old voters may still be listening, so only a node with a replica that may serve counts. */
+export const untilServing = Effect.fnUntraced(
+  function* (group: string) {
+    if ((yield* pollRecord(group)).port === undefined) return
+    const isOpen = Effect.zipWith(endpointsOf(group), addressOf(group), (serving, { addresses }) =>
+      addresses.some(
+        ({ isListening, node }) => isListening && serving.endpoints.some((one) => one.node === node)
+      )
+    )
+    yield* Effect.repeat(
+      Effect.orElseSucceed(isOpen, () => false),
+      { until: (open) => open, schedule: Schedule.spaced(100) }
+    )
+  },
+  Effect.timeout("20 seconds"),
+  // The change itself has succeeded.
+  (wait, group) =>
+    wait.pipe(Effect.catch(() => note(`the port of group ${group} is not open yet; coterie status says why`)))
+)
 
 const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): string =>
   [`${voters} of ${replicas} voters`, problem ?? step].filter((part) => part !== undefined).join(": ")
@@ -210,7 +233,7 @@ export const list = Effect.gen(function* () {
 })
 
 export const endpoints = Effect.fnUntraced(function* (group: string) {
-  const report = yield* ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))
+  const report = yield* endpointsOf(group)
   yield* printReport(EndpointsReport, report, () => [report.endpoints.map(({ url }) => url).join(",")])
 })
 

@@ -3,7 +3,7 @@ import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
 import { Text } from "./records.ts"
-import { ListedBackup } from "./responses.ts"
+import { ListedBackup, RunningBackup } from "./responses.ts"
 
 /** Part of a node's report. It has times by that node's clock, because ages would change the report at every poll. */
 export const BackupSummary = Schema.Struct({
@@ -38,6 +38,14 @@ export const describeBackupCall = PeerCall.make({
   reply: Schema.Array(Schema.String),
   error: Schema.String,
   timeout: "20 seconds",
+  isSlow: true
+})
+
+/** Earlier releases lack the call. */
+export const runningBackupsCall = PeerCall.make({
+  name: "replicas.running-backups",
+  request: Schema.Struct({ group: Schema.String }),
+  reply: Schema.Array(RunningBackup),
   isSlow: true
 })
 

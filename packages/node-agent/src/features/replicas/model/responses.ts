@@ -243,12 +243,20 @@ export const BackupReport = Schema.Struct({
 })
 
 /** The backups of all groups that have had this name, newest first. */
+/** A backup that a node is taking. It is `waiting` for another backup, or for its replica to catch up. */
+export const RunningBackup = Schema.Struct({
+  node: Schema.String,
+  stage: Schema.Literals(["waiting", "writing", "checking"]),
+  writtenBytes: Schema.Finite
+})
+
 export const BackupListReport = Schema.Struct({
   schema: Schema.Literal("group-backups/v1"),
   group: Schema.String,
   backups: Schema.Array(ListedBackup),
   /** These nodes may have others. */
-  unreachable: Schema.Array(Schema.String)
+  unreachable: Schema.Array(Schema.String),
+  running: Schema.optional(Schema.Array(RunningBackup))
 })
 
 export const ReplicasSummary = Schema.Struct({

@@ -177,9 +177,9 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
   return {
     status: ask("backups.status", BackupStatus, () => backups.status()),
     list: ask("backups.list", Schema.Array(HostedBackup), () => backups.list()),
-    take: (replica: Replica, approve: Parameters<BackupStore["take"]>[1]) =>
+    take: (...[replica, ...callbacks]: Parameters<BackupStore["take"]>) =>
       Effect.tryPromise({
-        try: () => backups.take(only(replica), approve).then(Schema.decodeUnknownSync(HostedBackup)),
+        try: () => backups.take(only(replica), ...callbacks).then(Schema.decodeUnknownSync(HostedBackup)),
         catch: (cause) => failureFrom(cause, shortened)
       }),
     describe: (file: string) =>

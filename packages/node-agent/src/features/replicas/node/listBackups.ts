@@ -78,7 +78,8 @@ export const serveBackupList = Effect.fnUntraced(function* (node: LocalNode) {
       ({ id, state }) =>
         state === "dead" || state === "left"
           ? Effect.undefined
-          : Effect.orElseSucceed(listAt(id, { group }), () => undefined),
+          : // The call's own timeout does not apply to this node.
+            Effect.orElseSucceed(Effect.timeout(listAt(id, { group }), "3 seconds"), () => undefined),
       { concurrency: "unbounded" }
     )
     return {
