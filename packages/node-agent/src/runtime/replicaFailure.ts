@@ -2,6 +2,7 @@
 import { Data, Effect } from "effect"
 
 import { codeOf, messageOf } from "./engines/attempt.ts"
+import { ownerIn } from "./ownership.ts"
 
 interface Sentence {
   readonly message: string
@@ -46,7 +47,18 @@ export const tryTo = <A>(
   what: string,
   run: (signal: AbortSignal) => Promise<A>
 ): Effect.Effect<A, ReplicaFailure> =>
-  Effect.tryPromise({ try: run, catch: (cause) => failureFrom(cause, (text) => `cannot ${what}: ${text}`) })
+  Effect.tryPromise({ try: run, catch: (cause) => ({ cause }) }).pipe(
+    Effect.catch(({ cause }) =>
+      Effect.flatMap(ownerIn(cause), (owner) =>
+        Effect.fail(
+          failureFrom(
+            cause,
+            (text) => `cannot ${what}: ${owner === undefined ? text : `permission denied: ${owner}`}`
+          )
+        )
+      )
+    )
+  )
 
 /** For a port, or a call between agents. */
 export const toSentence = <A, R>(

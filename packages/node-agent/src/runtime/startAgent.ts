@@ -30,6 +30,7 @@ import { explainDefect } from "./explainDefect.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
 import { serveRuntime } from "./serveRuntime.ts"
+import { checkingOwner } from "./stateFolder.ts"
 import { followMuted } from "./status/followMuted.ts"
 import { noteMissingCommands } from "./status/noteMissingCommands.ts"
 import { makeStatus, Status } from "./status/Status.ts"
@@ -55,7 +56,8 @@ export const agentLayer = (
     Layer.provideMerge(runtimeLayer(features, config, parts)),
     Layer.provide(Layer.sync(FilesInUse, () => new Map())),
     watchLoops,
-    Layer.provideMerge(Health.layer(config.drain.readinessDelay))
+    Layer.provideMerge(Health.layer(config.drain.readinessDelay)),
+    checkingOwner(config)
   )
 }
 

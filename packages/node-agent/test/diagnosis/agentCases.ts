@@ -93,7 +93,12 @@ export const agentCases = [
   ["agent.rejectsUs", gone({ refuses: true }), "n2 is running but rejects"],
   ["agent.missing", gone({ unwatched: ["r2"] }), "r2 has no live agent"],
   ["agent.mixedKeys", [ring("n1", "old"), ring("n2", "new"), { node: "n3" }], "(old on n1; new on n2)"],
-  ["replicas.unreadableRecord", { node: "a", unreadable: ["x is damaged"] }, "x is damaged"],
+  ["replicas.unreadableRecord", { node: "a", unreadable: ["x is damaged"], clones: [] }, "x is damaged"],
+  [
+    "replicas.clonedMachine",
+    { unreadable: [], clones: [{ node: "a", original: "m1", clone: "m2" }] },
+    "at m2 is taken for a clone of the one at m1"
+  ],
   ["feature.unreadable", { part: "backups", error: "boom" }, "backups cannot be read: boom"],
   ["feature.problem", { level: "problem", sentences: ["the backup failed"] }, "the backup failed"],
   ["discovery.skipped", [{ path: "a.json", detail: "no URL", isFault: true }], "a.json: no URL"],

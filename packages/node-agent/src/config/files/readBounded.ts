@@ -1,6 +1,7 @@
 /** Reads files that an operator names: text, of a bounded size. */
 import { Effect, FileSystem } from "effect"
 
+import { ownerIn } from "../../runtime/ownership.ts"
 import { decodeText } from "./decodeText.ts"
 
 /** The text of a file, or a clause that says why it cannot be read. */
@@ -16,11 +17,13 @@ export const readBounded = Effect.fnUntraced(
       return yield* Effect.fail(`is larger than ${bytesMax / 1024} KiB`)
     return yield* Effect.fromResult(decodeText(bytes))
   },
-  Effect.mapError((error) =>
-    typeof error === "string"
-      ? error
-      : `cannot be read: ${readFailure[error.reason._tag] ?? error.reason._tag}`
-  )
+  Effect.catch((error) => {
+    if (typeof error === "string") return Effect.fail(error)
+    const problem = `cannot be read: ${readFailure[error.reason._tag] ?? error.reason._tag}`
+    return Effect.flatMap(ownerIn(error.reason.cause), (owner) =>
+      Effect.fail(owner === undefined ? problem : `${problem} (${owner})`)
+    )
+  })
 )
 
 const readFailure: Readonly<Record<string, string>> = {

@@ -9,6 +9,7 @@ import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { type Answer, gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { fromSentence, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { requireOwnProcess } from "./processes.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { startFiles } from "./startFiles.ts"
 
@@ -49,6 +50,7 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
     "500 millis"
   )
   return Effect.fnUntraced(function* (home: ReplicaHome) {
+    yield* requireOwnProcess(home.record().process)
     const { flags } = yield* profiles.of(home.record())
     const { listeners, read, users } = startFiles(engine, home.directory, flags)
     const agents: Agents = (yield* askAgents).answers

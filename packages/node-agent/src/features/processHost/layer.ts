@@ -19,12 +19,14 @@ import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { localBackups } from "./backups/localBackups.ts"
 import { makeCheckRestart } from "./checkRestart.ts"
+import { guardAgainstClones, watchClones } from "./clones.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { neverFull, whyWaiting } from "./core/fullDisk.ts"
-import { hostRules } from "./core/rules.ts"
+import { type Clone, hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
+import { warnOfMachine } from "./directory/warnOfMachine.ts"
 import { watchSpace } from "./directory/watchSpace.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
@@ -39,7 +41,7 @@ import { purgeRemoved } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
-import { makeStartGate } from "./startGate.ts"
+import { makeStartGate, type StartGate } from "./startGate.ts"
 
 export const hostLayer = (config: HostConfig) =>
   Layer.effect(
@@ -48,14 +50,17 @@ export const hostLayer = (config: HostConfig) =>
       const { kind, ...parts } = yield* partsOf(config)
       const owner = { cluster: config.cluster, node: config.node.id, engine: kind }
       const address = advertisedHost(config, yield* Membership)
+      const guard = yield* guardAgainstClones(config, parts)
       const replicas = yield* hostedReplicas(parts, address)
       const ports = yield* groupPorts(parts, replicas, address, yield* openStateFolder(config))
       const { acceptDisk } = yield* Effect.mapError(
         followDirectory(parts, replicas, owner, yield* openStateFolder(config)),
         ({ message: detail }) => new AgentFailed({ key: "replicas.host.directory", detail })
       )
+      yield* warnOfMachine(parts, yield* openStateFolder(config))
       yield* serveDisks(acceptDisk)
-      yield* reportFindings(owner.node, replicas)
+      const clones = yield* watchClones(config, guard, replicas)
+      yield* reportFindings(owner.node, replicas, clones.known)
       yield* tendDisk(parts, replicas)
       const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
       const diskFaults = async () => ({ isHung: parts.disk.hangs(), ...space() })
@@ -74,7 +79,9 @@ export const hostLayer = (config: HostConfig) =>
           )
         )
       }
-      return { ...replicaHost(parts, replicas, ports, run), backups, diskFaults, restartProblem }
+      const open: StartGate["open"] = (mayStart) => void clones.afterCheck(() => parts.gate.open(mayStart))
+      const host = replicaHost({ ...parts, gate: { ...parts.gate, open } }, replicas, ports, run)
+      return { ...host, backups, diskFaults, restartProblem }
     })
   )
 
@@ -122,8 +129,14 @@ const advertisedHost = Effect.fnUntraced(function* (
   )
 })
 
-const reportFindings = (node: string, { unreadable }: HostedReplicas) => {
-  const read = Effect.sync(() => ({ findings: applyRules(hostRules, { node, unreadable: unreadable() }) }))
+const reportFindings = (
+  node: string,
+  { unreadable }: HostedReplicas,
+  known: Effect.Effect<ReadonlyArray<Clone>>
+) => {
+  const read = Effect.map(known, (clones) => ({
+    findings: applyRules(hostRules, { node, unreadable: unreadable(), clones })
+  }))
   return Status.use((status) => status.reportFindings("host", { read }))
 }
 

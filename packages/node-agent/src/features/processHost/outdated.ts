@@ -3,18 +3,20 @@ import { Effect } from "effect"
 
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { servesOtherCertificate } from "./servedCertificates.ts"
 import { startFiles } from "./startFiles.ts"
 
 export const differsFromStart = Effect.fnUntraced(function* (
-  { engine }: HostParts,
+  parts: HostParts,
   home: ReplicaHome,
   profile: Runnable
 ) {
   const { filesHash, profileVersion } = home.record()
+  // It comes first, because it also makes the replica load its certificate.
+  if (yield* servesOtherCertificate(parts, home, profile.flags)) return true
   if (profile.version !== profileVersion) return true
-  return (
-    filesHash !== undefined && filesHash !== (yield* startFiles(engine, home.directory, profile.flags).hash)
-  )
+  const { hash } = startFiles(parts.engine, home.directory, profile.flags)
+  return filesHash !== undefined && filesHash !== (yield* hash)
 })
 
 /** An earlier release has stored no hash, so its replicas are taken to run with the files as they are at the upgrade. */

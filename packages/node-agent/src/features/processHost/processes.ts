@@ -3,13 +3,14 @@ import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
 import { readFileSync } from "node:fs"
 import { open, readlink, stat } from "node:fs/promises"
+import { hostname } from "node:os"
 import { basename } from "node:path"
 import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
 
 import { codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
-import { Failed, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import { refusesWrites } from "./directory/writeProbe.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
@@ -69,16 +70,59 @@ export const spawnRecorded = Effect.fnUntraced(function* (
 }, Effect.uninterruptible)
 
 export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, ReplicaFailure> =>
-  id === undefined ? Effect.succeed(false) : Effect.map(birthOf(id.pid), (birth) => birth === id.birth)
+  id === undefined || ended.has(id)
+    ? Effect.succeed(false)
+    : Effect.map(birthOf(id.pid), (birth) => {
+        const lives = birth === undefined ? isHidden(id) : birth === id.birth
+        if (!lives) ended.add(id)
+        return lives
+      })
 
-/** Far cheaper than `isAlive`, but also true for a zombie, and for another process with the same PID. */
-export const mayBeAlive = (id: ProcessId | undefined): boolean => {
+/** A hidden process may get the PID of one of these later. */
+const ended = new WeakSet<ProcessId>()
+
+/**
+ * With `hidepid` or systemd's `ProtectProc`, /proc lacks the processes of other users, such as a replica that root has started. Taking it for
+ * gone would start a second process on its data. Each of ours leads a process group, which few other processes do.
+ */
+const isHidden = ({ birth, pid }: ProcessId): boolean =>
+  birth.startsWith(`${bootId()}/`) &&
+  readProc(`${pid}/stat`) === "" &&
+  [pid, -pid].every((one) => signalProbe(one) !== "gone")
+
+const signalProbe = (pid: number): "allowed" | "denied" | "gone" => {
   try {
-    return id !== undefined && process.kill(id.pid, 0)
-  } catch {
-    return false
+    process.kill(pid, 0)
+    return "allowed"
+  } catch (cause) {
+    return codeOf(cause) === "EPERM" ? "denied" : "gone"
   }
 }
+
+/** Far cheaper than `isAlive`, but also true for a zombie, and for another process with the same PID. */
+export const mayBeAlive = (id: ProcessId | undefined): boolean =>
+  id !== undefined && signalProbe(id.pid) !== "gone"
+
+/** Fails if the process is running, and this user may not end it. */
+export const requireOwnProcess = Effect.fnUntraced(function* (id: ProcessId | undefined) {
+  if (id !== undefined && (yield* isAlive(id)) && signalProbe(-id.pid) === "denied")
+    return yield* new Refused({
+      message: `process ${id.pid} belongs to another user, so the agent may not stop it; end it as root, and give its files to the agent's user with chown -R`
+    })
+})
+
+/** How long before this process the oldest of those has started that is still running. It is 0 without one, and outside Linux. */
+export const headStartMillis = Effect.fnUntraced(
+  function* (ids: ReadonlyArray<ProcessId | undefined>) {
+    const own = startMillisIn(yield* birthOf(process.pid))
+    const running = yield* Effect.filter(ids, isAlive)
+    return Math.max(0, ...running.map((id) => own - startMillisIn(id?.birth))) || 0
+  },
+  Effect.orElseSucceed(() => 0)
+)
+
+/** Linux counts in hundredths of a second since the boot. */
+const startMillisIn = (birth = ""): number => 10 * Number(birth.split("/")[1])
 
 /** Asks Linux about a living process. False wherever that fails. */
 const inspect = (
@@ -139,6 +183,7 @@ export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, Repl
 
 const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, signal: NodeJS.Signals) {
   if (id === undefined || !(yield* isAlive(id))) return
+  yield* requireOwnProcess(id)
   // Its whole group gets the signal, because the program may be a script around the server.
   const send = (one: NodeJS.Signals) =>
     tryTo(`signal process ${id.pid}`, async () => process.kill(-id.pid, one))
@@ -152,7 +197,14 @@ const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, si
 const birthOf = (pid: number): Effect.Effect<string | undefined, ReplicaFailure> =>
   tryTo(`inspect process ${pid}`, () => (process.platform === "linux" ? birthInProc(pid) : birthByPs(pid)))
 
-let bootId: string | undefined
+let knownBootId: string | undefined
+
+/** It changes with each boot. Outside Linux, the machine's name stands in for it. */
+export const bootId = (): string =>
+  (knownBootId ??=
+    process.platform === "linux"
+      ? readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim()
+      : hostname())
 
 /** It reads without Node's threads for files, all of which a hung disk may be holding. */
 const readProc = (path: string): string => {
@@ -166,12 +218,13 @@ const readProc = (path: string): string => {
 }
 
 const birthInProc = async (pid: number): Promise<string | undefined> => {
-  bootId ??= readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim()
   const line = readProc(`${pid}/stat`)
   const fields = line.slice(line.lastIndexOf(")") + 2).split(" ")
   const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
   // A zombie holds its files and ports until its last thread has ended.
-  return startTime === undefined || (state === "Z" && threads === "1") ? undefined : `${bootId}/${startTime}`
+  return startTime === undefined || (state === "Z" && threads === "1")
+    ? undefined
+    : `${bootId()}/${startTime}`
 }
 
 const birthByPs = (pid: number): Promise<string | undefined> =>

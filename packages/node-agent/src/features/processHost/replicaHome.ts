@@ -9,7 +9,8 @@ import { Effect } from "effect"
 import { environment } from "../../cli/process/environment.ts"
 import { ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
-import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { describeForeign, foreignFiles } from "../../runtime/ownership.ts"
+import { Refused, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 import type { HostKeys } from "./config.ts"
 import type { FullDisk } from "./core/fullDisk.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
@@ -92,6 +93,7 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     /** Starts the replica's own process. */
     launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
       const { member = { role: "voter", peers: [] } } = record
+      yield* requireOwnFiles(directory, keys.directory)
       const replica = placed(profile.flags)
       const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
       const versions = yield* versionsAfter(record, profile, startFiles(engine, directory, profile.flags))
@@ -99,6 +101,13 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     })
   }
 }
+
+/** The engine would only say "permission denied", or start and fail at its first write. */
+const requireOwnFiles = Effect.fnUntraced(function* (directory: string, all: string) {
+  const [foreign] = yield* Effect.promise(() => foreignFiles(directory))
+  if (foreign !== undefined)
+    return yield* new Refused({ message: yield* Effect.promise(() => describeForeign(foreign, all)) })
+})
 
 const versionsAfter = (
   before: ReplicaRecord,
@@ -134,6 +143,14 @@ export const listenAddress = ({ listen }: HostKeys, host: string): string => {
   if (listen !== undefined) return listen
   if (host === "localhost") return "127.0.0.1"
   return isIP(host) === 0 ? "0.0.0.0" : host
+}
+
+const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" }
+
+/** The IP address at which this machine reaches its own replica with this advertised host. */
+export const dialAddress = (keys: HostKeys, host: string): string => {
+  const listens = listenAddress(keys, host.replace(/^\[|]$/g, ""))
+  return loopbacks[listens] ?? listens
 }
 
 const bracketed = (ip: string): string => (ip.includes(":") ? `[${ip}]` : ip)

@@ -190,13 +190,13 @@ const read = (path: string) =>
     Effect.mapError(({ cause }) => (cause instanceof Error ? cause : String(cause))),
     Effect.flatMap(Schema.decodeEffect(Content)),
     Effect.map((kept): Core.KeptList => kept),
-    Effect.catch((cause) =>
-      Predicate.hasProperty(cause, "code") && cause.code === "ENOENT"
-        ? Effect.undefined
-        : failed(
-            `${path} cannot be read (${String(cause)}); delete it and set membership.join: true, so that this agent joins again`
-          )
-    )
+    Effect.catch((cause) => {
+      const problem = `${path} cannot be read (${String(cause)})`
+      if (!Predicate.hasProperty(cause, "code"))
+        return failed(`${problem}; delete it and set membership.join: true, so that this agent joins again`)
+      // A file that cannot be opened may be intact.
+      return cause.code === "ENOENT" ? Effect.undefined : failed(problem)
+    })
   )
 
 const write = (path: string, kept: Core.KeptList) => writeText(path, `${JSON.stringify(kept)}\n`)

@@ -75,6 +75,8 @@ export interface TlsListener {
   readonly key: string | undefined
   /** Who must show a certificate of that CA. */
   readonly verifies: "agents" | "peers" | undefined
+  /** Set if the engine follows the certificate only when the file's time rises. It names the replica's address that serves it. */
+  readonly reloadsByTime?: "url" | "peerAddress"
 }
 
 /** How an engine's replicas are started, restored and recovered. */

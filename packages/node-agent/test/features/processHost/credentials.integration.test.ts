@@ -1,5 +1,8 @@
 /** Groups with TLS and credentials. */
-import { readFileSync, writeFileSync } from "node:fs"
+import { X509Certificate } from "node:crypto"
+import { once } from "node:events"
+import { readFileSync, utimesSync, writeFileSync } from "node:fs"
+import { connect } from "node:tls"
 
 import { selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
@@ -117,6 +120,58 @@ it.skipIf(!rqlite.available)(
     }
     writeFileSync(trusted, second.ca + first.ca)
     await node.host.restart(replica)
+    assert.isFalse(await isOutdated())
+  }
+)
+
+it.skipIf(!rqlite.available)(
+  "a certificate with an old time gets loaded, or its replica is outdated",
+  async () => {
+    const [node, issuer] = [await machine(rqlite), await makeCa()]
+    const [ca, cert, key] = ["ca", "cert", "key"].map((name) => `${node.folder}/${name}`)
+    const install = async (days) => {
+      const [pair, time] = [await issuer.issue("n1"), Date.now() / 1000 + days * 86_400]
+      for (const [file, text] of [
+        [cert, pair.cert],
+        [key, pair.key]
+      ]) {
+        writeFileSync(file, text)
+        utimesSync(file, time, time)
+      }
+      return new X509Certificate(pair.cert).fingerprint256
+    }
+    writeFileSync(ca, issuer.ca)
+    await install(-1)
+    const flags = ["http", "node"].flatMap((side) => [`-${side}-cert=${cert}`, `-${side}-key=${key}`])
+    await node.boot({ flags, backend: { tls: { ca } } })
+    const replica = await node.found("a")
+    const isOutdated = async () => (await node.stateOf(replica)).isOutdated
+    const served = () =>
+      Promise.all(
+        [replica.url, replica.peerAddress].map(async (address) => {
+          const socket = connect({
+            host: "127.0.0.1",
+            port: Number(address.split(":").at(-1)),
+            ca: issuer.ca
+          })
+          await once(socket, "secureConnect")
+          const { fingerprint256 } = socket.getPeerCertificate()
+          socket.destroy()
+          return fingerprint256
+        })
+      )
+
+    const older = await install(-2)
+    assert.isFalse(await isOutdated())
+    assert.deepStrictEqual(await served(), [older, older])
+
+    // After a file from the future, touching does not help.
+    await install(1)
+    await served()
+    const current = await install(0)
+    await until("an outdated replica", isOutdated)
+    await node.host.restart(replica)
+    await until("its certificate", async () => String(await served()) === String([current, current]))
     assert.isFalse(await isOutdated())
   }
 )

@@ -44,9 +44,14 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   isSecure: (flags) => isSet(flags, "http-cert"),
   filesIn: (flags) => ({
     listeners: [
-      { ...tlsFilesIn(flags, "http"), verifies: isSet(flags, "http-verify-client") ? "agents" : undefined },
+      {
+        ...tlsFilesIn(flags, "http"),
+        reloadsByTime: "url",
+        verifies: isSet(flags, "http-verify-client") ? "agents" : undefined
+      },
       {
         ...tlsFilesIn(flags, "node"),
+        reloadsByTime: "peerAddress",
         verifies: isSet(flags, "node-verify-client") || !isSet(flags, "node-no-verify") ? "peers" : undefined
       }
     ],

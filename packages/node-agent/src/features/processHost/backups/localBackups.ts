@@ -4,7 +4,7 @@ import { rename, rm } from "node:fs/promises"
 import { basename, join, resolve } from "node:path"
 
 import { syncFolder } from "@coterie/membership/replaceFile"
-import type { BackupStore, Replica } from "@coterie/rebalancer"
+import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, Semaphore, Struct } from "effect"
 
 import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
@@ -80,8 +80,8 @@ export const localBackups = Effect.fnUntraced(function* (
       copyProblem: copier.problem()
     }),
     list: async () => (await run(index.files)).map(listed),
-    take: async (replica, approve) =>
-      listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica, approve)), copier.wake))),
+    take: async (...request) =>
+      listed(await run(Effect.tap(turn.withPermit(take(parts, index, ...request)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
     prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
     describe: async (name) => describeContent(await pathOf(name)),
@@ -118,8 +118,7 @@ const verify = Effect.fnUntraced(function* (
 const take = Effect.fnUntraced(function* (
   parts: BackupParts,
   index: BackupIndex,
-  replica: Replica,
-  approve: Approve
+  ...[replica, approve, onProgress]: Parameters<BackupStore["take"]>
 ) {
   const { engine, owner, replicas } = parts
   const home = replicas.find(replica)?.home
@@ -143,7 +142,8 @@ const take = Effect.fnUntraced(function* (
   const sizeBytes = yield* writeDraft(
     draft,
     expectedBytes,
-    engine.backup.stream(home.record(), { hasRoomForCopy })
+    engine.backup.stream(home.record(), { hasRoomForCopy }),
+    onProgress
   )
   const verdict = yield* verify(parts, home.record(), draft, approve)
   // The entry comes first, because a file without one would never be copied or deleted.
@@ -164,6 +164,8 @@ const prune = Effect.fnUntraced(function* (
   index: BackupIndex,
   { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
 ) {
+  // A clone may share its original's directory.
+  if (!(yield* Effect.isSuccess(parts.disk.requireUnbarred))) return
   const own = (yield* index.files)
     .filter(({ profile }) => profile !== undefined)
     .map((file) =>

@@ -1,10 +1,21 @@
 /** What the built-in host reports about its own node. */
 import { rule } from "@coterie/election/rules"
 
+/** Two machines have this node's id. `clone` is the address of the one that has yielded. */
+export interface Clone {
+  readonly node: string
+  readonly original: string
+  readonly clone: string
+}
+
+export const describeClone = ({ clone, node, original }: Clone): string =>
+  `two machines have the id ${node}: the one at ${clone} is taken for a clone of the one at ${original}, and runs no replica`
+
 export interface HostFacts {
   readonly node: string
   /** Why the record in a replica's directory cannot be read. */
   readonly unreadable: ReadonlyArray<string>
+  readonly clones: ReadonlyArray<Clone>
 }
 
 const unreadableRecord = rule({
@@ -13,14 +24,32 @@ const unreadableRecord = rule({
   detect: ({ node, unreadable }: HostFacts) =>
     unreadable.length === 0 ? [] : [{ members: [node], unreadable }],
   summary: ({ unreadable }) => `the host ignores a replica's directory: ${unreadable.join("; ")}`,
-  remedy:
-    "restore the file, or end the replica's process and move its directory away; then restart the agent",
+  remedy: ({ unreadable }) =>
+    unreadable.some((why) => why.startsWith("cannot read"))
+      ? "make the file readable, with chown -R if it belongs to another user; then restart the agent"
+      : "restore the file, or end the replica's process and move its directory away; then restart the agent",
   page: {
     meaning: "The built-in host neither starts, stops nor deletes this replica.",
-    seen: "When the agent started, `replica.json` in the replica's directory was missing or damaged.",
+    seen: "When the agent started, `replica.json` in the replica's directory was missing, damaged or not readable.",
     remedy:
-      "Restore the file, or end the replica's process and move its directory away. Then restart the agent."
+      "Correct the owner of a file that cannot be read. Restore a damaged file, or end the replica's process and move its directory away. Then restart the agent."
   }
 })
 
-export const hostRules = [unreadableRecord]
+const clonedMachine = rule({
+  code: "replicas.clonedMachine",
+  level: "problem",
+  detect: ({ clones }: HostFacts) => clones.map((one) => ({ members: [one.node], ...one })),
+  summary: describeClone,
+  remedy:
+    "switch the clone off; to keep it instead, switch the other machine off, delete clone.json in the clone's state directory, and restart its agent",
+  page: {
+    meaning:
+      "A copy of a machine is running with the original's `node.id`. Its host starts no replica and deletes nothing, because two processes for one voter make writes fail.",
+    seen: "Two agents with one id responded at the same time. The younger one has yielded, and has stored that in `clone.json`.",
+    remedy:
+      "Switch the clone off, or empty its state and data directories and add it as a new machine. To keep the clone instead, switch the other machine off, delete `clone.json` in the clone's state directory, and restart its agent. The clone lacks the writes since it was copied, so then run `coterie group discard` for each of its replicas."
+  }
+})
+
+export const hostRules = [unreadableRecord, clonedMachine]

@@ -32,15 +32,21 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
     }))
   )
   let wasOpen = false
-  const requireOpen = Effect.gen(function* () {
+  let barred: ReplicaFailure | undefined
+  const requireUnbarred = Effect.suspend(() => (barred === undefined ? Effect.void : Effect.fail(barred)))
+  const requireSame = Effect.gen(function* () {
     const expected = opened
     if ("_tag" in expected) return yield* expected
     const { id, inode } = yield* read
     if (id !== expected.id || inode !== expected.inode)
       return yield* new DiskUnavailable({ message: `${directory} has been unmounted or replaced` })
   }).pipe(Effect.onExit(({ _tag }) => Effect.sync(() => void (wasOpen = _tag === "Success"))))
+  const requireOpen = Effect.andThen(requireSame, requireUnbarred)
   return {
     read,
+    /** From now on, `requireOpen` fails, so the host starts, writes and deletes nothing. */
+    bar: (why: ReplicaFailure): void => void (barred = why),
+    requireUnbarred,
     hangs,
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,

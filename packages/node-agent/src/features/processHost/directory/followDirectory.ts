@@ -70,6 +70,7 @@ export const followDirectory = Effect.fnUntraced(function* (
   return {
     /** Gives up the replicas of a missing directory, and returns them. It deletes nothing. */
     acceptDisk: Effect.gen(function* () {
+      yield* disk.requireUnbarred
       if (yield* Effect.isSuccess(reopen)) return []
       const lost = current().replicas
       const running = yield* Effect.filter(lost, ({ process }) => isAlive(process))

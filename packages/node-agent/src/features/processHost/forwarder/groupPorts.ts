@@ -9,7 +9,7 @@ import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive } from "../processes.ts"
-import { type HostParts, listenAddress } from "../replicaHome.ts"
+import { dialAddress, type HostParts, listenAddress } from "../replicaHome.ts"
 import { keyOf, type ReplicaRecord } from "../replicaRecord.ts"
 import { controlForwarder } from "./controlForwarder.ts"
 import type { Route, RouteState } from "./protocol.ts"
@@ -82,8 +82,6 @@ export const groupPorts = Effect.fnUntraced(function* (
   }
 })
 
-const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" }
-
 const routeTo = (
   { spec, url }: ReplicaRecord,
   { action, port, reopenAfterMillis }: Pick<Route, "action" | "reopenAfterMillis"> & Pick<GroupPort, "port">,
@@ -93,7 +91,7 @@ const routeTo = (
   const host = listenAddress(keys, own.hostname.replace(/^\[|]$/g, ""))
   return {
     listen: { host, port },
-    target: { host: loopbacks[host] ?? host, port: Number(own.port) },
+    target: { host: dialAddress(keys, own.hostname), port: Number(own.port) },
     action: action === "open" && !gate.allows(spec) ? "keep" : action,
     reopenAfterMillis
   }

@@ -125,7 +125,7 @@ export const outdated: Rule<Round> = rule({
   remedy: "run coterie restart, without a command",
   page: {
     meaning:
-      "A changed profile, CA file or file of users applies at a replica's next start, so these replicas still run with the earlier one.",
+      "A changed profile, CA file or file of users applies at a replica's next start, so these replicas still run with the earlier one. A replica is also outdated while it serves another certificate than its file holds.",
     seen: "The node's host lists the replica as outdated.",
     remedy:
       "Give every node the new profile, and run `coterie reload` for each. Then `coterie restart` without a command restarts these replicas, one node at a time."
