@@ -1,8 +1,14 @@
 /**
  * Remembers the steps that failed, and decides what the loop backs off from. Time is counted in sweeps.
  *
- * One failure does not show whether the shard or the target is at fault. So a shard first avoids only its failed target. A shard that fails at
- * several targets waits, and so does a target that fails several shards.
+ * The planner would choose the same step again after a failure. If n4 is empty because its disk is broken, it is the best target for every
+ * shard, and a drain would retry there forever while n2 and n3 have room.
+ *
+ * One failure does not show whether the shard or the target is at fault, so it only sends the shard to the end of the line. If shard 7 fails
+ * at n4 again, it avoids n4. If it fails at n3 too, the shard is the likely cause, and it waits. If shard 9 also fails at n4, the node is the
+ * likely cause, and it gets nothing. A backoff doubles with each failure, up to a limit, and a success ends it.
+ *
+ * A step that keeps failing must not hold up the steps that can succeed, and every backoff must end, because the guess may be wrong.
  */
 import { fewOf } from "@coterie/election/rules"
 

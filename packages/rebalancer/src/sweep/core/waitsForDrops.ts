@@ -1,4 +1,13 @@
-/** A plan counts its drops as done. But a drop may hang or fail, so only the moves that need its room wait for it. */
+/**
+ * Holds back the moves that depend on a drop.
+ *
+ * A plan counts its drops as done, but a drop may hang or fail. Suppose that n1 is at its limit, and the plan drops shard 7 there and moves
+ * shard 9 in. If both started together and the drop failed, n1 would be over its limit. But if all moves waited for all drops, one hung drop
+ * would stop a drain elsewhere.
+ *
+ * So a move starts only if it is safe however the drops end. It waits if its own shard is dropping a copy, if its tenant may be losing a copy
+ * on its target, or if a node would exceed a limit while the dropped copies are still there.
+ */
 import { makeLayout } from "../../planner/core/layout.ts"
 import { copiesOf } from "../../planner/core/pending.ts"
 import type { ClusterSnapshot, PendingMove } from "../../planner/core/snapshot.ts"
