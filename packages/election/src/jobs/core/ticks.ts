@@ -1,6 +1,13 @@
 /**
  * Decides whether a tick of a scheduled job still has to run, given the last tick that a leader recorded.
  *
+ * Each process has its own scheduler, so one tick is seen several times, at slightly different moments. Suppose that an hourly job is due at
+ * 12:00. The leader a records the tick, runs the job, and stops. b takes over, and its clock is 20 s behind, so its scheduler fires only now.
+ * b must see that its tick is the one that a has recorded, though the two times differ.
+ *
+ * So two ticks less than half a period apart count as one, and a tick is recorded before its job runs. A crash between the two loses that
+ * run, but no tick runs twice.
+ *
  * This is the only place where the wall clocks of different machines are compared. They must differ by less than half a period.
  */
 

@@ -1,4 +1,10 @@
-/** In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. */
+/**
+ * In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. `failsafe.ts` has the timing.
+ *
+ * A contender asks only the holder in its last sighting, and only once it has seen that holder take or renew the lease. Suppose that a leads in
+ * production, and b starts on a copy of that database. The copied record names a, but a never writes to the copy. If the record were enough, b
+ * would follow a, and so join a cluster whose store it does not share.
+ */
 import { coverUntil, givesCovers } from "../cover.ts"
 import {
   failsafeUntilMillis,
