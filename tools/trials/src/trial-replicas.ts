@@ -20,7 +20,8 @@ import {
   machineAccidents,
   planSteps,
   type StepKind,
-  stepKinds
+  stepKinds,
+  tenantKinds
 } from "./replicas/builtIn/core/planSteps.ts"
 import { builtInTable, describeBuiltInSeed } from "./replicas/builtIn/report.ts"
 import { runBuiltInSeeds } from "./replicas/builtIn/runSeeds.ts"
@@ -30,7 +31,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -58,6 +59,7 @@ const readFlags = () =>
       "three-machines": { type: "boolean" },
       noise: { type: "string" },
       history: { type: "boolean" },
+      tenants: { type: "boolean" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -106,6 +108,7 @@ const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
   if (flags.unattended !== true) return stepKinds
   if ("minutes" in flags) return machineAccidents
   if ("history" in flags) return [...stepKinds, ...historyKinds, "death"]
+  if ("tenants" in flags) return tenantKinds
   if ("noise" in flags) return falseAlarmKinds
   return "three-machines" in flags ? ailmentKinds : [...ailmentKinds, ...machineAccidents]
 }
@@ -114,7 +117,10 @@ const withBuiltIn = (flags: Flags): Trial => {
   const steps =
     kindsOf("steps", possibleSteps(flags), flags.steps) ?? ("noise" in flags ? falseAlarmKinds : undefined)
   const size = {
-    groups: wholeNumber("groups", flags.groups ?? (flags.unattended === true ? "1" : "2")),
+    groups: wholeNumber(
+      "groups",
+      flags.groups ?? (flags.unattended === true && !("tenants" in flags) ? "1" : "2")
+    ),
     megabytes:
       steps?.some((kind) => kind === "move" || kind === "defragment") === true
         ? wholeNumber("megabytes", flags.megabytes ?? "1000")
@@ -122,7 +128,8 @@ const withBuiltIn = (flags: Flags): Trial => {
     steps,
     isUnattended: flags.unattended,
     isHistory: flags.history,
-    hasThreeMachines: "three-machines" in flags || "noise" in flags,
+    hasTenants: flags.tenants,
+    hasThreeMachines: ["three-machines", "noise", "tenants"].some((flag) => flag in flags),
     noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
     minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
   }
@@ -159,7 +166,9 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  const [mode, other] = ["minutes", "three-machines", "noise", "history"].filter((flag) => flag in flags)
+  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants"].filter(
+    (flag) => flag in flags
+  )
   if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)
   if (other !== undefined) throw new Error(`--${mode} excludes --${other}`)
   if (flags.applications === true) return withApplications(flags)

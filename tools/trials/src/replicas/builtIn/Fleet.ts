@@ -218,6 +218,7 @@ export class Fleet {
     const voters = await this.eventually(`${name} cannot be used`, async () => {
       const replicas = await this.replicasOf(name, at)
       await this.site.addUsers(replicas[0]?.url ?? "")
+      await this.site.addSchema(replicas[0]?.url ?? "", name)
       return replicas
     })
     const { port } = await this.eventually(`${name} has no address`, () =>

@@ -12,6 +12,7 @@ import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.t
 import { type Ask, askThrough, enginesThrough, runSql } from "../engines.ts"
 import { isUnattended, type Plan } from "./core/planSteps.ts"
 import { addressOf, type Machine } from "./Machine.ts"
+import { createSchema, tenantEnginesThrough } from "./schemas.ts"
 
 /** What the process of one seed is told. */
 export interface SeedJob {
@@ -93,7 +94,9 @@ export class Site {
   }
 
   get engine(): ReturnType<(typeof enginesThrough)[EngineName]> {
-    return enginesThrough[this.#engine](this.askEngine)
+    return (this.#plan.hasTenants === true ? tenantEnginesThrough : enginesThrough)[this.#engine](
+      this.askEngine
+    )
   }
 
   /** In a history, the machines go to three zones in turn. */
@@ -170,6 +173,12 @@ export class Site {
     await call("user/grant", { user: "root", role: "root" })
     await call("enable", {})
     await this.engine.confirm(url)
+  }
+
+  /** It may be repeated. */
+  async addSchema(url: string, group: string): Promise<void> {
+    if (this.#engine === "rqlite" && this.#plan.hasTenants === true)
+      await createSchema(this.askEngine, url, this.#plan.seed + Number(group.slice(1)))
   }
 
   /** Writes a megabyte that cannot be compressed, and that the audit ignores. */

@@ -5,13 +5,14 @@ import fs from "node:fs"
 import { connect } from "node:net"
 import { setTimeout as pause } from "node:timers/promises"
 
-import { lacking } from "../core/compareVoters.ts"
 import { replaceAfterMs } from "../core/planSeed.ts"
 import { lackOfVotes } from "./accidents.ts"
 import { valuesIn } from "./auditBackups.ts"
 import type { AilmentKind, Plan } from "./core/planSteps.ts"
 import { type Fleet, type Group, itemOf } from "./Fleet.ts"
+import { fillBriefly } from "./fullDisks.ts"
 import { addressOf, type Machine, type Running } from "./Machine.ts"
+import { witness } from "./witness.ts"
 
 interface Scene {
   readonly fleet: Fleet
@@ -37,23 +38,10 @@ const coldValues = 100
 
 const fileOf = ({ home }: Running, pattern: string): string => itemOf(fs.globSync(`${home}/${pattern}`), 0)
 
-/** The log of an older rqlite has free pages, so it still takes writes when the database cannot. */
-export const giveLogRoom = (replica: Running): void => {
-  for (const log of fs.globSync(`${replica.home}/*/raft.db`))
-    execFileSync("fallocate", ["--keep-size", "--length", "16M", log])
-}
-
-const fillBriefly = async ({ fleet, group, machine, victim }: Scene): Promise<Course> => {
-  giveLogRoom(victim)
-  await pause(5000, machine.dataDisk.fill()).then((repair) => repair())
-  const expected = group.tenant.acknowledged()
-  await pause(1000)
-  const held = await fleet.engine.read(victim.url).catch(() => undefined)
-  if (held === undefined) return { effect: "it stopped responding" }
-  // Without a later write, it may only be behind.
-  const hasGoneOn = lacking(group.tenant.acknowledged(), expected).some((value) => held.includes(value))
-  const { length } = lacking(expected, held)
-  return { effect: `it lacked ${length} writes`, isDamaged: hasGoneOn && length > 0 }
+/** The replica may drop writes, so the audit after this step shows whether its log was replayed. */
+const fillDisk = async ({ fleet, machine }: Scene): Promise<Course> => {
+  await fillBriefly(fleet, [machine])
+  return { effect: "its disk was full" }
 }
 
 /** Zeroes the page with one of the first writes, and the older copies of that page. */
@@ -87,10 +75,10 @@ const killRepeatedly = async ({ fleet, group, machine, victim }: Scene): Promise
 }
 
 const ailments: Record<AilmentKind, (scene: Scene) => Promise<Course>> = {
-  brieflyFullDisk: fillBriefly,
+  brieflyFullDisk: fillDisk,
   failedCommits: (scene) => {
     scene.group.tenant.usesOnlyTransactions = true
-    return fillBriefly(scene).finally(() => (scene.group.tenant.usesOnlyTransactions = false))
+    return fillDisk(scene).finally(() => (scene.group.tenant.usesOnlyTransactions = false))
   },
   damagedPage: damagePage,
   repeatedKills: killRepeatedly,
@@ -150,14 +138,13 @@ const outlast = async (scene: Scene, course: Course): Promise<number> => {
   return wholeMs ?? untilWhole(scene, course)
 }
 
+const fillsDisk = (kind: AilmentKind): boolean => kind === "brieflyFullDisk" || kind === "failedCommits"
+
 /** A leader with a full disk reports its failures to the client, so only a follower can drop an acknowledged write. */
 const chooseScene = async (fleet: Fleet, kind: AilmentKind, choice: number, plan: Plan): Promise<Scene> => {
   const group = itemOf([...fleet.groups.values()], choice)
   const leaderFirst = await fleet.replicasOf(group.name, itemOf(fleet.machinesOn, 0))
-  const victim = itemOf(
-    leaderFirst.slice(kind === "brieflyFullDisk" || kind === "failedCommits" ? 1 : 0),
-    choice
-  )
+  const victim = itemOf(leaderFirst.slice(fillsDisk(kind) ? 1 : 0), choice)
   if (kind === "damagedPage")
     await fleet.until(`the file of ${victim.name} stays small`, async () => {
       const { size } = new Set(valuesIn(fs.readFileSync(fileOf(victim, fleet.engine.databaseFile))))
@@ -167,10 +154,9 @@ const chooseScene = async (fleet: Fleet, kind: AilmentKind, choice: number, plan
   return { fleet, plan, group, victim, machine: fleet.machineOf(victim.name) }
 }
 
-/** Resolves once every group is whole, and takes clients at each of its voters. */
-export const ail = async (fleet: Fleet, kind: AilmentKind, choice: number, plan: Plan): Promise<void> => {
-  const scene = await chooseScene(fleet, kind, choice, plan)
-  const [{ group, machine }, { timeline }] = [scene, fleet]
+const endure = async (scene: Scene, kind: AilmentKind): Promise<void> => {
+  const { fleet, group, machine } = scene
+  const { timeline } = fleet
   await untilPortsOpen(scene)
   const startMs = timeline.now()
   let portMs: number | undefined
@@ -186,4 +172,17 @@ export const ail = async (fleet: Fleet, kind: AilmentKind, choice: number, plan:
   fleet.healings.push({ kind, node: machine.id, effect: course.effect, portMs, groupsMs: wholeMs - startMs })
   await untilPortsOpen(scene)
   await fleet.until("the agents did not keep their voters", () => lackOfVotes(fleet))
+}
+
+/** Resolves once every group is whole, and takes clients at each of its voters. */
+export const ail = async (fleet: Fleet, kind: AilmentKind, choice: number, plan: Plan): Promise<void> => {
+  const scene = await chooseScene(fleet, kind, choice, plan)
+  if (!fillsDisk(kind)) return endure(scene, kind)
+  const { id } = scene.machine
+  return witness(fleet, { story: `${kind} at ${id}`, fullDisks: [id] }, async () => {
+    await endure(scene, kind)
+    await fleet.settle()
+    // A full disk may shed its replicas to a spare machine.
+    return { mayMove: plan.hasThreeMachines !== true }
+  })
 }

@@ -8,6 +8,7 @@ import { promisify } from "node:util"
 import { lacking } from "../core/compareVoters.ts"
 import type { Plan } from "./core/planSteps.ts"
 import type { Fleet } from "./Fleet.ts"
+import { heldValues, oddTables } from "./schemas.ts"
 
 /** A replica catches up a little before the time in its backup's name. */
 const preparationMs = 5000
@@ -26,9 +27,14 @@ const readers: Record<Plan["engine"], (file: string) => Promise<ReadonlyArray<st
     const database = new DatabaseSync(`file:${file}?immutable=1`, { readOnly: true })
     const column = (sql: string) => database.prepare(sql).all().flatMap(Object.values).map(String)
     try {
-      const [verdict] = column("PRAGMA integrity_check")
-      if (verdict !== "ok") throw new Error(verdict)
-      return column("SELECT name FROM sqlite_schema").includes("w") ? column("SELECT value FROM w") : []
+      const tables = column("SELECT name FROM sqlite_schema WHERE type = 'table'")
+      const hasTenant = oddTables.some((table) => tables.includes(table))
+      const scopes = hasTenant ? lacking(tables, oddTables).map((table) => `(${table})`) : [""]
+      const verdict = scopes
+        .flatMap((scope) => column(`PRAGMA integrity_check${scope}`))
+        .find((line) => line !== "ok")
+      if (verdict !== undefined) throw new Error(verdict)
+      return tables.includes("w") ? column(hasTenant ? heldValues : "SELECT value FROM w") : []
     } finally {
       database.close()
     }

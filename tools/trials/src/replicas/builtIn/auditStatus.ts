@@ -91,18 +91,24 @@ const findWeakness = async (fleet: Fleet, plan: Plan): Promise<string | undefine
   })[0]
 }
 
-const readWarning = async ({ machinesOn, site }: Fleet): Promise<string | undefined> => {
+const readFindings = async ({ machinesOn, site }: Fleet) => {
   type Status = { findings: Array<Record<"code" | "level" | "summary", string>> }
-  const { findings } = await site.askAgent<Status>(`${itemOf(machinesOn, 0).url}/v1/status`)
-  return warningsIn(findings)[0]?.summary
+  return (await site.askAgent<Status>(`${itemOf(machinesOn, 0).url}/v1/status`)).findings
 }
+
+/** The defaults of real tenants differ between rqlite's replicas. Rejects unless the status says so. */
+export const auditDrift = (fleet: Fleet): Promise<void> =>
+  fleet.until("the status does not note that the defaults differ", async () => {
+    const codes = (await readFindings(fleet)).map(({ code }) => code)
+    return codes.includes("replicas.drifts") ? undefined : `it has the findings [${codes.join(", ")}]`
+  })
 
 /** Rejects if the status stays ok beside a weakness. With `mustBeOk`, it also rejects if a warning stays. */
 export const auditStatus = async (fleet: Fleet, plan: Plan, mustBeOk: boolean): Promise<void> => {
   const { timeline } = fleet
   let okSinceMs = timeline.now()
   const falsehood = await fleet.eventually("the status did not settle", async () => {
-    const warning = await readWarning(fleet)
+    const warning = warningsIn(await readFindings(fleet))[0]?.summary
     if (warning !== undefined) {
       okSinceMs = timeline.now()
       if (mustBeOk) throw new Error(warning)

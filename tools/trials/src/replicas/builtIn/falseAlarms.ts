@@ -1,13 +1,12 @@
 /** What looks like damage, but singles out no replica. The agents must mark none, and delete none. */
 import { spawn } from "node:child_process"
-import { globSync } from "node:fs"
 import { availableParallelism } from "node:os"
 import { setTimeout as pause } from "node:timers/promises"
 
 import type { Ask } from "../engines.ts"
-import { giveLogRoom } from "./ailments.ts"
 import type { Plan } from "./core/planSteps.ts"
 import { type Fleet, itemOf } from "./Fleet.ts"
+import { witness } from "./witness.ts"
 
 type Request = (ask: Ask, url: string, turn: number) => Promise<unknown>
 
@@ -36,19 +35,6 @@ const requests: Record<Plan["engine"], Record<"failingWrite" | "longRead", Reque
       ask(`${url}/db/${itemOf(routes, turn)}`, [itemOf(failingStatements, turn)]),
     longRead: (ask, url) => ask(`${url}/db/query?level=none&db_timeout=12s`, [endlessQuery])
   }
-}
-
-/** Records what the agents did to the replicas during the disturbance, which resolves with its story. */
-const witness = async (fleet: Fleet, disturb: () => Promise<string>): Promise<void> => {
-  const replicas = fleet.running
-  const story = await disturb()
-  fleet.noises.push({
-    story,
-    marks: fleet.machines.flatMap((machine) => machine.logged("replicas.mark")),
-    deleted: replicas.flatMap(({ home, name }) =>
-      globSync(`${home}/${fleet.engine.vitalFile}`).length > 0 ? [] : name
-    )
-  })
 }
 
 /** Sends to the replicas in turn, and ignores the responses. Returns a function that stops, and gives the number of requests. */
@@ -87,7 +73,7 @@ const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
 
 /** Writes fail and reads take long on busy processors, while elections and rolling restarts take turns. */
 export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Promise<void> =>
-  witness(fleet, async () => {
+  witness(fleet, { story: "noise" }, async () => {
     const spinners = Array.from({ length: availableParallelism() }, () =>
       spawn("nice", ["-n", "15", "sh", "-c", "while :; do :; done"])
     )
@@ -102,22 +88,6 @@ export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Pr
       await fleet.settle()
     }
     for (const spinner of spinners) spinner.kill()
-    return `${stopWrites()} failing writes, ${stopReads()} long reads, and ${rounds} elections and rolling restarts`
-  })
-
-/** The engine itself may now lose writes on any replica, so the audits end first. The agents then get a minute to draw a wrong conclusion. */
-export const fillAllDisks = (fleet: Fleet): Promise<void> =>
-  witness(fleet, async () => {
-    await Promise.all([...fleet.groups.values()].map((group) => fleet.release(group)))
-    const stop = keepSending(fleet, 200, (_, url, turn) => fleet.engine.write(url, `full/${turn}`))
-    fleet.running.forEach(giveLogRoom)
-    const repairs = fleet.machines.map(({ dataDisk }) => dataDisk.fill())
-    await pause(15_000)
-    // The replicas differ afterwards, because one of them gets its room back last.
-    for (const repair of repairs) await pause(700).then(repair)
-    await pause(20_000)
-    stop()
-    await pause(40_000)
-    fleet.timeline.note((await itemOf(fleet.machines, 0).coterie("status")).output)
-    return "all disks were full for 15 s"
+    const story = `${stopWrites()} failing writes, ${stopReads()} long reads, and ${rounds} elections and rolling restarts`
+    return { story }
   })

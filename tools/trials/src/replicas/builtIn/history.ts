@@ -1,10 +1,10 @@
-/** The steps that only a history has. The operator follows the guides, and the status must be ok afterwards. */
+/** The steps of a history, and of a seed with real tenants. The operator follows the guides, and the status must be ok afterwards. */
 import { basename } from "node:path"
 
 import { lackOfVotes } from "./accidents.ts"
 import { newestBackup } from "./auditBackups.ts"
 import type { HistoryKind, Plan, Step } from "./core/planSteps.ts"
-import { type Fleet, itemOf } from "./Fleet.ts"
+import { type Fleet, type Group, itemOf } from "./Fleet.ts"
 import type { Machine } from "./Machine.ts"
 
 type Run = (fleet: Fleet, step: Step, plan: Plan) => Promise<void>
@@ -55,8 +55,7 @@ const replace: Run = async (fleet, { choice }) => {
 }
 
 /** The client rests meanwhile, so the restored group must have all of its writes. */
-const restore: Run = async (fleet, { choice }) => {
-  const { name, tenant } = itemOf([...fleet.groups.values()], choice)
+const restoreGroup = async (fleet: Fleet, { name, tenant }: Group, choice: number): Promise<void> => {
   const [old, outage] = [tenant.voters, fleet.machines.map((machine) => fleet.beginOutage(machine))]
   tenant.isResting = true
   await fleet.command(`group backup ${name}`, choice)
@@ -77,5 +76,25 @@ const restore: Run = async (fleet, { choice }) => {
   )
 }
 
+/** The schemas of real tenants differ, so each of them is restored. */
+const restore: Run = async (fleet, { choice }, { hasTenants = false }) => {
+  const groups = [...fleet.groups.values()]
+  for (const group of hasTenants ? groups : [itemOf(groups, choice)]) await restoreGroup(fleet, group, choice)
+}
+
+/** Each group gives up a follower. Without a spare machine, it is rebuilt on its own. */
+const discard: Run = async (fleet, { choice }) => {
+  const discardIn = async ({ name, tenant }: Group) => {
+    const follower = itemOf((await fleet.replicasOf(name, itemOf(fleet.machinesOn, 0))).slice(1), choice)
+    const machine = fleet.machineOf(follower.name)
+    fleet.beginOutage(machine)
+    await fleet.command(`group discard ${name} ${follower.name} --yes`, choice)
+    await fleet.until(`${follower.name} of ${name} was not rebuilt`, async () =>
+      tenant.voters.some(({ url }) => url === follower.url) ? "it still votes" : fleet.lackOfVoters()
+    )
+  }
+  await Promise.all([...fleet.groups.values()].map(discardIn))
+}
+
 /** By kind. */
-export const historySteps: Record<HistoryKind, Run> = { zoneOutage, reinstall, replace, restore }
+export const historySteps: Record<HistoryKind, Run> = { zoneOutage, reinstall, replace, restore, discard }

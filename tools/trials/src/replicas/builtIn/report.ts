@@ -2,7 +2,7 @@
 import type { SeedResult } from "../../harness/runPlans.ts"
 import { markdownTable } from "../../harness/table.ts"
 import { describeVerdict, seconds, seedCells } from "../report.ts"
-import type { Healing, History, Usage } from "./core/judge.ts"
+import type { Healing, History, Noise, Usage } from "./core/judge.ts"
 import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
@@ -18,6 +18,12 @@ const describeHealing = ({ agentsMs, effect, groupsMs, kind, node, portMs }: Hea
     : `${kind} at ${node}: ${whole}, and the agents after ${seconds(agentsMs)}`
 }
 
+const describeNoise = ({ deleted, marks, servedMs, story }: Noise): ReadonlyArray<string> => [
+  `${story}: ${marks.length} marks, ${deleted.length} replicas deleted` +
+    (servedMs === undefined ? "" : `; every group took a write ${seconds(servedMs)} after there was room`),
+  ...marks.map(({ reason, replica }) => `  ${replica} was marked: ${reason}`)
+]
+
 const measurements = ({
   backups,
   healings,
@@ -28,9 +34,7 @@ const measurements = ({
   usages
 }: History): ReadonlyArray<string> => [
   ...healings.map(describeHealing),
-  ...noises.map(
-    ({ deleted, marks, story }) => `${story}: ${marks.length} marks, ${deleted.length} replicas deleted`
-  ),
+  ...noises.flatMap(describeNoise),
   ...(backups.length === 0 ? [] : [`${backups.length} backups were read`]),
   ...(trueStatuses === 0 ? [] : [`the status was ok and true in ${trueStatuses} audits`]),
   ...restarts.map(

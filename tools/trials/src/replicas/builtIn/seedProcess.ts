@@ -6,15 +6,17 @@ import { Timeline } from "../../harness/Timeline.ts"
 import { suffer } from "./accidents.ts"
 import { ail } from "./ailments.ts"
 import { auditBackups, readBackups } from "./auditBackups.ts"
-import { auditStatus } from "./auditStatus.ts"
+import { auditDrift, auditStatus } from "./auditStatus.ts"
 import type { History } from "./core/judge.ts"
-import { isAccident, isAilment, isUnattended } from "./core/planSteps.ts"
-import { fillAllDisks, makeNoise } from "./falseAlarms.ts"
+import { isAccident, isAilment, isFullDisk, isUnattended } from "./core/planSteps.ts"
+import { makeNoise } from "./falseAlarms.ts"
 import { Fleet } from "./Fleet.ts"
+import { fillDisks } from "./fullDisks.ts"
 import { startNetwork } from "./Machine.ts"
 import type { SeedJob } from "./Site.ts"
 import { soak } from "./soak.ts"
 import { createGroup, steps } from "./steps.ts"
+import { witnessTheRest } from "./witness.ts"
 
 const job = JSON.parse(process.argv[2] ?? "") as SeedJob
 const { folder, plan } = job
@@ -23,10 +25,9 @@ const timeline = new Timeline(join(folder, "timeline.log"))
 const runSteps = async (fleet: Fleet): Promise<void> => {
   for (const step of plan.steps) {
     timeline.note(`step: ${step.kind}`)
-    const { choice, kind } = step
-    // The group may need its operator afterwards.
-    if (kind === "allDisksFull") return fillAllDisks(fleet)
+    const { choice, fault, kind } = step
     if (kind === "noise") await makeNoise(fleet, plan)
+    else if (isFullDisk(kind)) await fillDisks(fleet, kind, choice, fault)
     else if (isAilment(kind)) await ail(fleet, kind, choice, plan)
     else if (isAccident(kind)) await suffer(fleet, kind, choice)
     else await steps[kind](fleet, step, plan)
@@ -37,9 +38,13 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     // A dead machine is rightly reported, and so are four voters in three zones.
     await auditStatus(fleet, plan, plan.isHistory === true && kind !== "death" && kind !== "grow")
   }
+  if (plan.hasTenants !== true) return
+  if (plan.engine === "rqlite") await auditDrift(fleet)
+  await auditStatus(fleet, plan, true)
 }
 
 const runSeed = async (fleet: Fleet): Promise<History> => {
+  let unsettled: string | undefined
   try {
     await Promise.all(fleet.machines.map((machine) => fleet.start(machine)))
     await Promise.all(
@@ -47,11 +52,12 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
     )
     await fleet.settle()
     await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
-    return await fleet.finish(undefined)
   } catch (error) {
     await readBackups(fleet, plan)
-    return fleet.finish(error instanceof Error ? error.message : String(error))
+    unsettled = error instanceof Error ? error.message : String(error)
   }
+  if (plan.hasTenants === true) witnessTheRest(fleet, "the tenants' own writes")
+  return fleet.finish(unsettled)
 }
 
 await recordHistory(folder, () => {

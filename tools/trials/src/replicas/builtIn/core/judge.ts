@@ -1,5 +1,5 @@
 /** Adds the promises about a group's life cycle to those about its moves. */
-import { brokenPromises, type History as MovesHistory } from "../../core/brokenPromises.ts"
+import { brokenPromises, type History as MovesHistory, nodeOf } from "../../core/brokenPromises.ts"
 
 /** What an agent told a client that asked for a group's endpoints. One client asks each agent, one request after the other. */
 export interface Direction {
@@ -62,14 +62,27 @@ export interface BackupReading {
   readonly damage?: string
 }
 
+/** A mark of damage, as an agent has logged it. */
+export interface Mark {
+  /** Such as "n1.4f of t1". */
+  readonly replica: string
+  readonly reason: string
+  readonly time: string
+}
+
 /** A time in which no replica deserved a repair. */
 export interface Noise {
   /** What happened. */
   readonly story: string
-  /** The log's lines about marks of damage. */
-  readonly marks: ReadonlyArray<string>
-  /** The replicas whose data is gone. */
+  readonly marks: ReadonlyArray<Mark>
+  /** The replicas whose data is gone, named as in a mark. */
   readonly deleted: ReadonlyArray<string>
+  /** The nodes whose disks were full. */
+  readonly fullDisks?: ReadonlyArray<string>
+  /** A deletion may be the end of an ordinary move. */
+  readonly mayMove?: boolean
+  /** From the time when all disks had room until every group had acknowledged a write. */
+  readonly servedMs?: number
 }
 
 /** What a machine that stays up uses after a round of a long run. */
@@ -146,10 +159,26 @@ const brokenInBackup = ({ damage, lacks, name }: BackupReading): ReadonlyArray<s
   ...(lacks > 0 ? [`the backup ${name} lacks ${lacks} acknowledged writes`] : [])
 ]
 
-const falseAlarms = ({ deleted, marks, story }: Noise): ReadonlyArray<string> => [
-  ...marks.slice(0, 1).map((mark) => `a replica was marked as damaged after ${story}: ${mark}`),
-  ...deleted.map((name) => `${name} was deleted after ${story}`)
-]
+/** A snapshot on a full disk may lack dropped writes, and no replay brings those back. Such a replica is rightly marked and rebuilt. */
+const falseAlarms = ({
+  deleted,
+  fullDisks = [],
+  marks,
+  mayMove = false,
+  story
+}: Noise): ReadonlyArray<string> => {
+  const isRight = ({ reason, replica }: Mark) =>
+    reason.includes("snapshot") && fullDisks.includes(nodeOf(replica.replace(/ .*/, "")))
+  const rebuilt = new Set(marks.filter(isRight).map(({ replica }) => replica))
+  return [
+    ...marks
+      .filter((mark) => !isRight(mark))
+      .map(({ reason, replica }) => `${replica} was marked as damaged after ${story}: ${reason}`),
+    ...deleted
+      .filter((replica) => !mayMove && !rebuilt.has(replica))
+      .map((replica) => `${replica} was deleted after ${story}`)
+  ]
+}
 
 /** One sentence for each broken promise. */
 export const judge = (history: History): ReadonlyArray<string> => [

@@ -39,11 +39,19 @@ export type AilmentKind = (typeof ailmentSeries)[number][number]
 
 export const ailmentKinds: ReadonlyArray<AilmentKind> = ailmentSeries.flat()
 
-/** What looks like damage to one replica, but is not. `falseAlarms.ts` describes each. */
+/** What looks like damage to one replica, but is not. `falseAlarms.ts` and `fullDisks.ts` describe them. */
 export const falseAlarmKinds = ["noise", "allDisksFull"] as const
 
-/** Only a history has these. `history.ts` describes each. */
-export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace"] as const
+const fullDiskKinds = ["oneFullDisk", "twoFullDisks", "allDisksFull"] as const
+
+/** How many of three machines have a full disk at once. */
+export type FullDiskKind = (typeof fullDiskKinds)[number]
+
+/** A seed with real tenants has each of them once. */
+export const tenantKinds: ReadonlyArray<StepKind> = [...fullDiskKinds, "discard", "restore"]
+
+/** Only a history and a seed with real tenants have these. `history.ts` describes each. */
+export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace", "discard"] as const
 
 /** One of them. */
 export type HistoryKind = (typeof historyKinds)[number]
@@ -54,9 +62,12 @@ export type StepKind =
   | HistoryKind
   | AccidentKind
   | AilmentKind
+  | FullDiskKind
   | (typeof falseAlarmKinds)[number]
 
 export const isAilment = (kind: StepKind): kind is AilmentKind => ailmentKinds.some((one) => one === kind)
+
+export const isFullDisk = (kind: StepKind): kind is FullDiskKind => fullDiskKinds.some((one) => one === kind)
 
 /** Its machines have disks that can fail, and take backups. */
 export const isUnattended = ({ isHistory = false, steps }: Plan): boolean =>
@@ -99,6 +110,8 @@ export interface Plan {
   readonly hasThreeMachines?: boolean | undefined
   /** The machines are in three zones, and the status must be ok again after the operator's work. */
   readonly isHistory?: boolean | undefined
+  /** The clients write what `schemas.ts` describes, and the status must be ok in the end. */
+  readonly hasTenants?: boolean | undefined
   /** How long the step `noise` lasts. */
   readonly noiseMinutes?: number | undefined
 }
@@ -106,7 +119,7 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<
   Plan,
-  "groups" | "hasThreeMachines" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
+  "groups" | "hasTenants" | "hasThreeMachines" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has ailments and accidents instead. */
@@ -121,7 +134,8 @@ const undisturbed: ReadonlySet<StepKind> = new Set([
   ...historyKinds,
   ...machineAccidents,
   ...ailmentKinds,
-  ...falseAlarmKinds
+  ...falseAlarmKinds,
+  ...fullDiskKinds
 ])
 
 /** The steps within a block keep their order. */
@@ -143,12 +157,35 @@ const planHistory = (seed: number): ReadonlyArray<StepKind> => [
   "death"
 ]
 
+/** In any three seeds in a row, the leader loses its power with one, two and three full disks. It returns before or after there is room. */
+const planTenants = (seed: number, steps: Size["steps"]): ReadonlyArray<Step> => {
+  const draw = drawFrom(seed)
+  const kinds =
+    steps ??
+    shuffle(
+      tenantKinds.map((kind) => [kind]),
+      draw
+    )
+  // The followers first get some time to drop writes.
+  const fault: Fault = {
+    kind: "reboot",
+    afterMs: 1000 + draw.below(3000),
+    forMs: draw.below(8000),
+    choice: 0
+  }
+  const faulty = fullDiskKinds[seed % fullDiskKinds.length]
+  return kinds.map((kind) =>
+    kind === faulty ? { kind, choice: draw.below(60), fault } : { kind, choice: draw.below(60) }
+  )
+}
+
 /** The kinds of fault take turns. */
 export const planSteps = (
   engine: EngineName,
   seed: number,
   { isUnattended: hasAccidents = false, steps, ...size }: Size
 ): Plan => {
+  if (size.hasTenants === true) return { engine, seed, ...size, steps: planTenants(seed, steps) }
   const draw = drawFrom(seed)
   const { hasThreeMachines = false, minutes } = size
   const ailments =

@@ -18,13 +18,24 @@ const calm = {
 it.each([
   [{ backups: [{ name: "a.db", lacks: 0 }], noises: [{ story: "noise", marks: [], deleted: [] }] }, []],
   [{ backups: [{ name: "a.db", lacks: 2 }] }, ["the backup a.db lacks 2 acknowledged writes"]],
-  [{ backups: [{ name: "a.db", lacks: 0, damage: "page 3" }] }, ["the backup a.db is damaged: page 3"]],
-  [
-    { noises: [{ story: "noise", marks: ["n1"], deleted: ["n2"] }] },
-    ["a replica was marked as damaged after noise: n1", "n2 was deleted after noise"]
-  ]
+  [{ backups: [{ name: "a.db", lacks: 0, damage: "page 3" }] }, ["the backup a.db is damaged: page 3"]]
 ])("an unattended run with %j gives %j", (change, broken) => {
   assert.deepStrictEqual(judge({ ...calm, ...change }), broken)
+})
+
+const markOf = (replica, reason) => ({ marks: [{ replica, reason }] })
+
+describe("after the disk of n1 was full", () => {
+  it.each([
+    [markOf("n1 of t1", "it differs"), ["n1 of t1 was marked as damaged after that: it differs"]],
+    [markOf("n2.a of t1", "a snapshot"), ["n2.a of t1 was marked as damaged after that: a snapshot"]],
+    [{ ...markOf("n1.a of t1", "a snapshot"), deleted: ["n1.a of t1"] }, []],
+    [{ ...markOf("n1 of t1", "a snapshot"), deleted: ["n1 of t2"] }, ["n1 of t2 was deleted after that"]],
+    [{ deleted: ["n1 of t1"], mayMove: true }, []]
+  ])("%j gives %j", (change, broken) => {
+    const noise = { story: "that", fullDisks: ["n1"], marks: [], deleted: [], ...change }
+    assert.deepStrictEqual(judge({ ...calm, noises: [noise] }), broken)
+  })
 })
 
 describe("after a deletion or a recovery that n1 has confirmed at 2 s", () => {
