@@ -32,3 +32,19 @@ it.live.skipIf(gates.some(({ available }) => !available))(
     }),
   960_000
 )
+
+it.live.skipIf(gates.some(({ available }) => !available))(
+  "real tenants of rqlite keep their writes on full disks, and are moved and restored",
+  () =>
+    Effect.gen(function* () {
+      const plan = planSteps("rqlite", 2, {
+        groups: 2,
+        megabytes: 0,
+        hasTenants: true,
+        hasThreeMachines: true
+      })
+      const [result] = yield* runBuiltInSeeds({ plans: [plan], parallel: 1 })
+      assert.isEmpty(result.failures, describeBuiltInSeed(result))
+    }),
+  960_000
+)

@@ -43,7 +43,8 @@ export const makeInspector = Effect.fnUntraced(function* (
     suspectsIn(reading, group).length > 0 ||
     (reading.findings.some(({ evidence }) => evidence?.kind === "failedWrites") &&
       findingChanges(reading, group, marks.current()).some(
-        ({ isSet, ...one }) => isSet && !isOverruled(marks.current(), one, reading, one.kind)
+        ({ isSet, ...one }) =>
+          isSet && one.kind === "differs" && !isOverruled(marks.current(), one, reading, one.kind)
       ))
   const fetchReports = Effect.fnUntraced(function* (reading: EngineReading) {
     const living = new Set(livingAgents(yield* members))

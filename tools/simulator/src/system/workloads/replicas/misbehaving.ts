@@ -14,6 +14,7 @@ export type SoundHost = Required<
     | "forwarder"
     | "founder"
     | "restart"
+    | "purge"
     | "restartProblem"
     | "suppliesSettings"
   >

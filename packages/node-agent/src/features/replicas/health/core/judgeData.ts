@@ -32,13 +32,36 @@ export const isCorruptEverywhere = ({ findings }: EngineReading): boolean =>
 export const isDrift = ({ atStop, evidence }: Finding): boolean =>
   evidence !== undefined && atStop === "tolerated"
 
-/** A difference from a damaged replica needs no finding of its own. */
-export const isExplained = ({ evidence, members }: Finding, isMarked: (name: string) => boolean): boolean => {
-  const areMarked = (names: ReadonlyArray<string>) => names.length > 0 && names.every(isMarked)
+/**
+ * Whether the finding has a known cause that says nothing new. A difference from a damaged replica is one. So are failed writes where values
+ * drift: a statement that names a row by its random id can break a constraint only on the replica that has this id. Then only a comparison counts.
+ */
+export const isExplained = (
+  { evidence, members }: Finding,
+  has: (kind: MarkKind, name: string) => boolean
+): boolean => {
+  if (evidence === undefined) return false
+  const areMarked = (names: ReadonlyArray<string>) =>
+    names.length > 0 && names.every((name) => has("damaged", name))
   return (
-    evidence !== undefined &&
-    (areMarked(members) || (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)))
+    areMarked(members) ||
+    (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)) ||
+    (evidence.kind === "failedWrites" && members.some((name) => has("drifts", name)))
   )
+}
+
+/** Says for a member of the reading whether it is damaged, or whether its group drifts. */
+export const knownIn = ({ findings, groups }: EngineReading, marks: Marks) => {
+  const drifting = new Set(findings.filter(isDrift).flatMap(({ members }) => members))
+  return (kind: MarkKind, name: string): boolean => {
+    const { copies = [], name: group = "" } =
+      groups.find((one) => one.copies.some(({ member }) => member === name)) ?? {}
+    return kind === "drifts"
+      ? copies.some(
+          ({ member }) => drifting.has(member) || markOf(marks, { group, name: member }, kind) !== undefined
+        )
+      : markOf(marks, { group, name }, kind) !== undefined
+  }
 }
 
 /** One group in an inspection, without its damaged replicas. */
@@ -49,7 +72,9 @@ const sceneOf = (reading: EngineReading, group: string, marks: Marks) => {
   return {
     copies,
     voters: copies.flatMap(({ canLead, member }) => (canLead ? member : [])),
-    findings: reading.findings.filter((one) => one.evidence !== undefined && !isExplained(one, isMarked))
+    findings: reading.findings.filter(
+      (one) => one.evidence !== undefined && !isExplained(one, knownIn(reading, marks))
+    )
   }
 }
 

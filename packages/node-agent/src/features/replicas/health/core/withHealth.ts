@@ -6,7 +6,7 @@ import { type MarkKind, markOf, type Marks } from "../../model/core/marks.ts"
 import type { Named } from "../../model/core/membershipRecord.ts"
 import { describeHealth } from "../../model/core/replicaHealth.ts"
 import type { ReplicaHealth } from "../../model/responses.ts"
-import { isDrift, isExplained } from "./judgeData.ts"
+import { isDrift, isExplained, knownIn } from "./judgeData.ts"
 
 const damaged = rule({
   code: "replicas.damaged",
@@ -96,6 +96,7 @@ export const withHealth = (
     copies.map(({ member: name }) => ({ group, name, health: healthOf({ group, name }) }))
   )
   const marked = all.filter(({ health }) => health.state === "damaged")
+  const has = knownIn(reading, marks)
   const isMarked = (name: string) => marked.some((one) => one.name === name)
   const stored: Stored = (kind) =>
     all.flatMap((one) => (isMarked(one.name) ? [] : (markOf(marks, one, kind) ?? [])))
@@ -121,7 +122,7 @@ export const withHealth = (
     findings: [
       ...damaged.find(marked),
       ...lasting,
-      ...reading.findings.filter((finding) => !isExplained(finding, isMarked) && !isStored(finding))
+      ...reading.findings.filter((finding) => !isExplained(finding, has) && !isStored(finding))
     ]
   }
 }

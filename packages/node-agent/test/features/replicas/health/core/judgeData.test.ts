@@ -95,6 +95,14 @@ it.each([
     [readingOf([drift("bc", "a")]), readingOf([drift("a", "bc")])],
     "b drifts, c drifts"
   ],
+  [
+    "where values drift, failed writes alone show no difference",
+    [
+      readingOf([failed("a", "bc"), drift("bc", "a")]),
+      readingOf([failed("a", "bc")], "abc", [{ what: "the rows" }])
+    ],
+    "b drifts, c drifts"
+  ],
   ["computed values keep no other finding open", [outvoted, readingOf([drift("b", "ac")])], "b drifts"]
 ])("%s", (_, readings, expected) => assert.strictEqual(openIn(after(readings)), expected))
 
