@@ -100,6 +100,9 @@ const awaitOwners = (nodes: ReadonlyArray<KvNode>, owners = nodes): Promise<void
     assert.deepEqual(found, new Set(owners.map(({ id }) => id)))
   })
 
+const awaitSettings = (at: KvNode): Promise<void> =>
+  eventually(async () => assert.deepEqual(await request(at, ""), { valueLengthMax: 20 }))
+
 /** The token of a node's latest move. Only the leader moves shards, so it has the highest. */
 const tokenOf = ({ log }: KvNode) => Number([...log.matchAll(/moved .* with token (\d+)/g)].at(-1)?.[1] ?? 0)
 
@@ -119,6 +122,8 @@ export const tryKvNodes = (program: Program): Promise<void> =>
 
     // The follower must know the leader for this.
     await eventually(() => request(d, "", '{"valueLengthMax":20}'))
+    // The leader must not die with the only copy.
+    for (const node of nodes) await awaitSettings(node)
     await eventually(() => assert.match(a.log, /leadership transfer \{\s+group: 'index'[^}]+'moved'/))
 
     const [leader = a, ...others] = nodes.toSorted((one, other) => tokenOf(other) - tokenOf(one))
@@ -126,7 +131,7 @@ export const tryKvNodes = (program: Program): Promise<void> =>
     await kill(leader)
     const e = await add("e")
     await awaitOwners([...others, e])
-    await eventually(async () => assert.deepEqual(await request(e, ""), { valueLengthMax: 20 }))
+    await awaitSettings(e)
     await assert.rejects(request(e, "long", "x".repeat(21)), /too long/)
     for (const { log } of [...nodes, e]) assert.doesNotMatch(log, /two nodes may lead/)
   })
