@@ -3,9 +3,10 @@
 /** A figure that has not changed for more rounds than this is a constant, not an old measurement. */
 const roundsMax = 120
 
-/** S x D; changed in place. A run is a number of rounds in a row with exactly the same figure. */
+/** S x D; changed in place. A run is a number of rounds in a row with the same figure. */
 export interface Repeats {
-  readonly last: Float64Array
+  /** Single precision: a figure that is added up anew for each reading may differ in its last bits. */
+  readonly last: Float32Array
   /** The present run, up to one above `roundsMax`. 0 before the first reading. */
   readonly run: Uint8Array
   /** The run before it. 0 if the figure has never changed. */
@@ -18,7 +19,7 @@ export interface Repeats {
 }
 
 export const makeRepeats = (figures: number): Repeats => ({
-  last: new Float64Array(figures),
+  last: new Float32Array(figures),
   run: new Uint8Array(figures),
   lastRun: new Uint8Array(figures),
   period: new Uint8Array(figures)
@@ -28,7 +29,7 @@ export const makeRepeats = (figures: number): Repeats => ({
 export const noteRepeats = ({ last, lastRun, period, run }: Repeats, loads: Float64Array): void => {
   for (let index = 0; index < loads.length; index++) {
     if (run[index]! > roundsMax) period[index] = lastRun[index] = 0
-    if (loads[index] === last[index]) {
+    if (Math.fround(loads[index]!) === last[index]) {
       run[index] = Math.min(roundsMax + 1, run[index]! + 1)
       continue
     }

@@ -68,7 +68,7 @@ export const makeSteadiness = (shards: number, dimensions: number): Steadiness =
 export const renumberReadings = (memory: Steadiness, oldIds: ReadonlyArray<number>): Steadiness => {
   const dimensions = memory.observed.length
   const { average, readings, repeats } = makeSteadiness(oldIds.length, dimensions)
-  const carry = (to: Float64Array | Uint8Array, from: Float64Array | Uint8Array): void => {
+  const carry = (to: Float32Array | Float64Array | Uint8Array, from: ArrayLike<number>): void => {
     for (let shard = 0; shard < oldIds.length; shard++)
       for (let d = 0; d < dimensions && oldIds[shard]! >= 0; d++)
         to[shard * dimensions + d] = from[oldIds[shard]! * dimensions + d]!
@@ -189,7 +189,8 @@ const sumByNode = (
       sums.shards[node]! += 1
       if (readings[shard] === 0 || unreadable[node] === 1) sums.unread[node]! += 1
       for (let d = 0; d < dimensions; d++) {
-        const [index, at] = [shard * dimensions + d, node * dimensions + d]
+        const index = shard * dimensions + d
+        const at = node * dimensions + d
         const period = periodOf(repeats, index)
         sums.read[at]! += loads[index]!
         sums.expected[at]! += average[index]!

@@ -99,7 +99,7 @@ const roundsWithMoves = (isRefreshed, loadOf = (_round: number, _shard: number) 
 
 it.each([
   ["all at once", (round) => round % 10 === 0],
-  ["node by node", (round, shard) => (round + (shard % 6)) % 10 === 0],
+  ["node by node", (round, shard) => (round + 3 * (shard % 6)) % 20 === 0],
   ["slowly on some nodes only", (round, shard) => shard % 2 === 0 || round % 10 === 0],
   ["not at all for a while", (round) => round < 200 || round > 290]
 ])("noise moves nothing for long if its figures are refreshed %s", (_, isRefreshed) =>
