@@ -29,11 +29,14 @@ const answer = {
 export const RestartApi = HttpApiGroup.make("restart")
   .add(
     HttpApiEndpoint.get("nodes", `${path}/nodes`, {
-      query: { reading: Schema.optionalKey(Schema.Literals(["fresh", "thorough"])) },
+      query: {
+        reading: Schema.optionalKey(Schema.Literals(["fresh", "thorough"])),
+        of: Schema.optionalKey(Schema.String)
+      },
       success: RestartNodesReport
     }).annotateMerge(
       describe(
-        "The engine's members: which process each is, what it leads, and whether it has caught up. `reading` adds the whole reading; `thorough` reads data and certificates too."
+        "The engine's members: which process each is, what it leads, and whether it has caught up. `reading` adds the whole reading; `thorough` reads data and certificates too. On a platform, `of` lists replicas or nodes, with commas, and only their groups are read."
       )
     ),
     HttpApiEndpoint.post("handOver", `${path}/hand-over`, {

@@ -30,7 +30,7 @@ export const restartLayer = Layer.effectDiscard(
       watch: () => Effect.never
     })
     yield* serve(RestartApi, {
-      nodes: ({ query }) => readNodes(query.reading),
+      nodes: ({ query }) => readNodes(query.reading, query.of?.split(",")),
       handOver: ({ payload }) => handOverHere(payload),
       show: () => ask({ _tag: "show" }),
       claim: ({ payload }) => Effect.flatMap(caller, (by) => ask({ _tag: "claim", by, ...payload })),

@@ -19,13 +19,19 @@ import { combineReadings, nodesOf, qualified } from "./core/nodesOf.ts"
 import { isCalled } from "./core/progress.ts"
 import type { RestartFacts, RestartNode, RestartNodesReport } from "./responses.ts"
 
-/** With `wanted`, the report also has what a restart plans with. */
-export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thorough" | undefined) {
+/** With `wanted`, the report also has what a restart plans with. With `of`, a platform reads only the groups of those replicas or nodes. */
+export const readNodes = Effect.fnUntraced(function* (
+  wanted: "fresh" | "thorough" | undefined,
+  of?: ReadonlyArray<string>
+) {
   const { engine, observer } = yield* Groups
   // Asked first, so that the reading shows the outcome of a move that has just ended.
   const move = wanted === "thorough" ? yield* (yield* Turns).obstacle : undefined
   const health = yield* EngineHealth
-  const read: Effect.Effect<ReadonlyArray<NamedReading>> = health[wanted ?? "fresh"]
+  const read: Effect.Effect<ReadonlyArray<NamedReading>> =
+    of === undefined
+      ? health[wanted ?? "fresh"]
+      : health.about({ nodes: of, isThorough: wanted === "thorough" })
   const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
   // Such an engine cannot be given a successor.
   const views = engine?.capabilities.targeted === false ? [] : seen.groups

@@ -19,10 +19,14 @@ import { NotYet } from "./waiting.ts"
 
 export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 
+const queryLengthMax = 8000
+
 const transferTime = Duration.seconds(60)
 
 /** The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan with. */
-export const makeAgentsAccess = (): ClusterAccess<Asking> => {
+export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAccess<Asking> => {
+  // One tenant must not block the restart of another, so only the groups of the stopped replicas are read.
+  const scope = stopped.length === 0 || stopped.join().length > queryLengthMax ? {} : { of: stopped.join() }
   let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
   const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
   // The agents' own failovers waive no finding.
@@ -35,7 +39,7 @@ export const makeAgentsAccess = (): ClusterAccess<Asking> => {
   }
   return {
     read: Effect.fnUntraced(function* (reading) {
-      const { facts, nodes } = yield* askRestart((agent) => agent.nodes({ query: { reading } }))
+      const { facts, nodes } = yield* askRestart((agent) => agent.nodes({ query: { reading, ...scope } }))
       routes = facts && new Map(facts.routes.map((route) => [route.title, route]))
       return { nodes, chooserOf, ...(facts ?? { reading: membersOnly(nodes), draining: [] }) }
     }),

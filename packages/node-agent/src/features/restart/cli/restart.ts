@@ -91,6 +91,8 @@ interface Method<R> extends Pick<Run<R>, "restartByHost"> {
   readonly by: Scope
   /** An unfinished restart goes on only if this is the same. */
   readonly hash: string
+  /** The only replicas or nodes that it stops, if those are known. A command may stop anything. */
+  readonly stops?: ReadonlyArray<string>
   /** The command of each node that is to restart. */
   commandsIn(view: View): ReturnType<typeof commandsFor>
   /** Why these nodes must not restart. */
@@ -126,6 +128,10 @@ const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
   return yield* withAgents(wanted, {
     by: Option.getOrElse(wanted.by, (): Scope => "node"),
     hash: newProfileCommand(),
+    stops:
+      wanted.words.length > 0
+        ? wanted.words
+        : [...outdated.map(({ name }) => name), ...(unfinished?.inTurn ?? [])],
     commandsIn: (view) => {
       const nodes = selectNodes(view.nodes, wanted.words)
       if ("mistake" in nodes) return nodes
@@ -142,7 +148,7 @@ const nothingToRestart = printReport(Restarted, { schema: "restarted/v1", nodes:
 ])
 
 const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method: Method<Asking>) {
-  const access = makeAgentsAccess()
+  const access = makeAgentsAccess(method.stops)
   const { names, runFrom } = yield* prepare(wanted, method, yield* orEngine(access.read("thorough")))
   if (names.length === 0) return yield* nothingToRestart
   const refusal = method.refusalOf?.(names)
