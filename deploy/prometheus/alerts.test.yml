@@ -329,6 +329,10 @@ tests:
         values: 1x5 stale
       - series: 'coterie_replicas_move_age_seconds{job="a", instance="n1", group="large", stage="learner"}'
         values: 3300+60x15
+      - series: 'coterie_replicas_group_size_bytes{job="a", instance="n1", group="large"}'
+        values: 70+5x15
+      - series: 'coterie_replicas_group_max_size_bytes{job="a", instance="n1", group="large"}'
+        values: 100x15
       - series: 'coterie_replicas_backup_overdue{job="a", instance="n1", group="large"}'
         values: 1x15
       - series: 'coterie_replicas_backup_failing{job="a", instance="n1", member="n2", step="copy"}'
@@ -344,5 +348,6 @@ tests:
           - { labels: '{alertname="CoterieGroupUnavailable", group="down"}', value: 1 }
           - { labels: '{alertname="CoterieGroupDegraded", group="short"}', value: 1 }
           - { labels: '{alertname="CoterieReplicaMoveSlow", group="large"}', value: 1 }
+          - { labels: '{alertname="CoterieGroupNearLimit", group="large"}', value: 1 }
           - { labels: '{alertname="CoterieBackupOverdue", group="large"}', value: 1 }
           - { labels: '{alertname="CoterieBackupFailing"}', value: 1 }

@@ -199,6 +199,14 @@ groups:
           summary: "A replica of group {{ $labels.group }} of {{ $labels.job }} has been moving for {{ $value | humanizeDuration }}."
           command: "coterie why replicas {{ $labels.group }}"
 
+      - alert: CoterieGroupNearLimit
+        expr: max by (job, group) (coterie_replicas_group_size_bytes / coterie_replicas_group_max_size_bytes) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.group }} of {{ $labels.job }} has used more than 80 % of its limit."
+          command: "coterie group show {{ $labels.group }}"
+
       - alert: CoterieBackupOverdue
         expr: max by (job, group) (coterie_replicas_backup_overdue) > 0
         for: 10m

@@ -9,6 +9,7 @@ export type EngineName =
   | "etcd"
   | "etcdctl"
   | "etcdutl"
+  | "bubblewrap"
   | "nats"
   | "redis"
   | "redis8"
@@ -63,6 +64,13 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     variable: "ETCDCTL",
     versionArgument: "version",
     debianPackage: "etcd-client",
+    goTool: false
+  },
+  bubblewrap: {
+    binary: "bwrap",
+    variable: "BWRAP",
+    versionArgument: "--version",
+    debianPackage: "bubblewrap",
     goTool: false
   },
   etcdutl: { binary: "etcdutl", variable: "ETCDUTL", versionArgument: "version", goTool: true },

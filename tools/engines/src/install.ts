@@ -52,6 +52,7 @@ const inspect = (): Findings => ({
   ),
   ip: inspectProgram("ip"),
   ethtool: inspectProgram("ethtool"),
+  bubblewrap: inspectProgram("bwrap"),
   psycopg: inspectProgram("psycopg"),
   redisPy: inspectProgram("redis-py"),
   pyrqlite: inspectProgram("pyrqlite"),

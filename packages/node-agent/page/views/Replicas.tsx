@@ -86,6 +86,12 @@ export const Replicas = () => {
             { title: "Group", cell: ({ group }) => <Name>{group}</Name> },
             { title: "Port", when: rows.some(({ port }) => port !== undefined), cell: ({ port }) => port },
             ...placeColumns(nodes, rows),
+            { title: "Size", when: rows.some(({ sizeBytes }) => sizeBytes !== undefined), cell: sizeOf },
+            {
+              title: "Memory",
+              when: rows.some(({ memoryBytes }) => memoryBytes !== undefined),
+              cell: ({ memoryBytes }) => mebibytes(memoryBytes)
+            },
             { title: "Backup", when: rows.some(({ backup }) => backup !== undefined), cell: backupOf },
             { title: "State", kind: "wide", cell: (row) => <Progress row={row} isAdvice={mode !== "act"} /> }
           ]}
@@ -93,6 +99,15 @@ export const Replicas = () => {
       </div>
     </Card>
   )
+}
+
+const mebibytes = (bytes: number | undefined) =>
+  bytes === undefined ? undefined : `${whole(Math.ceil(bytes / 2 ** 20))} MiB`
+
+const sizeOf = ({ maxBytes, sizeBytes }: Row) => {
+  if (maxBytes === undefined || sizeBytes === undefined) return mebibytes(sizeBytes)
+  const text = `${mebibytes(sizeBytes)} of ${mebibytes(maxBytes)}`
+  return sizeBytes >= 0.8 * maxBytes ? <Badge tone="warn">{text}</Badge> : text
 }
 
 const backupOf = ({ backup }: Row) => {

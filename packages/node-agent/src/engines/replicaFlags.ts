@@ -24,6 +24,14 @@ export const entriesOf = (flags: ReadonlyArray<string>, name: string): ReadonlyA
 export const without = (flags: ReadonlyArray<string>, name: string): ReadonlyArray<string> =>
   flags.filter((flag) => partsOf(flag)[0] !== name)
 
+/** The flags with this value instead of their own. */
+export const withValue = (
+  flags: ReadonlyArray<string>,
+  flag: string,
+  value: number | string | undefined
+): ReadonlyArray<string> =>
+  value === undefined ? flags : [...without(flags, flag.replace(/^-+/, "")), `${flag}=${value}`]
+
 /** The address on which a replica listens for one that it advertises. */
 export const listenerFor = ({ listen }: PlacedReplica, advertised: string): string =>
   `${listen}${advertised.slice(advertised.lastIndexOf(":"))}`

@@ -142,6 +142,42 @@ export interface BackupStore {
   }): Promise<void>
 }
 
+/** The settings of a group that its hosts enforce. */
+interface Tenancy {
+  /** Identifies the CA file that the replica's client port trusts beside the platform's. */
+  readonly clientCa?: string | undefined
+  /** The limit of its database. It becomes the engine's quota, or else the host stops a replica that exceeds it, and lists it with `isOverLimit`. */
+  readonly maxBytes?: number | undefined
+  /** The replica must stay stopped, and keep its data. */
+  readonly isSuspended?: boolean | undefined
+}
+
+/** Keeps groups apart. A host needs it for `--client-ca` and `--max-size`. */
+interface TenantHost {
+  /** Stores the settings with the replica, whose `list` entry then has them, without `clientCaPem`. A new CA or quota outdates a running replica. */
+  configure(replica: Replica, tenancy: Tenancy & { readonly clientCaPem?: string | undefined }): Promise<void>
+  /** What a group of this name gets from the profile, and what its replicas on this node use now. `namedFiles` exist, and have its name in their paths. */
+  describe(
+    group: string,
+    profile: string
+  ): Promise<{
+    readonly profile?:
+      | {
+          readonly verifiesClients: boolean
+          readonly seesOtherGroups: boolean
+          readonly namedFiles: ReadonlyArray<string>
+        }
+      | undefined
+    readonly replicas: ReadonlyArray<{
+      readonly name: string
+      readonly databaseBytes?: number | undefined
+      readonly memoryBytes?: number | undefined
+      readonly connections?: number | undefined
+      readonly logFile?: string | undefined
+    }>
+  }>
+}
+
 /**
  * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
  * throws, hangs or returns nonsense causes a finding and a backoff.
@@ -184,6 +220,12 @@ export class ReplicaHost extends Context.Service<
           readonly electionTimeoutMillis?: number | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
+          /** These five go with `tenants`. `caExpiry` is the date on which the group's CA expires, if that is soon. */
+          readonly tenancy?: Tenancy | undefined
+          readonly databaseBytes?: number | undefined
+          readonly memoryBytes?: number | undefined
+          readonly isOverLimit?: boolean | undefined
+          readonly caExpiry?: string | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */
           readonly sizeBytes?: number | undefined
         }
@@ -215,6 +257,8 @@ export class ReplicaHost extends Context.Service<
     readonly forwarder?: PortForwarder | undefined
     /** With it and a `founder`, each node backs up its voters on a schedule. */
     readonly backups?: BackupStore | undefined
+    /** With it and a `founder`, a group can have a CA of its own and a limit on its size. */
+    readonly tenants?: TenantHost | undefined
     /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */

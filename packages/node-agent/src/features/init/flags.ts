@@ -48,6 +48,10 @@ export const initFlags = {
     "tls",
     "With --platform: create a CA and certificates, and write one directory for each machine"
   ),
+  confine: onOff(
+    "confine",
+    "With --platform: show each replica only its own files; the machines need bubblewrap"
+  ),
   program: textFlag(
     "program",
     "PATH",

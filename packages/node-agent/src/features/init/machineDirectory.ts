@@ -8,7 +8,7 @@ import { machineHolder, newPair } from "./cert/issue.ts"
 import type { Ca } from "./cert/x509.ts"
 import { bare, isLocal } from "./findMembers.ts"
 import { configFile, type Machine, usualHome } from "./machinePaths.ts"
-import { systemdUnit } from "./systemdUnit.ts"
+import { confiningUnit, systemdUnit } from "./systemdUnit.ts"
 import type { NewFile } from "./writeAll.ts"
 
 /** The machine's certificate, the CAs that it trusts, its unit, and these files, whose paths are relative. */
@@ -23,7 +23,12 @@ export const machineFiles = Effect.fnUntraced(function* (
       ...files,
       ...(yield* newPair(ca, machineHolder(id, [bare(host), ...aliases]), "node")),
       { path: "ca.pem", text: ca.trusted },
-      { path: "coterie.service", text: systemdUnit }
+      {
+        path: "coterie.service",
+        text: files.some(({ path, text }) => path === configFile && /\bconfine: true\b/.test(text))
+          ? confiningUnit
+          : systemdUnit
+      }
     ],
     (file): NewFile => ({ ...file, path: join(folder, id, file.path) })
   )

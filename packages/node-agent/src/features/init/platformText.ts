@@ -19,6 +19,7 @@ export interface Platform {
   readonly program: string | undefined
   readonly flags: ReadonlyArray<string>
   readonly defragments: boolean
+  readonly confines: boolean
   readonly account: PlatformAccount | undefined
   readonly tls: TlsFiles | undefined
   /** The lines that end each file. */
@@ -57,7 +58,7 @@ const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): Rea
 }
 
 const replicasLines = (
-  { account, backupDirectory, defragments, directory, flags, ports, program }: Platform,
+  { account, backupDirectory, confines, defragments, directory, flags, ports, program }: Platform,
   { host, id }: AgentPlace
 ): ReadonlyArray<string> => [
   "replicas:",
@@ -68,6 +69,7 @@ const replicasLines = (
   "    default:",
   ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),
   "      requireLeader: true # a machine that is cut off sends clients away",
+  ...(confines ? ["      confine: true # a replica sees only its own files"] : []),
   "      backup:",
   "        every: 12h",
   "        keep: 3d",

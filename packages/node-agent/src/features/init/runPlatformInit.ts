@@ -78,6 +78,7 @@ export const runPlatformInit = Effect.fnUntraced(function* (
     tokenFile,
     notes: [
       ...(tls === undefined ? [noTls] : []),
+      ...(flags.confine ? [confineNote(flags.tls)] : []),
       ...authFileNotes(flags),
       ...(yield* earlierStateNotes(cluster, places))
     ]
@@ -93,6 +94,9 @@ const operator = { name: "operator", role: "operator" } as const
 
 const noTls =
   "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
+
+const confineNote = (hasUnit: boolean) =>
+  `install bubblewrap on each machine${hasUnit ? "" : "; in coterie.service, set RestrictNamespaces=user mnt, and add @mount to SystemCallFilter"}`
 
 const authFileNotes = ({ authFile, tls }: InitFlags): ReadonlyArray<string> =>
   Option.toArray(authFile)
@@ -122,6 +126,7 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
     program: Option.getOrUndefined(flags.program),
     flags: [...(engine.address?.profileFlags?.(tls) ?? []), ...(account?.flags ?? [])],
     defragments: engine.address?.needsDefragmentation === true,
+    confines: flags.confine,
     account,
     tls,
     settings: [...replaceLines(features, true), ...(leaderAdvice(features)?.settings ?? [])]

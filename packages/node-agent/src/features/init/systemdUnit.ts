@@ -66,3 +66,11 @@ SystemCallErrorNumber=EPERM
 [Install]
 WantedBy=multi-user.target
 `
+
+/** For a configuration with `confine: true`. Bubblewrap creates a user namespace and a mount namespace, and mounts the replica's files there. */
+export const confiningUnit: string = systemdUnit
+  .replace(
+    "RestrictNamespaces=yes",
+    "# For bubblewrap, which confines the replicas.\nRestrictNamespaces=user mnt"
+  )
+  .replace("@system-service @pkey", "$& @mount")

@@ -10,8 +10,9 @@ import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { type Answer, gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { fromSentence, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import { requireOwnProcess } from "./processes.ts"
-import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { type HostParts, type ReplicaHome, unverified } from "./replicaHome.ts"
 import { startFiles } from "./startFiles.ts"
+import { clientCaPathIn } from "./tenancy.ts"
 
 /** The public part of an agent's credentials. */
 const Identity = Schema.Struct({
@@ -51,7 +52,9 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
   )
   return Effect.fnUntraced(function* (home: ReplicaHome) {
     yield* requireOwnProcess(home.record().process)
-    const { flags } = yield* profiles.of(home.record())
+    const { flags } = yield* Effect.tap(profiles.of(home.record()), profiles.sandboxOf)
+    if (home.record().tenancy?.clientCa !== undefined && clientCaPathIn(engine, flags) === undefined)
+      return yield* new Refused({ message: unverified(home.record()) })
     const { listeners, read, users } = startFiles(engine, home.directory, flags)
     const agents: Agents = (yield* askAgents).answers
     for (const listener of listeners) yield* checkListener(listener, read, agents)

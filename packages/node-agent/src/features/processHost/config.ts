@@ -115,6 +115,14 @@ const Profile = section({
     Switch,
     "Closes a group's port on this node while its replica here has no leader, after 10 s. Default: `false`."
   ),
+  confine: optional(
+    Switch,
+    "Shows each replica only its own directory, its program, the system's libraries and the files that its flags name. It needs bubblewrap. Default: `false`."
+  ),
+  confinePaths: optional(
+    listOf(matching(/^\/[^\0]*$/, "an absolute path"), 50),
+    "Further files and directories that a confined replica may read and write. `{group}` and `{id}` work too."
+  ),
   backup: optional(Backup, "Backs up the profile's groups. Default: no backups."),
   defragment: optional(
     Switch,
@@ -128,7 +136,7 @@ export const hostSections = {
     host: optional(host, "Runs replicas as processes on this node."),
     profiles: optional(
       Schema.Record(Schema.String, Profile),
-      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `requireLeader`, `backup` and `defragment`. Default: one profile, `default`, without flags."
+      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `requireLeader`, `confine`, `confinePaths`, `backup` and `defragment`. Default: one profile, `default`, without flags."
     )
   }
 }

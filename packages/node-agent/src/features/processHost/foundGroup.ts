@@ -11,7 +11,7 @@ import { Effect, Redacted } from "effect"
 
 import { unpack } from "../../runtime/archives/unpack.ts"
 import { hashing } from "../../runtime/backups/hashing.ts"
-import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
+import type { BackupTools, Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
 import {
   DataDamaged,
   DiskFull,
@@ -24,7 +24,7 @@ import { errorIn } from "./core/errorIn.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
 import { killProcess } from "./processes.ts"
-import { restoreProgramOf, type Runnable } from "./profiles.ts"
+import { type Runnable, toolsOf } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import type { Supervised } from "./supervise.ts"
 
@@ -44,7 +44,12 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
   yield* Effect.addFinalizer(({ _tag }) =>
     _tag === "Success" ? Effect.void : Effect.ignore(killProcess(home.record().process))
   )
-  const founding = foundingOf(home, profile, yield* scratchIn(home.directory))
+  const founding = foundingOf(
+    home,
+    profile,
+    yield* scratchIn(home.directory),
+    toolsOf(profiles, profile, home.record())
+  )
   const data = yield* dataOf(source, founding.scratch, engine.restoreSpace)
   const warnings = yield* fromSentence(engine.found(founding, data))
   const needsAccount = parts.keys.createAccount === true && source._tag !== "survivor"
@@ -65,13 +70,15 @@ const scratchIn = (directory: string) => {
   )
 }
 
-const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Founding => {
+const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string, tools: BackupTools): Founding => {
   const log = home.pathOf("log")
   /** Returns how to wait for the program's end. */
   const begin = Effect.fnUntraced(function* (program: string, args?: ReadonlyArray<string>) {
     yield* killProcess(home.record().process)
     const offset = yield* logSize(log)
-    const { exit } = yield* args === undefined ? home.launch(profile, "found") : home.spawn(program, args)
+    const { exit } = yield* args === undefined
+      ? home.launch(profile, "found")
+      : home.spawn(profile, program, args)
     return Effect.gen(function* () {
       const [code, output] = [yield* exit, yield* logSince(log, offset)]
       const said = errorIn(output, profile.flags)
@@ -82,7 +89,7 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Foun
     replica: home.placed(profile.flags),
     scratch,
     program: profile.program,
-    restoreProgram: restoreProgramOf(profile, home.record()),
+    ...tools,
     run: Effect.fnUntraced(function* (program: string, args: ReadonlyArray<string>) {
       const { code, failure, output } = yield* Effect.flatten(begin(program, args))
       return code === 0 ? output : yield* Effect.fail(failure)

@@ -5,7 +5,7 @@ import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { isWildcard } from "@coterie/membership/hostPort"
 import { type PortForwarder, type Replica, ReplicaHost } from "@coterie/rebalancer"
-import { Effect, FiberSet, Layer } from "effect"
+import { Effect, FiberSet, Layer, Struct } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
@@ -35,13 +35,15 @@ import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
-import { isSuspended } from "./processes.ts"
+import { isSuspended, memoryOf } from "./processes.ts"
 import { makeProfiles, type Runnable } from "./profiles.ts"
 import { purgeRemoved } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate, type StartGate } from "./startGate.ts"
+import { caExpiryOf, databaseBytesIn } from "./tenancy.ts"
+import { tenantHost } from "./tenantHost.ts"
 
 export const hostLayer = (config: HostConfig) =>
   Layer.effect(
@@ -60,7 +62,7 @@ export const hostLayer = (config: HostConfig) =>
       yield* warnOfMachine(parts, yield* openStateFolder(config))
       yield* serveDisks(acceptDisk)
       const clones = yield* watchClones(config, guard, replicas)
-      yield* reportFindings(owner.node, replicas, clones.known)
+      yield* reportFindings(owner.node, parts, replicas, clones.known)
       yield* tendDisk(parts, replicas)
       const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
       const diskFaults = async () => ({ isHung: parts.disk.hangs(), ...space() })
@@ -131,11 +133,15 @@ const advertisedHost = Effect.fnUntraced(function* (
 
 const reportFindings = (
   node: string,
+  { profiles }: HostParts,
   { unreadable }: HostedReplicas,
   known: Effect.Effect<ReadonlyArray<Clone>>
 ) => {
-  const read = Effect.map(known, (clones) => ({
-    findings: applyRules(hostRules, { node, unreadable: unreadable(), clones })
+  const cannotConfine = Effect.suspend(() =>
+    Effect.forEach(profiles.current().values(), profiles.sandboxOf)
+  ).pipe(Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message }))
+  const read = Effect.zipWith(known, cannotConfine, (clones, why) => ({
+    findings: applyRules(hostRules, { node, unreadable: unreadable(), clones, cannotConfine: why })
   }))
   return Status.use((status) => status.reportFindings("host", { read }))
 }
@@ -181,6 +187,7 @@ const replicaHost = (
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
     purge: (group) => run(Effect.andThen(parts.disk.requireOpen, purgeRemoved(keys, group))),
     forwarder: forwarderOf(parts, ports, run),
+    tenants: tenantHost(parts, replicas, run),
     founder: {
       profiles: () => run(profiles.names),
       programs: () => run(profiles.programs),
@@ -216,7 +223,7 @@ const listAll = (parts: HostParts, replicas: HostedReplicas) =>
 const listed = Effect.fnUntraced(function* (
   parts: HostParts,
   profileOf: HostParts["profiles"]["of"],
-  { exits, home, lastFailure, sizeBytes, state }: Hosted
+  { exits, home, isOverLimit, lastFailure, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
@@ -233,6 +240,13 @@ const listed = Effect.fnUntraced(function* (
       whyWaiting(parts.fullDisk.current, keyOf(record)) !== undefined && { awaitsRoom: true }),
     isOutdated,
     ...(profile && settingsOf(parts, profile)),
+    ...(record.tenancy && {
+      tenancy: Struct.omit(record.tenancy, ["clientCaPem"]),
+      isOverLimit: isOverLimit(),
+      caExpiry: yield* caExpiryOf(record)
+    }),
+    databaseBytes: yield* databaseBytesIn(parts.engine, home.pathOf("data")),
+    memoryBytes: isRunning ? memoryOf(record.process) : undefined,
     exits: yield* exits,
     version: record.engineVersion,
     versionProblem: isOutdated

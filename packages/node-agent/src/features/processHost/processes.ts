@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs"
 import { open, readlink, stat } from "node:fs/promises"
 import { hostname } from "node:os"
 import { basename } from "node:path"
+import type { Readable } from "node:stream"
 import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
@@ -16,7 +17,9 @@ import { refusesWrites } from "./directory/writeProbe.ts"
 /** `birth` says when the process began, and in which boot of the machine. */
 export const ProcessId = Schema.Struct({
   pid: Schema.Int.check(Schema.isGreaterThan(1)),
-  birth: Schema.String
+  birth: Schema.String,
+  /** For a confined process: the PID of bubblewrap, which leads its process group. */
+  leader: Schema.optional(Schema.Int.check(Schema.isGreaterThan(1)))
 })
 export type ProcessId = typeof ProcessId.Type
 
@@ -27,6 +30,8 @@ export interface Command {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Its output is appended to this file. */
   readonly log: string
+  /** The program is bubblewrap, and the process to record is its child. */
+  readonly isConfined?: boolean
 }
 
 /** The shell becomes the program once it gets a line. If the agent dies first, it exits, so no process runs that is not on record. */
@@ -34,18 +39,22 @@ const gate = 'read -r line && exec "$@" </dev/null'
 
 /** Runs the command once `record` has stored its id. Returns an effect that waits for its exit code, or for the name of a signal. */
 export const spawnRecorded = Effect.fnUntraced(function* (
-  { args, directory, environment, log, program }: Command,
+  { args, directory, environment, isConfined = false, log, program }: Command,
   record: (id: ProcessId) => Effect.Effect<void, ReplicaFailure>
 ) {
   const { child, exit } = yield* tryTo(`start ${program}`, async () => {
     const output = await open(log, "a", 0o600)
     try {
-      const child = spawn("/bin/sh", ["-c", gate, "sh", program, ...args], {
-        cwd: directory,
-        env: environment,
-        detached: true,
-        stdio: ["pipe", output.fd, output.fd]
-      })
+      const child = spawn(
+        "/bin/sh",
+        ["-c", gate, "sh", program, ...(isConfined ? ["--info-fd", "3"] : []), ...args],
+        {
+          cwd: directory,
+          env: environment,
+          detached: true,
+          stdio: ["pipe", output.fd, output.fd, ...(isConfined ? ["pipe" as const] : [])]
+        }
+      )
       const exit = new Promise<number | string>((resolve) =>
         child.once("exit", (code, signal) => resolve(code ?? String(signal)))
       )
@@ -66,8 +75,21 @@ export const spawnRecorded = Effect.fnUntraced(function* (
     ),
     Effect.onExit(({ _tag }) => Effect.sync(() => stdin?.end(_tag === "Success" ? "\n" : "")))
   )
+  // Until then, the record of bubblewrap is enough to kill both. But the engine outlives it, so a graceful stop must wait for the engine.
+  if (isConfined) yield* Effect.ignore(Effect.flatMap(childOf(child.stdio[3] as Readable, pid), record))
   return { exit: Effect.promise(() => exit), outcome: () => child.signalCode ?? child.exitCode }
 }, Effect.uninterruptible)
+
+/** Fails if bubblewrap has ended without a child. */
+const childOf = Effect.fnUntraced(function* (info: Readable, leader: number) {
+  let said = ""
+  yield* tryTo("read the PID of a confined process", async () => {
+    for await (const chunk of info) if ((said += String(chunk)).includes("}")) break
+  })
+  const pid = Number(/"child-pid": (\d+)/.exec(said)?.[1] ?? 0)
+  const birth = pid > 1 ? yield* birthOf(pid) : undefined
+  return birth === undefined ? yield* new Failed({ message: "it has ended" }) : { pid, birth, leader }
+})
 
 export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, ReplicaFailure> =>
   id === undefined || ended.has(id)
@@ -85,10 +107,10 @@ const ended = new WeakSet<ProcessId>()
  * With `hidepid` or systemd's `ProtectProc`, /proc lacks the processes of other users, such as a replica that root has started. Taking it for
  * gone would start a second process on its data. Each of ours leads a process group, which few other processes do.
  */
-const isHidden = ({ birth, pid }: ProcessId): boolean =>
+const isHidden = ({ birth, pid, leader = pid }: ProcessId): boolean =>
   birth.startsWith(`${bootId()}/`) &&
   readProc(`${pid}/stat`) === "" &&
-  [pid, -pid].every((one) => signalProbe(one) !== "gone")
+  [pid, -leader].every((one) => signalProbe(one) !== "gone")
 
 const signalProbe = (pid: number): "allowed" | "denied" | "gone" => {
   try {
@@ -105,7 +127,7 @@ export const mayBeAlive = (id: ProcessId | undefined): boolean =>
 
 /** Fails if the process is running, and this user may not end it. */
 export const requireOwnProcess = Effect.fnUntraced(function* (id: ProcessId | undefined) {
-  if (id !== undefined && (yield* isAlive(id)) && signalProbe(-id.pid) === "denied")
+  if (id !== undefined && (yield* isAlive(id)) && signalProbe(-(id.leader ?? id.pid)) === "denied")
     return yield* new Refused({
       message: `process ${id.pid} belongs to another user, so the agent may not stop it; end it as root, and give its files to the agent's user with chown -R`
     })
@@ -168,6 +190,13 @@ export const runsOnFailedDisk = (id: ProcessId | undefined): Effect.Effect<boole
 export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =>
   inspect(id, async () => /\) T [^)]*$/.test(readProc(`${id?.pid}/stat`)))
 
+/** The resident memory in bytes. Undefined outside Linux. */
+export const memoryOf = (id: ProcessId | undefined): number | undefined => {
+  const [, kibibytes] =
+    (process.platform === "linux" && /^VmRSS:\s*(\d+)/m.exec(readProc(`${id?.pid}/status`))) || []
+  return kibibytes === undefined ? undefined : 1024 * Number(kibibytes)
+}
+
 /** Well within the default of `replicas.hostTimeout`. rqlite can hang while it shuts down. */
 const gracePeriod = "10 seconds"
 
@@ -186,7 +215,7 @@ const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, si
   yield* requireOwnProcess(id)
   // Its whole group gets the signal, because the program may be a script around the server.
   const send = (one: NodeJS.Signals) =>
-    tryTo(`signal process ${id.pid}`, async () => process.kill(-id.pid, one))
+    tryTo(`signal process ${id.pid}`, async () => process.kill(-(id.leader ?? id.pid), one))
   const sent = yield* Effect.result(send(signal))
   while (yield* isAlive(id)) yield* Effect.andThen(Effect.fromResult(sent), Effect.sleep("25 millis"))
   // A script may end before its server, which nothing could find later. The PID is not reused while its group has a member.

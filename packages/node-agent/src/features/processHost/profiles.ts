@@ -6,9 +6,10 @@ import { delimiter, dirname, isAbsolute, resolve } from "node:path"
 import { Cache, Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
-import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
-import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import type { BackupTools, EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import { Refused, type ReplicaFailure, toSentence } from "../../runtime/replicaFailure.ts"
 import type { Profile } from "./config.ts"
+import { findBubblewrap, sandboxOptions } from "./confine.ts"
 import { flagsFor } from "./core/flags.ts"
 import { cachedVersions } from "./programVersions.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
@@ -31,7 +32,7 @@ export const makeProfiles = Effect.fnUntraced(function* (
   current: () => ReadonlyMap<string, Profile>,
   engine: EngineProcesses
 ) {
-  const versionOf = yield* cachedVersions(engine)
+  const [versionOf, bubblewrap] = [yield* cachedVersions(engine), yield* findBubblewrap(findProgram)]
   const locate = Effect.fnUntraced(function* (name: string) {
     const profile = current().get(name)
     if (profile === undefined)
@@ -44,16 +45,29 @@ export const makeProfiles = Effect.fnUntraced(function* (
       })
     return { profile, found }
   })
+  /** The path of bubblewrap, if the profile confines its replicas. Fails if this node cannot do that. */
+  const sandboxOf = ({ confine }: Profile) => (confine === true ? bubblewrap : Effect.undefined)
   const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, ReplicaFailure> {
     const { found, profile } = yield* locate(name)
     const version = createHash("sha256")
-      .update(JSON.stringify([found, profile.flags]))
+      .update(
+        JSON.stringify([
+          found,
+          profile.flags,
+          ...(profile.confine === true ? [profile.confinePaths ?? []] : [])
+        ])
+      )
       .digest("hex")
     return { ...profile, program: found.path, version, engineVersion: yield* versionOf(found) }
   })
   return {
     current,
-    names: Effect.suspend(() => Effect.filter(current().keys(), (name) => Effect.isSuccess(locate(name)))),
+    names: Effect.suspend(() =>
+      Effect.filter(current().keys(), (name) =>
+        Effect.isSuccess(Effect.flatMap(locate(name), ({ profile }) => sandboxOf(profile)))
+      )
+    ),
+    sandboxOf,
     /** The profiles whose programs have a known version. */
     programs: Effect.gen(function* () {
       const programs = []
@@ -83,11 +97,32 @@ const profileFrom = (runnable: (name: string) => Effect.Effect<Runnable, Replica
       return yield* new Refused({
         message: `the profile default uses {id}, but group ${group} is not in the agents' list`
       })
-    return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
+    const words = { group, id: spec?.id ?? "" }
+    return {
+      ...profile,
+      flags: flagsFor(profile.flags, words),
+      confinePaths: flagsFor(profile.confinePaths ?? [], words)
+    }
   })
 
+export const toolsOf = (
+  profiles: Profiles,
+  profile: Runnable,
+  replica: Pick<ReplicaRecord, "spec">
+): BackupTools => ({
+  engineVersion: profile.engineVersion,
+  restoreProgram: restoreProgramOf(profile, replica),
+  // etcdutl opens the file for writing.
+  confined: (program, file) =>
+    Effect.map(toSentence(profiles.sandboxOf(profile)), (sandbox) =>
+      sandbox === undefined
+        ? [program]
+        : [sandbox, ...sandboxOptions({ readable: [program], writable: [file] }), program]
+    )
+})
+
 /** Returns a function that finds the profile's `restoreProgram`, or else the program of the usual name. */
-export const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec">) =>
+const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec">) =>
   Effect.fnUntraced(function* (usualName: string) {
     const { program, restoreProgram = usualName } = profile
     const found = yield* findProgram(restoreProgram, [dirname(program)])

@@ -9,6 +9,8 @@ export const replicaFiles = {
   enabled: "enabled",
   /** It marks a copy that lacks later writes of its original. */
   stale: "stale",
+  /** The platform's CA and the group's own, as of the last start. */
+  clientCas: "client-cas.pem",
   data: "data",
   log: "log",
   /** TMPDIR. systemd deletes a service's private /tmp when the agent stops. */
@@ -25,6 +27,14 @@ export const ReplicaRecord = Schema.Struct({
   spec: Schema.optional(
     Schema.Struct({ id: Schema.String, profile: Schema.String, isRebuilt: Schema.optional(Schema.Boolean) })
   ),
+  tenancy: Schema.optional(
+    Schema.Struct({
+      clientCa: Schema.optional(Schema.String),
+      clientCaPem: Schema.optional(Schema.String),
+      maxBytes: Schema.optional(Schema.Finite),
+      isSuspended: Schema.optional(Schema.Boolean)
+    })
+  ),
   /** What its last order said. */
   member: Schema.optional(
     Schema.Struct({ role: Schema.Literals(["learner", "voter"]), peers: Schema.Array(Schema.String) })
@@ -35,6 +45,9 @@ export const ReplicaRecord = Schema.Struct({
   process: Schema.optional(ProcessId),
   /** The version of the profile with which that process began. */
   profileVersion: Schema.optional(Schema.String),
+  /** The flags that its tenancy has given that process, and the copies that it reads instead of its certificates and keys. */
+  tenancyVersion: Schema.optional(Schema.String),
+  copies: Schema.optional(Schema.Array(Schema.Tuple([Schema.String, Schema.String]))),
   /** The hash of the files that this process read only at its start. */
   filesHash: Schema.optional(Schema.String),
   /** Counts its processes, so that an older copy of the directory can be told from a newer one. */

@@ -29,9 +29,13 @@ import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf, type ReplicaRecord } from "./replicaRecord.ts"
 import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
+import { databaseBytesIn, hostedLimitOf, overLimit } from "./tenancy.ts"
 
 /** A replica that keeps running needs little: its log may have to be cut, or its directory may have been deleted. */
 const steadyPollMillis = 5000
+
+/** What a tenant writes between two polls overshoots its limit. */
+const limitedPollMillis = 2000
 
 export type Supervised = Effect.Success<ReturnType<typeof supervise>>
 
@@ -53,8 +57,17 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     needsPoll: (now: number): boolean => {
       const { hasHeldData, process } = home.record()
       const isSteady = hasHeldData && exits.wasRunning() && runner.hasStayedUp() && mayBeAlive(process)
-      return !isSteady || now - polledAt >= steadyPollMillis
+      const isLimited = hostedLimitOf(parts.engine, home.record()) !== undefined
+      return !isSteady || now - polledAt >= (isLimited ? limitedPollMillis : steadyPollMillis)
     },
+    configure: (tenancy: ReplicaRecord["tenancy"]) =>
+      turn.withPermit(
+        Effect.andThen(
+          home.save({ tenancy }),
+          Effect.sync(() => void (polledAt = -Infinity))
+        )
+      ),
+    isOverLimit: runner.isOverLimit,
     state: runner.state,
     exits: exits.recent,
     lastFailure: runner.lastFailure,
@@ -122,12 +135,18 @@ const conditionsOf = (parts: HostParts, home: ReplicaHome) => {
   const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
     if (home.record().isFounding)
       return yield* new Refused({ message: `${name} has not finished founding its group` })
+    const { tenancy } = home.record()
+    if (tenancy?.isSuspended === true)
+      return yield* new Refused({ message: `${name} cannot start, because ${overLimit(tenancy.maxBytes)}` })
     const waits = whyWaiting(parts.fullDisk.current, keyOf(home.record()))
     if (waits !== undefined) return yield* new DiskFull({ message: `${name} cannot start: ${waits}` })
     yield* Effect.mapError(requireData(parts, home), (failure) =>
       failureFrom(failure, (why) => `${name} cannot start, because ${why}`)
     )
-    return yield* Effect.tap(parts.profiles.of(home.record()), (one) => checkVersion(parts, home, one, peers))
+    return yield* parts.profiles.of(home.record()).pipe(
+      Effect.tap(parts.profiles.sandboxOf),
+      Effect.tap((one) => checkVersion(parts, home, one, peers))
+    )
   })
   return { isRunning, shouldRun, runnable }
 }
@@ -167,6 +186,29 @@ const storePeers = Effect.fnUntraced(function* (
     return yield* new Refused({ message: `the command for ${home.record().name} names no peers to join` })
 })
 
+/** Keeps a replica stopped while its group is suspended, or its own database has exceeded the limit. */
+const watchLimit = ({ engine }: HostParts, home: ReplicaHome) => {
+  /** The limit that it has exceeded. A stop empties the WAL, so the size alone would let it start again. */
+  let exceeded: number | undefined
+  const isExceeded = () => exceeded !== undefined && exceeded === hostedLimitOf(engine, home.record())
+  const isHeld = () => isExceeded() || home.record().tenancy?.isSuspended === true
+  return {
+    isExceeded,
+    why: () => (isHeld() ? overLimit(home.record().tenancy?.maxBytes) : undefined),
+    /** Returns whether the replica must stay stopped. */
+    enforce: Effect.gen(function* () {
+      const limit = hostedLimitOf(engine, home.record())
+      if (!isExceeded())
+        exceeded =
+          limit !== undefined && (yield* databaseBytesIn(engine, home.pathOf("data"))) > limit
+            ? limit
+            : undefined
+      if (isHeld()) yield* endProcess(home.record().process)
+      return isHeld()
+    })
+  }
+}
+
 const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
@@ -176,7 +218,7 @@ const makeRunner = (
   let restarts = noFailures
   const { group, name } = home.record()
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home)
-  const exits = watchExits(home)
+  const [exits, limit] = [watchExits(home), watchLimit(parts, home)]
   const waits = () => whyWaiting(parts.fullDisk.current, keyOf(home.record()))
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
@@ -192,6 +234,10 @@ const makeRunner = (
       // An earlier agent may have died in the middle of a stop or a founding.
       if (!(yield* shouldRun))
         return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
+      if (yield* limit.enforce) {
+        restarts = noFailures
+        return noteState("stopped")
+      }
       const [runs, now] = [yield* isRunning, yield* monotonicMillis]
       // A full disk is no fault of the replica, so it makes it neither unstable nor broken.
       if (!runs && waits() !== undefined) {
@@ -225,13 +271,13 @@ const makeRunner = (
       restarts = noFailures
       yield* launch("restart", profile)
     }),
+    isOverLimit: limit.isExceeded,
     hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
-    lastFailure: Effect.suspend(() =>
-      waits() !== undefined || restarts.failures === 0 || restarts.cause !== undefined
-        ? Effect.succeed(waits() ?? restarts.cause)
-        : exits.describe
-    ),
+    lastFailure: Effect.suspend(() => {
+      const cause = limit.why() ?? waits() ?? restarts.cause
+      return restarts.failures === 0 || cause !== undefined ? Effect.succeed(cause) : exits.describe
+    }),
     state: Effect.suspend(() => stateOf(parts, home, restarts, exits.describe))
   }
 }

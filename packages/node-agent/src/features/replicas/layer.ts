@@ -56,6 +56,8 @@ import { runningMoves } from "./scheduler/core/Round.ts"
 import { mayActIn } from "./scheduler/core/selectTasks.ts"
 import { makeLastReports } from "./state/lastReports.ts"
 import { readPlatform } from "./state/readPlatform.ts"
+import { openClientCas } from "./tenants/ClientCas.ts"
+import { serveTenants } from "./tenants/serveTenants.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
 type Latest = () => ActiveRound | string | undefined
@@ -77,7 +79,12 @@ export const replicasLayer = (config: ReplicasConfig) =>
       )
       yield* serveRoutes(coordinator)
       const taker = yield* serveBackups(node, calls, reports)
-      const { endpoints } = yield* serveGroupList(coordinator, nodes, reports, taker)
+      const { endpoints } = yield* serveGroupList(
+        coordinator,
+        { ...nodes, tenants: yield* serveTenants(node) },
+        reports,
+        taker
+      )
       yield* serveRestarts(host)
       yield* showStatus(coordinator, () => state, host.canFound)
       yield* holdDrains(coordinator)
@@ -114,8 +121,9 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
   const ended = yield* openEndedGroups(join(directory, "ended-groups.json"))
   const store = yield* openReplicaStore(join(directory, "replicas.json"), () => termFloor(agents.current()))
   const marks = yield* openMarkStore(join(directory, "marks.json"))
+  const cas = yield* openClientCas(join(directory, "client-cas"))
   const measureAt = yield* serveRoundTrips
-  const local = { host, store, ended, marks, engine, observer: (yield* Groups).observer, settings }
+  const local = { host, store, ended, marks, cas, engine, observer: (yield* Groups).observer, settings }
   const calls = yield* serveNode(local)
   const reports = makeLastReports(calls)
   const node = { ...local, inspector: yield* makeInspector(local, calls, reports) }

@@ -25,14 +25,12 @@ export interface Start {
 }
 
 /** A group's first replica, and the means to run programs for it. Running a program ends the one before. */
-export interface Founding {
+export interface Founding extends BackupTools {
   readonly replica: PlacedReplica
   /** An empty directory on the replica's disk. The host deletes it afterwards. */
   readonly scratch: string
   /** The absolute path of the profile's `program`. */
   readonly program: string
-  /** Finds the profile's `restoreProgram`, or else the program of this name. */
-  restoreProgram(usualName: string): Effect.Effect<string, string>
   /** Runs a program to its end, and returns the last part of its output. */
   run(program: string, args: ReadonlyArray<string>): Effect.Effect<string, string>
   /** Starts `program` and waits for `until`. It fails if the process exits first. Without `args`, the process is the replica. */
@@ -40,8 +38,12 @@ export interface Founding {
 }
 
 /** What the check of a backup may use. */
-export interface BackupTools extends Pick<Founding, "restoreProgram"> {
+export interface BackupTools {
+  /** Finds the profile's `restoreProgram`, or else the program of this name. */
+  restoreProgram(usualName: string): Effect.Effect<string, string>
   readonly engineVersion: string | undefined
+  /** The command line with which a program sees only this file, if the profile confines its replicas. */
+  readonly confined?: (program: string, file: string) => Effect.Effect<ReadonlyArray<string>, string>
 }
 
 /** An administrator's account in a backup. */
@@ -118,6 +120,13 @@ export interface EngineProcesses {
     readonly users?: string | undefined
     readonly settings?: ReadonlyArray<string | undefined>
   }
+  /** The flags with a group's own CA file for clients, and its limit. An engine without a quota ignores the limit. */
+  withTenancy?(
+    flags: ReadonlyArray<string>,
+    tenancy: { readonly clientCaFile?: string | undefined; readonly maxBytes?: number | undefined }
+  ): ReadonlyArray<string>
+  /** A client can make it open any file that its process may. */
+  readonly clientsNameFiles?: boolean
   /** Why a replica with this file of users would refuse this agent, or an agent with one of these user names. */
   lockoutProblem?(
     text: string,

@@ -11,10 +11,11 @@ export const checkPages = Effect.fnUntraced(function* (file: string, tools: Back
   const tool = yield* tools.restoreProgram(
     tools.engineVersion?.startsWith("3.4.") === true ? "etcdctl" : "etcdutl"
   )
+  const [program = tool, ...before] = (yield* tools.confined?.(tool, file) ?? Effect.undefined) ?? []
   return yield* Effect.callback<string | undefined, string>((resume, signal) => {
     execFile(
-      tool,
-      ["snapshot", "status", file],
+      program,
+      [...before, "snapshot", "status", file],
       { signal, env: {}, timeout: 1_800_000, maxBuffer: 2 ** 26 },
       (error, _, output) => {
         if (error === null) resume(Effect.undefined)

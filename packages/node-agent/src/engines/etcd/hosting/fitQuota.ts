@@ -27,6 +27,6 @@ export const fitQuota = Effect.fnUntraced(function* (access: Access, url: string
   const { quota, share, size } = yield* measure
   if (Number.isNaN(share)) return ["could not check whether the backup fits the quota"]
   if (share < roomyShare) return []
-  const sentence = `the backup's data needs ${formatBytes(size)}, and the quota is ${formatBytes(quota)}; raise --quota-backend-bytes in the profile`
+  const sentence = `the backup's data needs ${formatBytes(size)}, and the quota is ${formatBytes(quota)}; raise --quota-backend-bytes in the profile, or the group's --max-size`
   return share < 1 ? [sentence] : yield* Effect.fail(sentence)
 }, Effect.scoped)

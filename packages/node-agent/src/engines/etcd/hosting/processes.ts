@@ -13,7 +13,7 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor, pathIn, valueOf } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, pathIn, valueOf, withValue } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { checkPages } from "./checkPages.ts"
@@ -53,6 +53,8 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
     ],
     settings: entriesOf(flags, "auth-token").map((option) => /^(?:pub|priv)-key=(.+)/.exec(option)?.[1])
   }),
+  withTenancy: (flags, { clientCaFile, maxBytes }) =>
+    withValue(withValue(flags, "--trusted-ca-file", clientCaFile), "--quota-backend-bytes", maxBytes),
   peersIn: (command) => entriesOf(command, "initial-cluster"),
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
@@ -128,10 +130,7 @@ const restore = Effect.fnUntraced(function* (
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
   // The checksum was computed over whatever the member's disk held. A check that cannot run stops no restore.
   const damage = hasChecksum
-    ? yield* Effect.orElseSucceed(
-        checkPages(file, { restoreProgram: () => Effect.succeed(tool), engineVersion: undefined }),
-        () => undefined
-      )
+    ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined)
     : undefined
   if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []

@@ -18,7 +18,7 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor, pathIn, valueOf, without } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
@@ -61,6 +61,9 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   lockoutProblem: (text, flags, usernames) =>
     lockoutProblem(text, login(), usernames) ??
     (isSet(flags, "join-as") ? undefined : usersProblem(text, login().username, key)),
+  withTenancy: (flags, { clientCaFile }) => withValue(flags, "-http-ca-cert", clientCaFile),
+  // With ATTACH and VACUUM INTO.
+  clientsNameFiles: true,
   peersIn: (command) => entriesOf(command, "join"),
   foundingPeers: () => [],
   argumentsOf: (replica, start) => argumentsOf(replica, start, login().username),

@@ -8,7 +8,7 @@ import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { printReport } from "../../../cli/print/output.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
@@ -94,6 +94,11 @@ export const createClient = Effect.fnUntraced(function* ({
 }: Wanted & { readonly name: string; readonly isAnonymous: boolean }) {
   const holder = holderNamed(name, isAnonymous ? "O" : "CN")
   yield* create(yield* newPair(yield* readCa(folder), holder, join(folder, name), days))
+  yield* note(
+    printable(
+      `it opens each group that has ${join(folder, "ca.pem")} as its --client-ca, and every group if that is the platform's CA`
+    )
+  )
 })
 
 type Renewal = WithHosts & { readonly paths: ReadonlyArray<string>; readonly replacesKey: boolean }

@@ -20,7 +20,7 @@ import {
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
-import { restoreProgramOf } from "../profiles.ts"
+import { toolsOf } from "../profiles.ts"
 import type { HostParts } from "../replicaHome.ts"
 import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
@@ -102,7 +102,7 @@ const verify = Effect.fnUntraced(function* (
   approve: Approve
 ) {
   const check = Effect.flatMap(profiles.of(record), (profile) => {
-    const tools = { ...profile, restoreProgram: restoreProgramOf(profile, record) }
+    const tools = toolsOf(profiles, profile, record)
     return engine.backup?.findDamage?.(draft, tools) ?? Effect.undefined
   })
   const file = yield* Effect.match(toSentence(check), {
@@ -160,17 +160,28 @@ const take = Effect.fnUntraced(function* (
 const missingMillisMax = Duration.toMillis("7 days")
 
 const prune = Effect.fnUntraced(function* (
-  parts: HostParts,
+  parts: BackupParts,
   index: BackupIndex,
   { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
 ) {
   // A clone may share its original's directory.
   if (!(yield* Effect.isSuccess(parts.disk.requireUnbarred))) return
+  // A suspended group takes no new backups, and one of the old ones may be its way out.
+  const suspended = new Set(
+    parts.replicas
+      .all()
+      .flatMap(({ home }) =>
+        home.record().tenancy?.isSuspended === true ? (home.record().spec?.id ?? []) : []
+      )
+  )
   const own = (yield* index.files)
     .filter(({ profile }) => profile !== undefined)
     .map((file) =>
       Object.assign(file, {
-        keepMillis: keepMillisOf(parts, file.profile),
+        keepMillis:
+          suspended.has(file.id) && !endedIds.includes(file.id)
+            ? Infinity
+            : keepMillisOf(parts, file.profile),
         isSuspect: suspect.includes(file.name)
       })
     )

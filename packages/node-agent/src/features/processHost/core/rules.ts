@@ -16,6 +16,8 @@ export interface HostFacts {
   /** Why the record in a replica's directory cannot be read. */
   readonly unreadable: ReadonlyArray<string>
   readonly clones: ReadonlyArray<Clone>
+  /** Why a profile with `confine: true` cannot run here. */
+  readonly cannotConfine?: string | undefined
 }
 
 const unreadableRecord = rule({
@@ -52,4 +54,18 @@ const clonedMachine = rule({
   }
 })
 
-export const hostRules = [unreadableRecord, clonedMachine]
+const cannotConfine = rule({
+  code: "replicas.cannotConfine",
+  level: "problem",
+  detect: ({ cannotConfine: why, node }: HostFacts) => (why === undefined ? [] : [{ members: [node], why }]),
+  summary: ({ members, why }) => `${members[0]} starts no confined replica: ${why}`,
+  page: {
+    meaning:
+      "The node gets no replica of a profile with `confine: true`, and cannot restart those that it has.",
+    seen: "The program `bwrap` is missing, or fails to create its namespaces.",
+    remedy:
+      "Install bubblewrap. Use the unit that `coterie init --confine` writes. Some distributions, such as Ubuntu 24.04, also need an AppArmor profile that lets `bwrap` create user namespaces."
+  }
+})
+
+export const hostRules = [unreadableRecord, clonedMachine, cannotConfine]

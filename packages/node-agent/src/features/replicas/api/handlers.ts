@@ -7,9 +7,13 @@ import { serve } from "../../../api/Routes.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
+import type { CreateRequest, SetRequest } from "../model/coordinatorCalls.ts"
+import { tenancyKey } from "../model/core/groupSettings.ts"
+import type { Tenancy } from "../model/records.ts"
 import type { GroupChange, Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
+import type { Tenants } from "../tenants/serveTenants.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
 import { backUpNow } from "./backups.ts"
 import { checkFields } from "./checkFields.ts"
@@ -44,7 +48,7 @@ const changing = Effect.fnUntraced(function* <E>(
   return { schema: "group-change/v1", group, id, replica, isDone, sentences } as const
 })
 
-const creationFields = ["replicas", "profile", "port", "dryRun"]
+const creationFields = ["replicas", "profile", "port", "clientCa", "maxBytes", "dryRun"]
 
 const strictly = (...fields: Array<string>) => ({ body: [...fields, "id", "dryRun"], isStrict: true })
 
@@ -90,24 +94,27 @@ export const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator
 
 export const serveGroupList = Effect.fnUntraced(function* (
   coordinator: Coordinator,
-  nodes: NodeCalls,
+  nodes: NodeCalls & { readonly tenants: Tenants },
   reports: LastReports,
   taker: BackupTaker
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
   const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
-  const restores = yield* makeRestores(coordinator, nodes)
+  const [restores, creating] = [
+    yield* makeRestores(coordinator, nodes),
+    creatingWith(checkPort, nodes.tenants)
+  ]
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
-        Effect.andThen(
-          checkPort(payload.port),
-          coordinator.create({ ...payload, ...createRequest(params.group, payload, by) })
-        )
+        creating({ ...payload, ...createRequest(params.group, payload, by) }, coordinator.create)
       ),
     set: ({ params, payload, request }) =>
-      changing(request, { body: ["replicas", "port"] }, (by) =>
-        Effect.andThen(checkPort(payload.port), coordinator.resize({ ...params, ...payload, by }))
+      changing(request, { body: ["replicas", "port", "clientCa", "maxBytes"] }, (by) =>
+        Effect.andThen(
+          checkPort(payload.port),
+          setGroup({ ...params, ...payload, by }, coordinator, nodes.tenants)
+        )
       ),
     restore: ({ params, payload: { backup, ...payload }, request }) =>
       changing(request, strictly("backup", "again", "votersGone"), (by) =>
@@ -115,8 +122,11 @@ export const serveGroupList = Effect.fnUntraced(function* (
       ),
     delete: ({ params, payload, request }) =>
       changing(request, strictly("purge"), (by) => coordinator.delete({ ...params, ...payload, by })),
-    show: ({ params }) =>
-      Effect.map(coordinator.show(params.group), (record) => ({ schema: "group/v1" as const, ...record })),
+    show: Effect.fnUntraced(function* ({ params, query }) {
+      const record = yield* coordinator.show(params.group)
+      const details = query.details && (yield* nodes.tenants.detailsOf(record))
+      return { schema: "group/v1" as const, ...record, details }
+    }),
     list: () =>
       Effect.map(coordinator.overview(), ({ groups }) => ({
         schema: "platform-groups/v1" as const,
@@ -139,24 +149,54 @@ export const serveGroupList = Effect.fnUntraced(function* (
     endpoints: ({ params }) =>
       Effect.map(endpoints(params.group), (found) => ({ schema: "group-endpoints/v1" as const, ...found }))
   })
-  yield* serveUploads(restores, checkPort)
+  yield* serveUploads(restores, creating)
   return { endpoints }
+})
+
+const creatingWith =
+  (checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>, tenants: Tenants) =>
+  <E, R>(
+    wanted: CreateRequest & Pick<Tenancy, "clientCa" | "maxBytes">,
+    create: (request: CreateRequest) => Effect.Effect<GroupChange, E, R>
+  ) =>
+    Effect.gen(function* () {
+      yield* checkPort(wanted.port)
+      const { sentences, settings } = yield* tenants.admit(wanted.group, wanted.profile, wanted)
+      const tenancy = { clientCa: settings.clientCa ?? undefined, maxBytes: wanted.maxBytes }
+      const change = yield* create({ ...wanted, tenancy: tenancyKey(tenancy) === "" ? undefined : tenancy })
+      // A group that exists already may have other settings than the request.
+      return change.sentences[0]?.endsWith("exists already") === true
+        ? change
+        : { ...change, sentences: [...change.sentences, ...sentences] }
+    })
+
+const setGroup = Effect.fnUntraced(function* (
+  wanted: SetRequest,
+  coordinator: Coordinator,
+  tenants: Tenants
+) {
+  if (wanted.clientCa === undefined && wanted.maxBytes === undefined) return yield* coordinator.resize(wanted)
+  const { profile = "default" } = yield* coordinator.show(wanted.group)
+  const { settings } = yield* tenants.admit(wanted.group, profile, wanted)
+  const change = yield* coordinator.resize({ ...wanted, ...settings })
+  const restart =
+    wanted.clientCa === undefined
+      ? "on etcd, the limit applies once coterie restart has restarted its replicas"
+      : "its replicas keep the old CA until coterie restart restarts them"
+  return { ...change, sentences: [...change.sentences, restart] }
 })
 
 const serveUploads = (
   restores: Effect.Success<ReturnType<typeof makeRestores>>,
-  checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>
+  creating: ReturnType<typeof creatingWith>
 ) =>
   serve(GroupBackupApi, {
     restore: ({ params, query, request }) =>
       changing(request, { query: creationFields }, (by) =>
         withBackup(request, (backup) =>
-          Effect.andThen(
-            checkPort(query.port),
-            restores.create(
-              { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
-              backup
-            )
+          creating(
+            { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
+            (wanted) => restores.create(wanted, backup)
           )
         )
       ),

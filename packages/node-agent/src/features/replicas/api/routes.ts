@@ -105,6 +105,12 @@ const port = Schema.optional(Schema.Int).annotate({
   description: "The group's port on every machine, from 1024 to 65535"
 })
 
+const clientCa = Schema.String.annotate({
+  description: "The PEM text of the tenant's CA. The group's client ports trust it beside the platform's"
+})
+
+const maxBytes = Schema.Finite.annotate({ description: "The limit of the group's database" })
+
 const restoreFields = {
   ...changeFields,
   again: Schema.optional(Schema.Boolean).annotate({
@@ -123,6 +129,8 @@ export const GroupListApi = HttpApiGroup.make("groupList")
         replicas: Schema.optional(Schema.Int),
         profile,
         port,
+        clientCa: Schema.optional(clientCa),
+        maxBytes: Schema.optional(maxBytes),
         dryRun: changeFields.dryRun
       })
     }).annotateMerge(
@@ -130,17 +138,33 @@ export const GroupListApi = HttpApiGroup.make("groupList")
     ),
     HttpApiEndpoint.get("show", "/v1/groups/:group", {
       params,
+      query: { details: Schema.optional(Schema.Literal("true")) },
       success: GroupRecordReport,
       error: [LeaderUnavailable, NotThere]
-    }).annotateMerge(describe("A group's record, and whether it has all of its voters.")),
+    }).annotateMerge(
+      describe(
+        "A group's record, and whether it has all of its voters. `details` adds its findings, who may connect, and what each replica uses."
+      )
+    ),
     HttpApiEndpoint.patch("set", "/v1/groups/:group", {
       ...change,
-      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), port }).check(
+      payload: Schema.Struct({
+        replicas: Schema.optional(Schema.Int),
+        port,
+        clientCa: Schema.optional(Schema.NullOr(clientCa)),
+        maxBytes: Schema.optional(Schema.NullOr(maxBytes))
+      }).check(
         Schema.makeFilter((wanted) =>
-          (wanted.replicas ?? wanted.port) === undefined ? "expected replicas or port" : undefined
+          Object.values(wanted).every((one) => one === undefined)
+            ? "expected replicas or port, clientCa or maxBytes"
+            : undefined
         )
       )
-    }).annotateMerge(describe("Change a group's number of replicas, or its port.")),
+    }).annotateMerge(
+      describe(
+        "Change a group's number of replicas, its port, its CA or its limit. `null` removes a CA or a limit."
+      )
+    ),
     HttpApiEndpoint.post("restore", "/v1/groups/:group/restore", {
       ...change,
       payload: Schema.Struct({
@@ -196,6 +220,8 @@ export const GroupBackupApi = HttpApiGroup.make("groupBackups")
         replicas: Schema.optional(Schema.NumberFromString.check(Schema.isInt())),
         profile,
         port: Schema.optional(Schema.NumberFromString.check(Schema.isInt())),
+        clientCa: Schema.optional(clientCa),
+        maxBytes: Schema.optional(Schema.FiniteFromString),
         dryRun: Schema.optional(Schema.Literal("true"))
       }
     }).annotateMerge(

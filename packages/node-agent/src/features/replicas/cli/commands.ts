@@ -143,6 +143,11 @@ const text = (name: string, metavar: string, description: string) =>
     Flag.map(Option.getOrUndefined)
   )
 
+const tenantFlags = (orNone: string) => ({
+  clientCa: text("client-ca", "FILE", `The tenant's CA, whose certificates open only this group${orNone}`),
+  maxSize: text("max-size", "SIZE", `The limit of its database, such as 500MiB${orNone}`)
+})
+
 const backupLogin = {
   username: text("username", "NAME", "A user with the role root in the backup (default: root)"),
   passwordFile: text(
@@ -168,6 +173,7 @@ const createCommand = Command.make(
     from: text("from", "BACKUP", "Begin with the data of this file: a snapshot, a database or an SQL dump"),
     ...backupLogin,
     port: port("The group's port on every machine (default: a free one of replicas.host.ports)"),
+    ...tenantFlags(""),
     detach
   },
   (wanted) => asking(managing, ({ create }) => create(wanted))
@@ -219,12 +225,13 @@ const setCommand = Command.make(
       Flag.map(Option.getOrUndefined)
     ),
     port: port("The group's new port. The old one closes at once, with its connections"),
+    ...tenantFlags("; none removes it"),
     detach
   },
   (wanted) => asking(managing, ({ set }) => set(wanted))
 ).pipe(
   withHelp({
-    description: "Change a group's number of replicas or its port, and wait until that is done",
+    description: "Change a group's number of replicas, port, CA or limit, and wait until that is done",
     uses: changeFlags,
     examples: { "coterie group set acme --replicas 5": "Let acme survive the loss of two nodes" }
   })
@@ -234,7 +241,7 @@ const showCommand = Command.make("show", { group }, ({ group }) =>
   asking(managing, ({ show }) => show(group))
 ).pipe(
   withHelp({
-    description: "Show a group's id and profile, and the health of each voter",
+    description: "Show a group's settings and findings, and each voter's health and usage",
     uses: readFlags,
     examples: { "coterie group show acme": "Show acme" }
   })

@@ -1,10 +1,11 @@
 /** Runs `coterie group create`, `set`, `list`, `show`, `clear-mark`, `address` and `endpoints`. */
+import { formatBytes } from "@coterie/election/rules"
 import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
-import { tableLines } from "../../../cli/print/table.ts"
+import { printable, tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
 import { describeHealth } from "../model/core/replicaHealth.ts"
@@ -17,8 +18,9 @@ import {
   GroupRecordReport
 } from "../model/responses.ts"
 import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
+import { readTenantFlags, type TenantFlags } from "./tenantFlags.ts"
 
-interface GroupFlags extends LoginFlags {
+interface GroupFlags extends LoginFlags, TenantFlags {
   readonly group: string
   readonly replicas: number
   readonly profile: string
@@ -33,15 +35,27 @@ export const create = Effect.fnUntraced(function* ({
   group,
   passwordFile,
   username,
-  ...payload
+  clientCa,
+  maxSize,
+  ...wanted
 }: GroupFlags) {
+  const tenancy = yield* readTenantFlags({ clientCa, maxSize })
+  const payload = {
+    ...wanted,
+    clientCa: tenancy.clientCa ?? undefined,
+    maxBytes: tenancy.maxBytes ?? undefined
+  }
   if (from === undefined && (username ?? passwordFile) !== undefined)
     return yield* usageError(
       "--username and --password-file name an account in a backup, so they need --from"
     )
   const params = { group }
   const report = yield* from === undefined
-    ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
+    ? ask(
+        GroupListApi,
+        ({ groupList }) => groupList.create({ params, payload: withoutUndefined(payload) }),
+        changePatience
+      )
     : upload(from, group, payload, { passwordFile, username })
   if (detach) return yield* printChange(report, report.sentences)
   yield* note(report.sentences.join("\n"))
@@ -51,7 +65,9 @@ export const create = Effect.fnUntraced(function* ({
 const upload = Effect.fnUntraced(function* (
   path: string,
   group: string,
-  wanted: Pick<GroupFlags, "port" | "profile" | "replicas">,
+  wanted: Pick<GroupFlags, "clientCa" | "port" | "profile" | "replicas"> & {
+    readonly maxBytes: number | undefined
+  },
   login: LoginFlags
 ) {
   const { sentences, withBackup } = yield* prepareUpload(path, group, login)
@@ -67,8 +83,12 @@ const upload = Effect.fnUntraced(function* (
   return yield* withBackup(send({}, Duration.infinity))
 }, Effect.scoped)
 
-const recordOf = (group: string) =>
-  ask(GroupListApi, ({ groupList }) => groupList.show({ params: { group } }))
+/** JSON would turn an undefined field into null. */
+const withoutUndefined = <Fields extends object>(fields: Fields) =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Fields
+
+const recordOf = (group: string, query: { readonly details?: "true" } = {}) =>
+  ask(GroupListApi, ({ groupList }) => groupList.show({ params: { group }, query }))
 
 const pollMillis = 300
 
@@ -162,9 +182,13 @@ const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): str
 export const set = Effect.fnUntraced(function* ({
   detach,
   group,
-  ...payload
-}: Pick<GroupFlags, "detach" | "group" | "port"> & { readonly replicas: number | undefined }) {
-  if ((payload.replicas ?? payload.port) === undefined) return yield* usageError("give --replicas or --port")
+  port,
+  replicas,
+  ...flags
+}: Pick<GroupFlags, "detach" | "group" | "port"> & TenantFlags & { readonly replicas: number | undefined }) {
+  if ((replicas ?? port ?? flags.clientCa ?? flags.maxSize) === undefined)
+    return yield* usageError("give --replicas or --port, --client-ca or --max-size")
+  const payload = { port, replicas, ...(yield* readTenantFlags(flags)) }
   const report = yield* ask(
     GroupListApi,
     ({ groupList }) => groupList.set({ params: { group }, payload }),
@@ -172,12 +196,30 @@ export const set = Effect.fnUntraced(function* ({
   )
   if (payload.port !== undefined)
     yield* note("clients of an earlier port are cut off until you give them the new address")
-  yield* detach ? printChange(report, report.sentences) : untilWhole(group, report.id)
+  if (detach) return yield* printChange(report, report.sentences)
+  if ((flags.clientCa ?? flags.maxSize) !== undefined) yield* note(report.sentences.join("\n"))
+  // A suspended group would never be whole.
+  yield* (yield* pollRecord(group)).isSuspended === true
+    ? printChange(report, [])
+    : untilWhole(group, report.id)
 })
 
 /** The record's `ready` says only that the creation has ended. A coordinator of an earlier release omits `hasQuorum`. */
 const describeState = ({ state, voters, replicas, hasQuorum = 2 * voters > replicas }: GroupRecord): string =>
   state === "ready" && !hasQuorum ? "unavailable" : state
+
+const sizeText = (bytes: number | undefined): string => (bytes === undefined ? "-" : formatBytes(bytes))
+
+const describeSize = ({ maxBytes, sizeBytes }: Pick<GroupRecord, "maxBytes" | "sizeBytes">): string =>
+  maxBytes === undefined ? sizeText(sizeBytes) : `${sizeText(sizeBytes)} of ${formatBytes(maxBytes)}`
+
+const usageLines = (name: string, { details }: GroupRecord): ReadonlyArray<string> =>
+  (details?.replicas ?? [])
+    .filter((one) => one.name === name)
+    .map(
+      ({ connections, databaseBytes, logFile = "-", memoryBytes }) =>
+        `  database ${sizeText(databaseBytes)}, memory ${sizeText(memoryBytes)}, connections ${connections ?? "-"}, log ${logFile}`
+    )
 
 export const clearMark = Effect.fnUntraced(function* ({ group, node }: Record<"group" | "node", string>) {
   const report = yield* ask(
@@ -189,13 +231,21 @@ export const clearMark = Effect.fnUntraced(function* ({ group, node }: Record<"g
 })
 
 export const show = (group: string) =>
-  Effect.flatMap(recordOf(group), (record) =>
+  Effect.flatMap(recordOf(group, { details: "true" }), (record) =>
     printReport(GroupRecordReport, record, () => [
       `${group} is ${describeState(record)}, with ${describeProgress(record)}`,
       ...(record.id === undefined ? [] : [`id: ${record.id}`]),
       ...(record.profile === undefined ? [] : [`profile: ${record.profile}`]),
       ...(record.port === undefined ? [] : [`port: ${record.port}`]),
-      ...(record.health ?? []).map((one) => describeHealth(one.name, one))
+      ...(record.sizeBytes === undefined ? [] : [`size: ${describeSize(record)}`]),
+      ...(record.details?.access ?? []),
+      ...(record.health ?? []).flatMap((one) => [
+        describeHealth(one.name, one),
+        ...usageLines(one.name, record)
+      ]),
+      ...(record.details?.findings ?? []).map(({ code, level, summary }) =>
+        printable(`${level === "note" ? "note:" : "!"} ${summary} [${code}]`)
+      )
     ])
   )
 
@@ -214,21 +264,35 @@ const describeBackup = (backup: (typeof GroupListReport.Type)["groups"][number][
 export const list = Effect.gen(function* () {
   const report = yield* ask(GroupListApi, ({ groupList }) => groupList.list())
   if (report.groups.length === 0) yield* note("there are no groups; coterie group create NAME creates one")
+  const hasUsage = report.groups.some(({ sizeBytes }) => sizeBytes !== undefined)
   const rows = report.groups.map(
-    ({ backup, group, port, problem = "", profile = "-", replicas, state, voters }) => [
+    ({ backup, group, port, problem = "", profile = "-", replicas, state, voters, ...usage }) => [
       group,
       String(port ?? "-"),
       `${voters}/${replicas ?? "-"}`,
       profile,
       state,
       describeBackup(backup),
+      ...(hasUsage ? [describeSize(usage), sizeText(usage.memoryBytes)] : []),
       problem
     ]
   )
   yield* printReport(GroupListReport, report, (paint) =>
     rows.length === 0
       ? []
-      : tableLines(["GROUP", "PORT", "VOTERS", "PROFILE", "STATE", "BACKUP", ""].map(paint.strong), rows)
+      : tableLines(
+          [
+            "GROUP",
+            "PORT",
+            "VOTERS",
+            "PROFILE",
+            "STATE",
+            "BACKUP",
+            ...(hasUsage ? ["SIZE", "MEMORY"] : []),
+            ""
+          ].map(paint.strong),
+          rows
+        )
   )
 })
 

@@ -14,6 +14,7 @@ import {
   healthOfVoters,
   workingVoters
 } from "../state/core/groupStatus.ts"
+import { usageOf } from "../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./core/healthRules.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
 import { portProblem } from "./core/portRules.ts"
@@ -36,6 +37,9 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     replicas: wanted,
     profile: registered?.profile,
     port: registered?.port,
+    ...usageOf(status),
+    clientCa: registered?.tenancy?.clientCa,
+    isSuspended: registered?.tenancy?.isSuspended,
     voters: workingVoters(status),
     isWhole,
     hasQuorum: groupState(status) !== "unavailable",

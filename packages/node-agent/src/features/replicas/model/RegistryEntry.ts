@@ -1,16 +1,17 @@
 /** The registry has one entry for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
 import { Schema } from "effect"
 
-import { Names, Text } from "./records.ts"
+import { Names, Tenancy, Text } from "./records.ts"
 
 const GroupSpec = Schema.Struct({
   id: Schema.String,
   replicas: Schema.Natural,
-  /** Counts the changes of `replicas` and `port`, so that the nodes can show one that the registry has lost. */
+  /** Counts the changes of its settings, so that the nodes can show one that the registry has lost. */
   revision: Schema.optional(Schema.Natural),
   profile: Schema.String,
   /** A coordinator of an earlier release drops it, and the nodes then put it back. */
   port: Schema.optional(Schema.Natural),
+  tenancy: Schema.optional(Tenancy),
   /** Its source and first node, until a majority of the wanted voters is first confirmed. */
   founding: Schema.optional(
     Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })

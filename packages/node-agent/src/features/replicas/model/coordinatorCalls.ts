@@ -7,7 +7,7 @@ import { LeaderUnavailable, MutationRefused, NotThere } from "../../../api/probl
 import { NodeDrainReport } from "../../drain/responses.ts"
 import { GroupChangeRefused, PlacementRefused } from "./errors.ts"
 import { BootstrapCommand, RestoreSource } from "./nodeCalls.ts"
-import { Flag, Names, Text } from "./records.ts"
+import { Flag, Names, Tenancy, Text } from "./records.ts"
 import { GroupChange, GroupRecord, Overview, Places, ReplicasSummary } from "./responses.ts"
 
 const group = Schema.String
@@ -23,6 +23,7 @@ const CreateRequest = Schema.Struct({
   replicas: Schema.Finite,
   profile: Schema.String,
   port: Schema.optional(Schema.Natural),
+  tenancy: Schema.optional(Tenancy),
   /** The node that has a backup to begin with. It carries the order out itself. */
   backupAt: Text,
   dryRun: Flag,
@@ -48,6 +49,9 @@ const SetRequest = Schema.Struct({
   group,
   replicas: Schema.optional(Schema.Finite),
   port: Schema.optional(Schema.Natural),
+  /** Null removes a setting. */
+  clientCa: Schema.optional(Schema.NullOr(Schema.String)),
+  maxBytes: Schema.optional(Schema.NullOr(Schema.Finite)),
   by: Schema.String
 })
 export type SetRequest = typeof SetRequest.Type

@@ -14,6 +14,8 @@ import {
   Records,
   ReplicaSettings,
   ReplicaSpec,
+  settingsFields,
+  Tenancy,
   Text
 } from "./records.ts"
 import { EndedIds } from "./RegistryEntry.ts"
@@ -50,6 +52,17 @@ export const Programs = Schema.Array(
 
 export const Exits = Schema.Struct({ count: Schema.Natural, last: Text })
 
+/** What a host says about the tenant of a replica. */
+export const usageFields = {
+  /** The settings that the host enforces. */
+  tenancy: Schema.optional(Tenancy),
+  databaseBytes: Schema.optional(Schema.Finite),
+  memoryBytes: Schema.optional(Schema.Finite),
+  isOverLimit: Flag,
+  /** The date on which a CA of the tenant expires, if that is soon. */
+  caExpiry: Text
+}
+
 const NodeReport = Schema.Struct({
   ...Records.fields,
   replicas: Schema.Array(
@@ -74,6 +87,7 @@ const NodeReport = Schema.Struct({
       settings: Schema.optional(ReplicaSettings),
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
       sizeBytes: Schema.optional(Schema.Finite),
+      ...usageFields,
       /** Absent if the replica does not respond. */
       view: Schema.optional(LocalView)
     })
@@ -171,6 +185,7 @@ const HostCommand = Schema.Struct({
   order: HostOrder,
   /** For `Prepare`, in a group of the registry. */
   spec: Schema.optional(ReplicaSpec),
+  tenancy: Schema.optional(Tenancy),
   ...startFields
 })
 export type HostCommand = typeof HostCommand.Type
@@ -306,9 +321,10 @@ export const BootstrapCommand = Schema.Struct({
   ...named,
   spec: ReplicaSpec,
   identity: GroupIdentity,
-  /** For a recovery: the replica whose data it takes, and the number of replicas, because the group serves at once. */
+  /** For a recovery: the replica whose data it takes. */
   survivor: Text,
-  wanted: Schema.optional(Schema.Natural),
+  /** A recovered group serves at once, so it gets all of them. A new group gets only its tenancy. */
+  ...settingsFields,
   /** The ids that the commit of the recovery ends. A coordinator of an earlier release sends none, and has committed already. */
   voids: Schema.optional(Names)
 })

@@ -42,6 +42,25 @@ export const GroupIdentity = Schema.Struct({
 })
 export type GroupIdentity = typeof GroupIdentity.Type
 
+/** The settings that a group's hosts enforce. The registry and the records keep them whole, so a new one needs only a field here. */
+export const Tenancy = Schema.Struct({
+  /** The hash of the CA file that its client ports trust beside the platform's. */
+  clientCa: Text,
+  maxBytes: Schema.optional(Schema.Finite),
+  /** It has outgrown `maxBytes` on an engine without a quota, so its replicas stay stopped. */
+  isSuspended: Flag
+})
+export type Tenancy = typeof Tenancy.Type
+
+/** A node's copy of its group's settings; `core/groupSettings.ts` reads and writes it. */
+export const settingsFields = {
+  /** The number of replicas, once a group of the registry is ready. It lets clients in, and restores a lost registry. */
+  wanted: Schema.optional(Schema.Natural),
+  port: Schema.optional(Schema.Natural),
+  revision: Schema.optional(Schema.Natural),
+  tenancy: Schema.optional(Tenancy)
+}
+
 /** What the coordinator tells a node about one replica. */
 const assignedFields = {
   ...named,
@@ -50,10 +69,7 @@ const assignedFields = {
   /** The last link to which the replica belonged. */
   joined: Schema.optional(Schema.Struct({ id: Schema.String, epoch: Schema.Finite })),
   isDoubtful: Flag,
-  /** The number of replicas, once a group of the registry is ready. It lets clients in, and restores a lost registry. */
-  wanted: Schema.optional(Schema.Natural),
-  port: Schema.optional(Schema.Natural),
-  revision: Schema.optional(Schema.Natural)
+  ...settingsFields
 }
 
 export const Assignment = Schema.Struct({ ...assignedFields, hasEnded: Flag })

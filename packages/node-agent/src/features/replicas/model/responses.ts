@@ -6,6 +6,11 @@ const Text = Schema.optional(Schema.String)
 /** The group's port, which is the same on every machine. */
 const port = Schema.optional(Schema.Natural)
 
+const Bytes = Schema.optional(Schema.Finite)
+
+/** The database and the memory of the group's largest replica, and its `--max-size`. */
+const usageFields = { sizeBytes: Bytes, memoryBytes: Bytes, maxBytes: Bytes }
+
 const GroupState = Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"])
 
 /** Absent if the group has neither a backup nor a schedule. `ageMs` is that of the latest backup of its current id. */
@@ -63,6 +68,7 @@ export const Overview = Schema.Struct({
       leader: Text,
       profile: Text,
       port,
+      ...usageFields,
       state: GroupState,
       backup,
       problem: Text,
@@ -150,6 +156,29 @@ export const GroupRecord = Schema.Struct({
   /** Absent for a group of the host's `wanted`. */
   profile: Text,
   port,
+  ...usageFields,
+  /** The hash of its `--client-ca`. */
+  clientCa: Text,
+  isSuspended: Schema.optional(Schema.Boolean),
+  /** Only with `details=true`. */
+  details: Schema.optional(
+    Schema.Struct({
+      /** Who may connect, and what the group's clients can reach. */
+      access: Schema.Array(Schema.String),
+      findings: Schema.Array(
+        Schema.Struct({ code: Schema.String, level: Schema.String, summary: Schema.String })
+      ),
+      replicas: Schema.Array(
+        Schema.Struct({
+          name: Schema.String,
+          databaseBytes: Bytes,
+          memoryBytes: Bytes,
+          connections: Schema.optional(Schema.Natural),
+          logFile: Text
+        })
+      )
+    })
+  ),
   /** How many respond. */
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
@@ -204,6 +233,7 @@ export const GroupListReport = Schema.Struct({
       state: GroupState,
       port,
       backup,
+      ...usageFields,
       profile: Text,
       /** How many it should have. */
       replicas: Schema.optional(Schema.Natural),

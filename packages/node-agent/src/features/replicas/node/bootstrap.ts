@@ -7,9 +7,11 @@ import { Effect, Fiber, Semaphore } from "effect"
 
 import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
+import { recordedIn } from "../model/core/groupSettings.ts"
 import { isSame, without } from "../model/core/membershipRecord.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
+import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
 import { removeReplica } from "./deletions.ts"
 import { holdReplica, releaseReplicas, resumeReplica } from "./heldReplicas.ts"
@@ -74,9 +76,10 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
   }
 })
 
-const firstRecord = ({ group, identity, name, wanted }: BootstrapCommand, { peerAddress }: Replica) => {
+const firstRecord = (command: BootstrapCommand, { peerAddress }: Replica) => {
+  const { group, identity, name } = command
   const joined = { id: identity.id, epoch: identity.epoch }
-  return { group, name, wanted, joined, identity: { ...identity, addresses: [peerAddress] } }
+  return { group, name, ...recordedIn(command), joined, identity: { ...identity, addresses: [peerAddress] } }
 }
 
 const createFirst = Effect.fnUntraced(function* (
@@ -93,6 +96,7 @@ const createFirst = Effect.fnUntraced(function* (
     records: [...without(records, replica), firstRecord(command, replica)]
   }))
   return yield* Effect.andThen(local.list, record).pipe(
+    Effect.andThen(configureNew(replica, command.tenancy, node)),
     Effect.andThen(host.found(replica, backup ?? { _tag: "empty" })),
     Effect.tapError(() => Effect.ignore(removeReplica(replica, node, local))),
     Effect.tap(local.report({ refresh: group }))
@@ -102,10 +106,10 @@ const createFirst = Effect.fnUntraced(function* (
 const buildCopy = Effect.fnUntraced(function* (
   command: BootstrapCommand,
   backup: Backup | undefined,
-  { host, store }: LocalNode,
+  node: LocalNode,
   local: LocalReplicas
 ) {
-  const { group, name, spec, survivor, token, voids = [] } = command
+  const [{ group, name, spec, survivor, token, voids = [] }, { host, store }] = [command, node]
   const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
   const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
   if (source === undefined)
@@ -115,13 +119,14 @@ const buildCopy = Effect.fnUntraced(function* (
     store.admit(token, ({ copies = [] }) => ({ copies: [...without(copies, copy), next] }))
   yield* save(copy)
   const replica = yield* host.prepare(group, name, spec)
+  yield* configureNew(replica, command.tenancy, node)
   const warnings = yield* host.found(replica, source)
   yield* save({ ...copy, ...firstRecord(command, replica), isBuilt: true })
   return warnings
 })
 
 const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, local: LocalReplicas) {
-  const { group, identity, joined, name, voids, wanted } = copy
+  const { group, identity, joined, name, voids } = copy
   const source = copy.survivor === undefined ? undefined : { group, name: copy.survivor }
   yield* node.ended.learn({ deleted: [], abandoned: [], voided: voids }, "recent")
   yield* local.list
@@ -131,7 +136,7 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
       ...(source
         ? [...without(records, source), { ...source, ...records.find(isSame(source)), wasSource: true }]
         : records),
-      { group, name, identity, joined, wanted, voters: [name] }
+      { group, name, identity, joined, ...recordedIn(copy), voters: [name] }
     ]
   }))
   yield* local.report({ refresh: group })

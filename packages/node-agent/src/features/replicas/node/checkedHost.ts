@@ -6,7 +6,8 @@ import { formatDuration, httpOrigin, matching, name } from "../../../config/conf
 import { failureFrom, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { Settings } from "../config.ts"
 import { Exits, PortRange, Programs } from "../model/nodeCalls.ts"
-import { Names, ReplicaSpec } from "../model/records.ts"
+import { Names, ReplicaSpec, Tenancy } from "../model/records.ts"
+import { TenantFacts } from "../model/tenantCalls.ts"
 
 const replicaFields = {
   group: name(128),
@@ -41,6 +42,11 @@ const Listed = Schema.Array(
       Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
     ),
     awaitsRoom: lenient(Schema.Boolean),
+    tenancy: lenient(Tenancy),
+    databaseBytes: lenient(Bytes),
+    memoryBytes: lenient(Bytes),
+    isOverLimit: lenient(Schema.Boolean),
+    caExpiry: lenient(Schema.String),
     defragment: lenient(Schema.Boolean),
     exits: lenient(Exits),
     requireLeader: lenient(Schema.Boolean),
@@ -218,6 +224,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
     purge: (group: string) => Effect.asVoid(call("purge", async () => host.purge?.(group), timeoutsLocked)),
+    configure: (replica: Replica, tenancy: Tenancy & { readonly clientCaPem: string | undefined }) =>
+      call("configure", async () => host.tenants?.configure(only(replica), tenancy), timeoutsLocked),
+    describeTenant: (group: string, profile: string) =>
+      ask("describe", Schema.UndefinedOr(TenantFacts), async () => host.tenants?.describe(group, profile)),
     allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>
       host.founder?.allowStarts?.(mayStart),
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),

@@ -10,6 +10,7 @@ import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFa
 import { isSame, type Named, without } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
+import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
@@ -54,7 +55,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
 }
 
 /** One request, with what its handlers need. */
-interface Job extends HostCommand, Pick<LocalNode, "host"> {
+interface Job extends HostCommand, Pick<LocalNode, "cas" | "host"> {
   readonly own: Named
   readonly local: LocalReplicas
   readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
@@ -63,13 +64,13 @@ interface Job extends HostCommand, Pick<LocalNode, "host"> {
 /** `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new name. */
 const obey = Effect.fnUntraced(function* (
   request: HostCommand,
-  { host, store }: LocalNode,
+  { cas, host, store }: LocalNode,
   local: LocalReplicas,
   hadMove: Set<string>
 ) {
   const { group, order, token } = request
   const own = { group, name: order.name }
-  const job: Job = { ...request, own, host, local, record: (change) => store.admit(token, change) }
+  const job: Job = { ...request, own, cas, host, local, record: (change) => store.admit(token, change) }
   yield* job.record()
   const [key, stage] = [`${group} ${order.name}`, localStageOf(own, store.records())]
   if (moving.includes(stage)) forgetOldest(hadMove.add(key))
@@ -139,13 +140,15 @@ const prepare = Effect.fnUntraced(function* (
     intents: [...without(intents, own), { ...own, replaces, cause, stage: "prepared" }]
   }))
   yield* host.prepare(own.group, own.name, job.spec)
-  yield* find(job)
+  yield* configureNew(yield* find(job), job.tenancy, job)
 })
 
 const start = Effect.fnUntraced(function* (job: Job, role: "learner" | "voter") {
   const { host, local, own, record } = job
   const replica = yield* find(job)
   const { command, hide } = yield* local.planStart(job, role, replica.isRunning)
+  // The step after `Prepare` goes by the list, so it may come although that request has failed halfway.
+  if (replica.tenancy === undefined) yield* configureNew(replica, job.tenancy, job)
   yield* record(atStage(own, role))
   if (replica.isRunning) yield* host.stop(replica)
   yield* host.start(replica, { role, command }, hide)

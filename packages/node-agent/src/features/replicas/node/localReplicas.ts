@@ -9,8 +9,9 @@ import type { Settings } from "../config.ts"
 import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
+import type { ClientCas } from "../tenants/ClientCas.ts"
 import type { CheckedHost, HostFailure, Listed } from "./checkedHost.ts"
-import { roundedDisk, roundedSize, type SteadyLoad, steadyLoad } from "./core/steadyReadings.ts"
+import { roundedDisk, roundedSize, type SteadyLoad, steadyLoad, steadyMemory } from "./core/steadyReadings.ts"
 import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
@@ -27,6 +28,7 @@ export interface LocalNode {
   readonly store: ReplicaStore
   readonly ended: EndedGroups
   readonly marks: MarkStore
+  readonly cas: ClientCas
   readonly engine: OpenEngine
   readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
   readonly settings: Settings
@@ -125,6 +127,7 @@ const makeObservations = Effect.fnUntraced(function* (
   const hangs = watchHangs(node, listed, (replica) => views.of(replica) !== undefined)
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
+  let memory = new Map<string, number | undefined>()
   const observe = (replica: Listed[number]) => ({
     ...replica,
     ...hangs.reported(replica),
@@ -133,11 +136,16 @@ const makeObservations = Effect.fnUntraced(function* (
     settings: kept.reported(replica),
     load: loads.get(keyOf(replica))?.reported,
     sizeBytes: roundedSize(replica.sizeBytes),
+    databaseBytes: roundedSize(replica.databaseBytes),
+    memoryBytes: memory.get(keyOf(replica)),
     view: replica.isRunning ? views.of(replica) : undefined
   })
   const observed = () => listed().map(observe)
   const follow = Effect.gen(function* () {
     loads = loadsAfter(loads, listed())
+    memory = new Map(
+      listed().map((one) => [keyOf(one), steadyMemory(memory.get(keyOf(one)), one.memoryBytes)])
+    )
     yield* Effect.andThen(views.follow(listed()), hangs.poll)
     for (const one of observed())
       if (one.spec && one.view && one.view.leader === undefined) yield* symptoms.watch(one)

@@ -25,6 +25,7 @@ import {
   restartHungCall,
   restoreCopyCall
 } from "../model/nodeCalls.ts"
+import { followTenancies } from "../tenants/applyTenancy.ts"
 import { makeBootstrapper } from "./bootstrap.ts"
 import { makeDeleter } from "./deletions.ts"
 import { fenceEnded } from "./fenceEnded.ts"
@@ -60,6 +61,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const outages = yield* followOutages(local)
   const denied = yield* followPermissions(node, local)
   const storage = yield* watchStorage(node, local)
+  const applyTenancies = yield* followTenancies(node, local)
   const obey = yield* makeCommandHandler(node, local)
   const bootstrapper = yield* makeBootstrapper(node, local)
   const { founding } = bootstrapper
@@ -70,6 +72,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     if (may && deleted !== undefined && !node.store.isDeposed(token))
       yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
+    if (request.assign !== undefined) yield* applyTenancies
     const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}, config))
     const own: ReportReply = {
       ...reply,

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { withId } from "../model/core/groupIds.ts"
+import { asRecorded, resumed, withSettings } from "../model/core/groupSettings.ts"
 import { refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
@@ -56,8 +57,13 @@ export const planCopy = Effect.fnUntraced(function* (
   yield* checkPhase(latest)
   if (latest.status.registered?.id !== registered?.id) return yield* changedMeanwhile(group)
   const [identity, voids] = [{ ...first.identity, isRecovered: true }, withId(spec, first.spec.id, []).voided]
-  return { ...wanted, command: { ...first, identity, wanted: spec.replicas, voids } } satisfies Copy
+  return {
+    ...wanted,
+    command: { ...first, identity, ...asRecorded({ ...spec, tenancy: resumed(spec.tenancy) }), voids }
+  } satisfies Copy
 })
+
+const running = (spec: GroupSpec): GroupSpec => withSettings(spec, { tenancy: resumed(spec.tenancy) })
 
 /** The change to the registry that commits the copy. */
 export const committing =
@@ -67,7 +73,10 @@ export const committing =
     entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
       ? Effect.succeed({
           ...entry,
-          group: { ...withId(entry.group ?? spec, command.spec.id, holdersOf(status, cluster)), source }
+          group: {
+            ...withId(running(entry.group ?? spec), command.spec.id, holdersOf(status, cluster)),
+            source
+          }
         })
       : Effect.fail(changedMeanwhile(status.group))
 

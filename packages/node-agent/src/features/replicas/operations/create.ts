@@ -6,6 +6,7 @@ import { Effect, Random } from "effect"
 import { messageOf } from "../../../runtime/engines/attempt.ts"
 import type { CreateRequest } from "../model/coordinatorCalls.ts"
 import { isGroupName, union, withTombstone } from "../model/core/groupIds.ts"
+import { resumed, tenancyKey } from "../model/core/groupSettings.ts"
 import { newIdentity } from "../model/core/identity.ts"
 import { refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
@@ -42,7 +43,7 @@ export const createGroup = Effect.fnUntraced(function* (
   round: ActiveRound,
   stalled?: string
 ) {
-  const { backupAt, by, dryRun, group, profile, replicas } = request
+  const { backupAt, by, dryRun, group, profile, replicas, tenancy } = request
   const { tools } = round
   const registry = yield* registryFor(group, round)
   if (!isGroupName(group))
@@ -65,11 +66,11 @@ export const createGroup = Effect.fnUntraced(function* (
       snapshot.cluster
     )
     if (dryRun === true) return entry
-    const order = yield* bootstrapCommand({ node, profile, token }, snapshot, tools)
+    const order = { ...(yield* bootstrapCommand({ node, profile, token }, snapshot, tools)), tenancy }
     founded = { node, order }
     const founding = { source: backupAt === undefined ? "empty" : "backup", node } as const
     const rest = entry.group === undefined ? entry : abandoning(entry, entry.group, snapshot)
-    return { ...rest, group: { id: order.spec.id, replicas, profile, port, founding } }
+    return { ...rest, group: { id: order.spec.id, replicas, profile, port, tenancy, founding } }
   })
   yield* registry.change(group, begin)
   const id = registry.entries.get(group)?.group?.id
@@ -137,6 +138,8 @@ const isRepeated = Effect.fnUntraced(function* (
     return yield* refuse(
       `group ${name} exists, but not at port ${request.port}; coterie group set changes the port`
     )
+  if (request.tenancy !== undefined && tenancyKey(request.tenancy) !== tenancyKey(resumed(group.tenancy)))
+    return yield* refuse(`group ${name} exists, with another CA or limit; coterie group set changes those`)
   if (group.replicas === replicas && group.profile === profile) return true
   return yield* refuse(
     `group ${name} exists, with ${group.replicas} replicas and the profile ${group.profile}; coterie group set changes the number`

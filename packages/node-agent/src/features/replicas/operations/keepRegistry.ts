@@ -72,10 +72,10 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
       if (next !== entry)
         yield* inBackground(name, follow(name, keeper, tools, next.group?.id !== entry.group?.id))
       else
-        yield* Effect.forEach(dueCreation(status, round, bootstraps), ({ id, profile, replicas }) =>
+        yield* Effect.forEach(dueCreation(status, round, bootstraps), ({ id, profile, replicas, tenancy }) =>
           inBackground(
             name,
-            createGroup({ group: name, profile, replicas, by: "the coordinator" }, round, id)
+            createGroup({ group: name, profile, replicas, tenancy, by: "the coordinator" }, round, id)
           )
         )
     }

@@ -6,6 +6,7 @@ import type { LeaderUnavailable, NotThere } from "../../../api/problems.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { isOutsider } from "../model/core/groupIds.ts"
+import { settingsIn } from "../model/core/groupSettings.ts"
 import { type GroupChangeRefused, refuse } from "../model/errors.ts"
 import type { GroupSpec } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
@@ -95,7 +96,12 @@ const hasLedTo = ({ id, replica }: ReplicaRequest, { earlier, source }: GroupSpe
 
 /** A replica that the registry omits brings its own spec. */
 const specOf = ({ record, spec }: ReportedReplica, { registered }: GroupStatus): GroupSpec =>
-  registered ?? { id: spec?.id ?? "", profile: spec?.profile ?? "default", replicas: record?.wanted ?? 3 }
+  registered ?? {
+    id: spec?.id ?? "",
+    profile: spec?.profile ?? "default",
+    replicas: 3,
+    ...settingsIn(record)
+  }
 
 /** A repeated command must not go back to the data from before its first run. */
 const checkSource = (

@@ -10,6 +10,7 @@ import { type Round, runningMoves } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
 import { groupState, type GroupStatus, healthOfVoters, sourceOf } from "../state/core/groupStatus.ts"
+import { usageOf } from "../tenants/core/limits.ts"
 
 export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")
 
@@ -43,6 +44,27 @@ const healthGauges = ({ cluster }: Round) =>
           ] as const
       )
   )
+
+const usage = {
+  sizeBytes: Metric.gauge("replicas_group_size_bytes", {
+    description: "The database of each group's largest replica; reported by the agents' leader"
+  }),
+  maxBytes: Metric.gauge("replicas_group_max_size_bytes", {
+    description: "The limit of each group that has one; reported by the agents' leader"
+  }),
+  memoryBytes: Metric.gauge("replicas_group_memory_bytes", {
+    description: "The resident memory of each group's largest replica; reported by the agents' leader"
+  })
+}
+
+const usageGauges = (status: GroupStatus) => {
+  const used = usageOf(status)
+  return (["sizeBytes", "maxBytes", "memoryBytes"] as const).flatMap((key) =>
+    used[key] === undefined
+      ? []
+      : [[Metric.withAttributes(usage[key], { group: status.group }), used[key]] as const]
+  )
+}
 
 const moveAge = Metric.gauge("replicas_move_age_seconds", {
   description: "Age of each running move, by group and stage; reported by the agents' leader"
@@ -94,6 +116,7 @@ export const makeGauges = Effect.gen(function* () {
         )
       ),
       ...healthGauges(round),
+      ...[...all.values()].flatMap(usageGauges),
       ...backupGauges(all.values(), round.cluster),
       ...runningMoves(round).map(({ ageMs, group }) => {
         const stage = all.get(group)?.moves[0]?.stage ?? "prepared"

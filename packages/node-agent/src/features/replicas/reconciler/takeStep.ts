@@ -138,6 +138,7 @@ const carryOut = Effect.fnUntraced(function* (
     order,
     command,
     launch,
+    tenancy: status.registered?.tenancy,
     spec: specFor(order, { status, cluster })
   })
   const concerned = [node, ...status.members.flatMap((member) => member.node ?? [])]

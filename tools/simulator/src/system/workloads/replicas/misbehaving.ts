@@ -16,6 +16,7 @@ export type SoundHost = Required<
     | "restart"
     | "purge"
     | "restartProblem"
+    | "tenants"
     | "suppliesSettings"
   >
 >

@@ -1,4 +1,5 @@
 /** Combines the nodes' reports about their backups. A dead node's files don't count, because nobody can restore them. */
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 
@@ -27,7 +28,7 @@ export const backupStateOf = (
   }
   if (age === Infinity && every === Infinity) return undefined
   const ageMs = age === Infinity ? undefined : Math.max(0, age)
-  return { ageMs, isOverdue: (ageMs ?? waited) > 1.5 * every + graceMillis }
+  return { ageMs, isOverdue: !isSuspended(registered) && (ageMs ?? waited) > 1.5 * every + graceMillis }
 }
 
 /** The groups that the node keeps failing to back up, by name. */

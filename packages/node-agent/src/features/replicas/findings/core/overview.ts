@@ -1,14 +1,17 @@
 /** Turns the coordinator's last round into the overview that `coterie replicas` shows. */
 import { backupStateOf } from "../../backups/core/backupState.ts"
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { usageOf } from "../../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
 import { portProblem } from "./portRules.ts"
 import { keptReplicas } from "./remedies.ts"
+import { whySuspended } from "./tenantRules.ts"
 
 type GroupRow = Overview["groups"][number]
 
@@ -53,7 +56,9 @@ const stateOf = ({ hasTurn, isDrained, state }: NodeStatus): Overview["nodes"][n
 }
 
 /** What keeps the group from its next step. */
-export const obstacleOf = ({ replicas, progress }: GroupStatus): string | undefined => {
+export const obstacleOf = (group: GroupStatus): string | undefined => {
+  const { progress, registered, replicas } = group
+  if (isSuspended(registered)) return whySuspended(group)
   if (replicas.length === 0) return "no live node has a replica"
   if (progress?.failure !== undefined) return `cannot ${progress.summary}: ${progress.failure}`
   return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
@@ -72,6 +77,7 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
     leader,
     profile: group.registered?.profile,
     port: group.registered?.port,
+    ...usageOf(group),
     state: groupState(group),
     backup: backupStateOf(group, cluster),
     problem:

@@ -2,6 +2,7 @@
 import { plural } from "@coterie/election/rules"
 
 import type { Workload } from "../../../drain/responses.ts"
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isKept } from "../../state/core/classifyReplica.ts"
 import { nodeOfMember } from "../../state/core/ClusterState.ts"
@@ -42,6 +43,8 @@ export const replicasOn = (
     const { voters, wanted } = group
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
+    if (isSuspended(group.registered))
+      return `group ${group.group} is suspended: raise its --max-size, or delete it`
     if (keptOn(group) !== undefined)
       return `Coterie keeps a replica that may hold the only copy of some writes: if you don't need them, run ${discard}`
     const seats = takers.length + voters.filter((voter) => voter.node === undefined).length

@@ -17,6 +17,7 @@ import { rebuildAdvice } from "./remedies.ts"
 import { cannotRun, identityRules, outdated } from "./replicaRules.ts"
 import { settingsRules } from "./settingsRules.ts"
 import { cannotDefragment } from "./storageRule.ts"
+import { tenantRules } from "./tenantRules.ts"
 import { wrongVersion } from "./versionRule.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
@@ -263,6 +264,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   ...settingsRules,
   ...registryRules,
   ...portRules,
+  ...tenantRules,
   ...backupRules,
   cannotDefragment,
   outdated,

@@ -1,6 +1,7 @@
 /** A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the coordinator assigns. */
 import type { LocalView } from "../nodeCalls.ts"
 import type { Assignment, MembershipRecord } from "../records.ts"
+import { keepingPort, recordedIn } from "./groupSettings.ts"
 import { agree, hasOutgrown, isLater, keepsMajority, mayHaveHad } from "./identity.ts"
 
 /** A replica that has not joined yet lists no voters, which says nothing. */
@@ -31,7 +32,7 @@ const expectedAtFirst = ({ identity, joined, name }: MembershipRecord, { leader,
 /** An assignment that arrives late changes nothing. */
 export const afterAssignment = (
   before: MembershipRecord,
-  { identity, isDoubtful, joined, port, revision, wanted }: Assignment
+  { identity, isDoubtful, joined, ...settings }: Assignment
 ) =>
   before.identity !== undefined && identity !== undefined && isLater(before.identity, identity)
     ? before
@@ -42,8 +43,7 @@ export const afterAssignment = (
           identity && identity.id === before.identity?.id ? { ...before.identity, ...identity } : identity,
         isDoubtful,
         joined,
-        ...(wanted !== undefined && { wanted, revision }),
-        ...(port !== undefined && { port })
+        ...(settings.wanted !== undefined && keepingPort(before, recordedIn(settings)))
       })
 
 /** The agent may only have missed some changes of its group. */

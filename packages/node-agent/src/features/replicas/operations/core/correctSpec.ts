@@ -3,6 +3,7 @@
  * committed change that the registry has lost. Neither revives an id that is known as deleted or voided.
  */
 import { endOf, type Ends, isOutsider, withId } from "../../model/core/groupIds.ts"
+import { isLaterThan, keepingPort, settingsIn } from "../../model/core/groupSettings.ts"
 import { isLater, keepsMajority, latestOf } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
@@ -45,11 +46,12 @@ const latestCommitted = (registered: GroupSpec | undefined, { cluster, status }:
     identity?.voters ?? votersKnownTo(first) ?? [],
     same.map(({ name }) => name)
   )
+  const [latest] = same.toSorted((one, other) => (other.record?.revision ?? 0) - (one.record?.revision ?? 0))
   const spec = {
     id,
     profile,
-    replicas: committedSize(first) ?? 0,
-    revision: first.record?.revision,
+    ...settingsIn(latest?.record),
+    replicas: committedSize(latest ?? first) ?? 0,
     port: recordedPort(same, cluster.ends)
   }
   return { spec, identity, hasMajority }
@@ -73,11 +75,10 @@ const supersedes = ({ hasMajority, identity }: Shown, spec: GroupSpec, status: G
 }
 
 const withLostChange = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
-  const { record } =
-    replicas.find((one) => !isOutsider(one, spec) && (one.record?.revision ?? 0) > (spec.revision ?? 0)) ?? {}
-  return record?.wanted === undefined
-    ? spec
-    : { ...spec, replicas: record.wanted, port: record.port ?? spec.port, revision: record.revision }
+  const later = settingsIn(
+    replicas.find((one) => !isOutsider(one, spec) && isLaterThan(one.record, spec))?.record
+  )
+  return later === undefined ? spec : { ...spec, ...keepingPort(spec, later) }
 }
 
 /** A coordinator of an earlier release drops the port whenever it writes the registry. */

@@ -5,6 +5,7 @@ import { settleEarlierRecovery } from "../../state/core/earlierReleases.ts"
 import { groupPhase } from "../../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { awaitedBy } from "../../state/core/tombstones.ts"
+import { withSuspension } from "../../tenants/core/limits.ts"
 import { correctSpec } from "./correctSpec.ts"
 
 /** Returns the same entry if nothing has changed. */
@@ -25,7 +26,11 @@ export const followEntry = (entry: RegistryEntry, { cluster, status }: GroupSnap
 const followSpec = (spec: GroupSpec | undefined, { cluster, status }: GroupSnapshot) => {
   if (spec?.isRecovering === true) return settleEarlierRecovery(spec, status)
   const hasBecomeReady = spec?.founding !== undefined && groupPhase(status, cluster) === "Ready"
-  return hasBecomeReady ? { ...spec, founding: undefined } : correctSpec(spec, { cluster, status })
+  if (hasBecomeReady) return { ...spec, founding: undefined }
+  const corrected = correctSpec(spec, { cluster, status })
+  return corrected !== undefined && corrected === spec && spec.founding === undefined
+    ? withSuspension(spec, status)
+    : corrected
 }
 
 /** A first replica that has just started needs this long to be seen with a leader. */

@@ -2,6 +2,14 @@
 import { nodeOfReplica } from "@coterie/election/rules"
 
 import { isOutsider } from "../../model/core/groupIds.ts"
+import {
+  areSame,
+  asRecorded,
+  isLaterThan,
+  keepingPort,
+  recordedIn,
+  type RecordedSettings
+} from "../../model/core/groupSettings.ts"
 import { agree, keepsMajority, latestOf } from "../../model/core/identity.ts"
 import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
@@ -71,26 +79,23 @@ const assignmentOf = (
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
       ? { id: identity.id, epoch: identity.epoch }
       : record.joined
-  const { port = record.port, revision, wanted } = sizeFor(replica, registered)
+  const settings = keepingPort(record, settingsFor(replica, registered))
   const isCurrent =
-    (record.revision ?? revision) === revision &&
+    areSame(record, settings) &&
     isDoubtful === record.isDoubtful &&
-    [wanted, port].join() === [record.wanted, record.port].join() &&
     isSameJoin(identity, record.identity) &&
     isSameJoin(joined, record.joined)
-  return isCurrent
-    ? undefined
-    : { group: group.group, name, identity, joined, isDoubtful, wanted, port, revision }
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, ...settings }
 }
 
 /** A record with a later revision stays, because it corrects the registry. */
-const sizeFor = (replica: ReportedReplica, spec: GroupSpec | undefined): Partial<MembershipRecord> => {
-  const { record = {} }: { readonly record?: Partial<MembershipRecord> | undefined } = replica
-  if (spec === undefined || spec.founding !== undefined || isOutsider(replica, spec)) return record
-  return (record.revision ?? 0) > (spec.revision ?? 0)
-    ? record
-    : { wanted: spec.replicas, port: spec.port, revision: spec.revision }
-}
+const settingsFor = (replica: ReportedReplica, spec: GroupSpec | undefined): RecordedSettings =>
+  spec === undefined ||
+  spec.founding !== undefined ||
+  isOutsider(replica, spec) ||
+  isLaterThan(replica.record, spec)
+    ? recordedIn(replica.record ?? {})
+    : asRecorded(spec)
 
 const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["joined"]): boolean =>
   one?.id === other?.id && one?.epoch === other?.epoch

@@ -1,6 +1,7 @@
 /** Decides which groups take a step now, and which planned moves may begin. */
 import { fewOf } from "@coterie/election/rules"
 
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import { type GroupStatus, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
 import { isStalled } from "./filters.ts"
 import type { ClusterStatus, PlannedMove, Policy, ReplicaPlan } from "./Round.ts"
@@ -29,7 +30,7 @@ export const selectTasks = (
   const urgency = (group: GroupStatus) =>
     workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group), plan) ? 0.5 : 0)
   const candidates = [...cluster.groups.values()]
-    .filter(({ group }) => !busy.has(group))
+    .filter(({ group, registered }) => !busy.has(group) && !isSuspended(registered))
     .filter(({ replicas, progress }) => replicas.length > 0 || progress !== undefined)
     .filter(({ group, isSettled, progress }) => !isSettled || progress !== undefined || plan.moves.has(group))
     .toSorted((one, other) => urgency(one) - urgency(other))

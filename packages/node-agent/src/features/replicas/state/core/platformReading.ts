@@ -4,6 +4,7 @@ import { driverIdOf, fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
 import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import { type GroupReport, votersKnownTo } from "./ClusterState.ts"
 
@@ -39,6 +40,12 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
   const all = [...reports.values()].flatMap(({ groupReports }) =>
     [...groupReports.values()].flatMap(({ replicas }) => replicas)
   )
+  // Nothing can read a group that is stopped on purpose, and no stop can harm it.
+  const suspended = new Set(
+    all.flatMap((one) =>
+      isSuspended(one.record) && !isQuarantined(one.record) && !one.isRunning ? one.group : []
+    )
+  )
   const groups = [...Map.groupBy(all, ({ group }) => group)].map(([group, listed]): ReportedGroup => {
     const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isQuarantined(record))
     const named = replicas.flatMap(
@@ -55,7 +62,7 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
     }
   })
   return groups
-    .filter(({ holders }) => holders.length > 0)
+    .filter(({ group, holders }) => holders.length > 0 && !suspended.has(group))
     .toSorted((one, other) => (one.group < other.group ? -1 : 1))
 }
 

@@ -1,0 +1,89 @@
+/** The part of the host that `--client-ca`, `--max-size` and `coterie group show` need. */
+import { readFile, stat } from "node:fs/promises"
+
+import type { ReplicaHost } from "@coterie/rebalancer"
+import { Effect } from "effect"
+
+import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { flagsFor } from "./core/flags.ts"
+import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
+import { isAlive, memoryOf } from "./processes.ts"
+import type { HostParts } from "./replicaHome.ts"
+import { clientCaPathIn, databaseBytesIn } from "./tenancy.ts"
+
+export const tenantHost = (
+  parts: HostParts,
+  replicas: HostedReplicas,
+  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
+): ReplicaHost["Service"]["tenants"] => ({
+  configure: (replica, tenancy) =>
+    run(
+      replicas.find(replica)?.configure(tenancy) ??
+        Effect.fail(new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
+    ),
+  describe: async (group, profile) => ({
+    profile: await describeProfile(parts, group, profile),
+    replicas: await run(
+      Effect.forEach(
+        replicas.all().filter(({ home }) => home.record().group === group),
+        (one) => usageOf(parts, one)
+      )
+    )
+  })
+})
+
+const describeProfile = async ({ engine, profiles }: HostParts, group: string, name: string) => {
+  const profile = profiles.current().get(name)
+  if (profile === undefined) return undefined
+  const named = flagsFor(
+    profile.flags.filter((flag) => flag.includes("{group}")),
+    { group, id: "{id}" }
+  )
+  const paths = [...new Set(named.map((flag) => flag.slice(flag.indexOf("=") + 1)))].filter((path) =>
+    path.startsWith("/")
+  )
+  const found = await Promise.all(
+    paths.map((path) =>
+      stat(path).then(
+        () => [path],
+        () => []
+      )
+    )
+  )
+  return {
+    verifiesClients: clientCaPathIn(engine, profile.flags) !== undefined,
+    seesOtherGroups: engine.clientsNameFiles === true && profile.confine !== true,
+    namedFiles: found.flat()
+  }
+}
+
+const usageOf = Effect.fnUntraced(function* ({ engine }: HostParts, { home }: Hosted) {
+  const { name, process, url } = home.record()
+  const isRunning = yield* isAlive(process)
+  return {
+    name,
+    databaseBytes: yield* databaseBytesIn(engine, home.pathOf("data")),
+    memoryBytes: isRunning ? memoryOf(process) : undefined,
+    connections: isRunning ? yield* Effect.promise(() => connectionsAt(new URL(url))) : undefined,
+    logFile: home.pathOf("log")
+  }
+})
+
+/** The established connections to this port, those of the agents among them. Linux lists each with its local address and its state, in hex. */
+const connectionsAt = async ({ hostname, port }: URL): Promise<number | undefined> => {
+  const tables = await Promise.all(
+    ["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "utf8").catch(() => ""))
+  )
+  const hex = (number: string, digits: number) =>
+    Number(number).toString(16).toUpperCase().padStart(digits, "0")
+  // Machines on loopback addresses share the table, and may use the same port.
+  const address = hostname.startsWith("127.")
+    ? hostname
+        .split(".")
+        .toReversed()
+        .map((part) => hex(part, 2))
+        .join("")
+    : ""
+  const established = new RegExp(`^ *\\d+: \\w*${address}:${hex(port, 4)} \\S+ 01 `, "gm")
+  return tables.join("") === "" ? undefined : (tables.join("").match(established)?.length ?? 0)
+}

@@ -1,0 +1,79 @@
+/** These rules report a tenant's limit and CA. None of them holds a restart back, because one tenant must not stop the work on all. */
+import { formatBytes, type Rule, rule, shellLine } from "@coterie/election/rules"
+
+import { isSuspended } from "../../model/core/groupSettings.ts"
+import type { Round } from "../../scheduler/core/Round.ts"
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { usageOf } from "../../tenants/core/limits.ts"
+
+const eachThat = (fits: (group: GroupStatus) => boolean) => (round: Round) =>
+  [...round.cluster.groups.values()]
+    .filter(fits)
+    .map((status) => ({ members: [], subject: `group ${status.group}`, status }))
+
+const limitOf = ({ registered }: GroupStatus) => formatBytes(registered?.tenancy?.maxBytes ?? 0)
+
+const raise = ({ group }: GroupStatus) => `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
+
+/** Undefined unless the group is suspended. */
+export const whySuspended = (group: GroupStatus): string | undefined =>
+  isSuspended(group.registered)
+    ? `it is suspended, because it has exceeded its limit of ${limitOf(group)}`
+    : undefined
+
+const suspended = rule({
+  code: "replicas.suspended",
+  level: "problem",
+  atStop: "tolerated",
+  detect: eachThat(({ registered }) => isSuspended(registered)),
+  summary: ({ status, subject }) =>
+    `${subject} is suspended, because it has exceeded its limit of ${limitOf(status)}`,
+  remedy: ({ status }) => `raise the limit with ${raise(status)}, or restore or delete the group`,
+  page: {
+    meaning:
+      "The group's replicas are stopped, so that it cannot fill the disks of the other groups. They keep their data and their seats, and its backups do not expire. It is neither repaired nor moved.",
+    seen: "The database of one of its replicas has exceeded `--max-size`, on an engine that has no quota.",
+    remedy:
+      "Raise the limit with `coterie group set`, which resumes the group. Or restore a smaller backup, or delete the group."
+  }
+})
+
+const nearLimit = rule({
+  code: "replicas.nearLimit",
+  level: "note",
+  atStop: "tolerated",
+  detect: eachThat((group) => {
+    const { maxBytes = Infinity, sizeBytes = 0 } = usageOf(group)
+    return sizeBytes >= 0.8 * maxBytes && !isSuspended(group.registered)
+  }),
+  summary: ({ status, subject }) => `${subject} has used more than 80 % of its limit of ${limitOf(status)}`,
+  remedy: ({ status }) => `have its tenant delete data, or raise the limit with ${raise(status)}`,
+  page: {
+    meaning: "At its limit, a group of etcd refuses writes, and one of rqlite is suspended.",
+    seen: "The host measures each replica's database file, and for rqlite also its WAL.",
+    remedy:
+      "Raise the limit with `coterie group set`. Deleted rows free no space before a `VACUUM`, and deleted keys none before a defragmentation."
+  }
+})
+
+const expiryOf = ({ registered, replicas }: GroupStatus) =>
+  replicas.find(
+    ({ caExpiry, tenancy }) => caExpiry !== undefined && tenancy?.clientCa === registered?.tenancy?.clientCa
+  )?.caExpiry
+
+const caExpires = rule({
+  code: "replicas.clientCaExpires",
+  level: "note",
+  atStop: "tolerated",
+  detect: eachThat((group) => expiryOf(group) !== undefined),
+  summary: ({ status, subject }) => `a CA of ${subject} is valid only until ${expiryOf(status)}`,
+  remedy: ({ status }) =>
+    `replace it with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
+  page: {
+    meaning: "Once the CA has expired, the group refuses its tenant's clients.",
+    seen: "A certificate in the group's `--client-ca` expires within 30 days.",
+    remedy: "Give the group a new CA with `coterie group set`, and run `coterie restart`."
+  }
+})
+
+export const tenantRules: ReadonlyArray<Rule<Round>> = [suspended, nearLimit, caExpires]

@@ -1,0 +1,32 @@
+/** Any agent asks any node what its host can say about a tenant. An earlier release lacks the call, and so shows that it lacks the settings too. */
+import { PeerCall } from "@coterie/membership"
+import { Schema } from "effect"
+
+import { Names, Text } from "./records.ts"
+
+export const TenantFacts = Schema.Struct({
+  /** Undefined if the node lacks the profile. */
+  profile: Schema.optional(
+    Schema.Struct({ verifiesClients: Schema.Boolean, seesOtherGroups: Schema.Boolean, namedFiles: Names })
+  ),
+  replicas: Schema.Array(
+    Schema.Struct({
+      name: Schema.String,
+      databaseBytes: Schema.optional(Schema.Finite),
+      memoryBytes: Schema.optional(Schema.Finite),
+      connections: Schema.optional(Schema.Natural),
+      logFile: Text
+    })
+  )
+})
+export type TenantFacts = typeof TenantFacts.Type
+
+/** Replies with null if the host does not keep tenants apart. */
+export const tenantCall = PeerCall.make({
+  name: "replicas.tenant",
+  request: Schema.Struct({ group: Schema.String, profile: Schema.String }),
+  reply: Schema.NullOr(TenantFacts),
+  error: Schema.String,
+  timeout: "3 seconds",
+  isSlow: true
+})

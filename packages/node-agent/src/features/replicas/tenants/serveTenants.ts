@@ -1,0 +1,124 @@
+/**
+ * Checks a request's CA and limit, and describes a tenant. The agent that gets the request does both, because a coordinator of an earlier release
+ * would ignore the new fields, and create the group without them.
+ */
+import { X509Certificate } from "node:crypto"
+
+import { fewOf, formatBytes, listed } from "@coterie/election/rules"
+import { Membership, PeerCalls } from "@coterie/membership"
+import { Effect } from "effect"
+
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { toSentence } from "../../../runtime/replicaFailure.ts"
+import type { SetRequest } from "../model/coordinatorCalls.ts"
+import { isGroupName } from "../model/core/groupIds.ts"
+import { refuse } from "../model/errors.ts"
+import type { GroupRecord } from "../model/responses.ts"
+import { tenantCall, type TenantFacts } from "../model/tenantCalls.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import { checkClientCa, hashOfCa } from "./clientCaFile.ts"
+
+/** `clientCa` is the file's text here, and its hash from here on. */
+type Wanted = Pick<SetRequest, "clientCa" | "maxBytes"> & { readonly dryRun?: boolean | undefined }
+
+/** An empty group of either engine fits. */
+const limitMin = 2 ** 20
+
+export type Tenants = Effect.Success<ReturnType<typeof serveTenants>>
+
+/** Serves the other agents until the scope closes. */
+export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNode) {
+  const [{ members, self }, calls, health] = [yield* Membership, yield* PeerCalls, yield* EngineHealth]
+  const here = ({ group, profile }: Record<"group" | "profile", string>) =>
+    isGroupName(group)
+      ? Effect.map(toSentence(host.describeTenant(group, profile)), (facts) => facts ?? null)
+      : Effect.succeed({ replicas: [] })
+  yield* tenantCall.serve(calls, here)
+  const askAll = Effect.fnUntraced(function* (group: string, profile: string) {
+    const agents = livingAgents(yield* members).toSorted()
+    const { answers } = yield* gather(agents, (id): Effect.Effect<TenantFacts | null, unknown> =>
+      id === self ? here({ group, profile }) : tenantCall.call(calls, id, { group, profile })
+    )
+    const facts = answers.flatMap(({ agent, value }) => (value === null ? [] : { agent, ...value }))
+    return { facts, unable: agents.filter((id) => !facts.some(({ agent }) => agent === id)) }
+  })
+  const accessTo = Effect.fnUntraced(function* (
+    group: string,
+    all: ReadonlyArray<TenantFacts>,
+    clientCa: string | null | undefined
+  ) {
+    const text =
+      typeof clientCa === "string" ? yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "") : undefined
+    return describeAccess(group, all, text)
+  })
+  return {
+    /** Returns the settings for the coordinator, and what to tell the operator about a new group. */
+    admit: Effect.fnUntraced(function* (
+      group: string,
+      profile: string,
+      { clientCa, dryRun, maxBytes }: Wanted
+    ) {
+      if (typeof maxBytes === "number" && !(Number.isSafeInteger(maxBytes) && maxBytes >= limitMin))
+        return yield* refuse(
+          `a group's limit is a whole number of bytes, and at least ${formatBytes(limitMin)}`
+        )
+      const pem =
+        typeof clientCa === "string"
+          ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse)
+          : clientCa
+      const { facts, unable } = yield* askAll(group, profile)
+      if ((pem ?? maxBytes ?? undefined) !== undefined && unable.length > 0)
+        return yield* refuse(
+          `${fewOf(unable)} did not confirm support for a CA or a limit; upgrade or start those agents first, or give a custom host the member tenants`
+        )
+      const open = facts.filter((one) => one.profile?.verifiesClients === false).map(({ agent }) => agent)
+      if (typeof pem === "string" && open.length > 0)
+        return yield* refuse(
+          `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --tls writes the flags`
+        )
+      if (typeof pem === "string" && dryRun !== true && !(yield* cas.share(pem)))
+        return yield* refuse("too few agents could store the CA; check their disks")
+      const files = [...new Set(facts.flatMap((one) => one.profile?.namedFiles ?? []))]
+      const named = `the profile gives it ${listed(files)}; if an earlier group had this name, check that nothing there lets its tenant in`
+      return {
+        settings: { clientCa: typeof pem === "string" ? hashOfCa(pem) : pem, maxBytes },
+        sentences: [...describeAccess(group, facts, pem ?? undefined), ...(files.length === 0 ? [] : [named])]
+      }
+    }),
+    detailsOf: Effect.fnUntraced(function* ({ clientCa, group, profile = "default" }: GroupRecord) {
+      const [{ facts }, readings] = yield* Effect.all(
+        [askAll(group, profile), health.about({ groups: [group] })],
+        { concurrency: 2 }
+      )
+      return {
+        access: yield* accessTo(group, facts, clientCa),
+        findings: readings.flatMap(({ reading }) => reading.findings),
+        replicas: facts.flatMap(({ replicas }) => replicas)
+      } satisfies GroupRecord["details"]
+    })
+  }
+})
+
+const describeAccess = (
+  group: string,
+  all: ReadonlyArray<TenantFacts>,
+  pem: string | undefined
+): ReadonlyArray<string> => {
+  const profiles = all.flatMap(({ profile }) => profile ?? [])
+  if (profiles.length === 0) return []
+  const own = pem === undefined ? "" : `its own CA${fingerprintsOf(pem)}, or of `
+  const who = profiles.every(({ verifiesClients }) => verifiesClients)
+    ? `group ${group} accepts certificates of ${own}the platform's CA, which opens every group`
+    : `group ${group} asks for no certificate, so only its engine's own users can keep a client out`
+  return profiles.some(({ seesOtherGroups }) => seesOtherGroups)
+    ? [who, "its clients can read other groups' files, unless the profile has confine: true"]
+    : [who]
+}
+
+const fingerprintsOf = (pem: string): string => {
+  const blocks = pem.split(/^(?=-----BEGIN )/m).filter((block) => block !== "")
+  return blocks.length === 0
+    ? ""
+    : ` (SHA-256 ${listed(blocks.map((block) => new X509Certificate(block).fingerprint256.slice(0, 11)))})`
+}
