@@ -225,6 +225,31 @@ export const agentCases = [
   ["replicas.differs", () => [{ group: "g", name: "a-1", reason: "its rows differ" }], "g: its rows differ"],
   ["replicas.drifts", () => [{ group: "g", name: "a-1", reason: "users.id differs" }], "g: users.id differs"],
   ["replicas.uncompared", () => [{ group: "g", name: "a-1" }], "a-1 may have skipped writes"],
+  [
+    "replicas.suspended",
+    round({ registered: { tenancy: { maxBytes: 2 ** 20, isSuspended: true } } }),
+    "group g is suspended"
+  ],
+  [
+    "replicas.nearLimit",
+    round({
+      registered: { tenancy: { maxBytes: 100 } },
+      members: [],
+      strays: [],
+      replicas: [{ databaseBytes: 80 }]
+    }),
+    "more than 80 % of its limit"
+  ],
+  [
+    "replicas.clientCaExpires",
+    round({ replicas: [{ caExpiry: "2030-01-01" }] }),
+    "valid only until 2030-01-01"
+  ],
+  [
+    "replicas.cannotConfine",
+    { node: "a", cannotConfine: "install it" },
+    "a starts no confined replica: install it"
+  ],
   ["replicas.notRebuilt", round({ voters: [{ ...voter, health: { state: "damaged" } }] }), "too few voters"],
   [
     "replicas.unstable",

@@ -59,6 +59,8 @@ export const isAlive = (pid) => {
   }
 }
 
+const groupOf = (pid) => Number(readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1].split(" ")[2])
+
 const pidIn = (file) => JSON.parse(readFileSync(file, "utf8")).process?.pid
 
 /** `boot` ends the agent and starts the next one, with other keys if it gets any. The replicas end with the test. */
@@ -75,13 +77,13 @@ export const machine = async ({ kind, program }, given = {}) => {
     const pids = globSync(`${folder}/*/*/replica.json`)
       .filter((file) => readFileSync(file)[0] === 123)
       .map(pidIn)
-    for (const pid of new Set(pids.filter(isOurs))) process.kill(-pid, "SIGKILL")
+    for (const pid of new Set(pids.filter(isOurs))) process.kill(-groupOf(pid), "SIGKILL")
     await until("the replicas' end", () => !pids.some(isOurs))
   })
   const boot = async (changes = {}) => {
     await halt()
     scope = Scope.makeUnsafe()
-    const { backend, flags = [], host, id = "n1", profiles } = { ...given, ...changes }
+    const { backend, confine, flags = [], host, id = "n1", profiles } = { ...given, ...changes }
     const config = platform.configFrom({
       cluster: "test",
       node: { id, stateFolder: folder },
@@ -91,7 +93,7 @@ export const machine = async ({ kind, program }, given = {}) => {
       backend: { kind, ...backend },
       replicas: {
         host: { directory, ports, address: "127.0.0.1", ...host },
-        profiles: { default: { program, flags }, ...profiles }
+        profiles: { default: { program, flags, ...(confine !== undefined && { confine }) }, ...profiles }
       }
     })
     const built = Effect.flatMap(config, (checked) => Layer.buildWithScope(platform.layer(checked), scope))

@@ -198,6 +198,19 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     if (source._tag !== "survivor") grow.get(find(replica.group, replica.name).spec.id)()
     act(`found with "${data.slice(0, 20)}" of ${data.length} bytes`, replica).isRunning = true
   }
+  const tenants = {
+    configure: async ({ group, name }, { clientCaPem, ...tenancy }) =>
+      void Object.assign(find(group, name), {
+        tenancy,
+        clientCaPem,
+        isOverLimit: false,
+        ...(tenancy.isSuspended !== undefined && { isRunning: false })
+      }),
+    describe: async (_, profile) => ({
+      profile: { verifiesClients: profile === "default", seesOtherGroups: false, namedFiles: [] },
+      replicas: []
+    })
+  }
   const hostOf = (node: string): ReplicaHost["Service"] => {
     const sound = {
       wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
@@ -243,6 +256,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     return {
       ...methods,
       founder,
+      tenants: state.tenantHosts?.includes(node) === true ? tenants : undefined,
       backups: state.backups?.[node],
       forwarder: state.forwarders?.[node],
       suppliesSettings: state.suppliesSettings

@@ -1,0 +1,113 @@
+/** Types the commands of the guide to tenants, under the units that `init` writes. A quiet tenant writes throughout, while the other misbehaves. */
+import { requireCapability, requireEngine } from "@coterie/tools-engines"
+import { assert, it } from "@effect/vitest"
+
+import { eventually } from "../AgentProcess.ts"
+import { openSite, sectionsOf } from "./site.ts"
+
+const suite = "the guide to tenants"
+const gates = [
+  requireCapability("network-namespaces", suite),
+  ...["systemd", "etcd", "etcdctl", "etcdutl", "rqlite", "bubblewrap"].map((engine) =>
+    requireEngine(engine, suite)
+  )
+]
+
+/** The commands of a section, each with the output that the page shows, without those for the other engine. */
+const blocksOf = (page, title, engine) => {
+  const parts = sectionsOf(page)
+    .find((section) => section.title === title)
+    .text.split(/^### /m)
+  const text = parts.filter((part, index) => index === 0 || part.startsWith(`On ${engine}`)).join("")
+  return [...text.matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)]
+}
+
+const curl = (holder) => `curl -sS -m 10 --cacert ca.pem --cert ${holder}.pem --key ${holder}.key`
+const etcdctl = (holder, group) =>
+  `etcdctl --command-timeout 10s --endpoints $${group} --cert ${holder}.pem --key ${holder}.key`
+const execute = (holder, group, sql) => `${curl(holder)} --json '["${sql}"]' \${${group}%%,*}/db/execute`
+
+const engines = {
+  etcd: {
+    write: (holder, group) => `${etcdctl(holder, group)} put key value`,
+    written: /^OK$/,
+    fill: `for i in $(seq 40); do head -c 700000 /dev/urandom | base64 | ${etcdctl("acme/app", "acme")} put big$i || break; done`,
+    isFull: /NOSPACE|etcd\.noSpace/,
+    mischief: [
+      "member add stranger --learner --peer-urls https://10.0.0.4:9",
+      ...[
+        "user add root:secret",
+        "user grant-role root root",
+        "auth enable",
+        "--user root:secret user delete coterie"
+      ]
+    ].map((words) => `${etcdctl("acme-next/app", "acme")} ${words}`)
+  },
+  rqlite: {
+    write: (holder, group) => `${execute(holder, group, "CREATE TABLE IF NOT EXISTS t (k)")}; echo`,
+    written: /^{"results":(?!.*error)/,
+    fill: `for i in $(seq 12); do ${execute("acme/app", "acme", "INSERT INTO notes VALUES (zeroblob(2000000))")} || break; done; echo`,
+    isFull: /it is suspended/,
+    mischief: [
+      `${curl("acme-next/app")} -X DELETE --json "{\\"id\\": \\"$(coterie group show acme | grep -o '^n3\\.\\w*')\\"}" \${acme%%,*}/remove`
+    ]
+  }
+}
+
+it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
+  "the guide to tenants works as typed on %s, and no write of a quiet tenant fails",
+  async (engine) => {
+    const [{ type }, { fill, isFull, mischief, write, written }] = [
+      await openSite(engine, 3),
+      engines[engine]
+    ]
+    const run = async (commands, shown = "") => {
+      const works = (output) => !output.includes("FAILED: ") && output.includes(shown)
+      const output = await eventually(
+        () => type(`${commands}\n`),
+        (one) => works(one) || !commands.startsWith("coterie replicas")
+      )
+      assert.isTrue(works(output), `${commands}\n${output}`)
+      return output
+    }
+    const follow = async (title) => {
+      for (const [, commands, shown] of blocksOf("tenants", title, engine)) await run(commands, shown)
+    }
+    const opens = async (holder, group) => written.test((await type(`${write(holder, group)}\n`)).trim())
+
+    await follow("Write the platform's files")
+    await run(blocksOf("platform", "Start the agents")[1][1])
+    await run("coterie replicas | grep -c ' up '; unset ETCDCTL_CERT ETCDCTL_KEY", "3\n")
+    await run("coterie cert ca --folder quiet; coterie cert client app --folder quiet")
+    await run(
+      "coterie group create quiet --client-ca quiet/ca.pem --max-size 20MiB; quiet=$(coterie group address quiet)"
+    )
+    await run(`while [ ! -e enough ]; do ${write("quiet/app", "quiet")}; sleep 0.5; done >writes.log 2>&1 &`)
+    await follow("Add a tenant")
+    await run("acme=$(coterie group address acme)")
+    assert.deepStrictEqual([await opens("acme/app", "acme"), await opens("acme/app", "quiet")], [true, false])
+    await run("ssh root@10.0.0.1 'ps -eo user=,comm=' | grep -E 'etcd|rqlited' | grep -c coterie", "2\n")
+
+    await type(`${fill}\n`)
+    await eventually(
+      () => type("coterie group show acme\n"),
+      (output) => isFull.test(output)
+    )
+    await follow("Watch a tenant")
+    await eventually(() => opens("acme/app", "acme"), Boolean)
+
+    await follow("Replace a tenant's CA")
+    assert.deepStrictEqual(
+      [await opens("acme-next/app", "acme"), await opens("acme/app", "acme")],
+      [true, false]
+    )
+    for (const command of mischief) await run(command)
+    await run("coterie group backup quiet")
+    await follow("Remove a tenant")
+
+    const writes = (await type("touch enough; wait; cat writes.log\n")).trim().split("\n")
+    assert.isAbove(writes.length, 20)
+    assert.isEmpty(writes.filter((line) => !written.test(line)))
+  },
+  900_000
+)

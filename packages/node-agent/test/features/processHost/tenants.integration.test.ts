@@ -1,0 +1,84 @@
+/** Confinement and a group's limit, on real engines. */
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
+
+import { httpAnswer, requireEngine, selfSigned } from "@coterie/tools-engines"
+import { assert, describe, it } from "@effect/vitest"
+
+import { backupOf, etcd, forTest, holds, isAlive, machine, rqlite, until } from "./machine.ts"
+
+const canConfine = requireEngine("bubblewrap", "confined replicas").available
+
+const sql = async ({ url }, route, ...statements) =>
+  (await httpAnswer(`${url}/db/${route}`, { method: "POST", body: JSON.stringify(statements) })).body
+
+describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
+  it("can name no file outside its directory, and stops gracefully after a restart of its agent", async () => {
+    const node = await machine(rqlite)
+    const [other, own] = [await node.found("other"), await node.found("own")]
+    await rqlite.write(other, "secret")
+    const read = (path) =>
+      sql(own, "query?level=none", `ATTACH '${path}/data/db.sqlite' AS other`, "SELECT k FROM other.t")
+    assert.include(await read(node.pathOf(other)), "secret")
+
+    await node.boot({ confine: true })
+    assert.isTrue((await node.stateOf(own)).isOutdated)
+    await node.host.restart(own)
+    await rqlite.write(own, "mine")
+    for (const path of [node.pathOf(other), `/proc/${node.pidOf(other)}/cwd`])
+      assert.notInclude(await read(path), "secret")
+    for (const directory of [node.folder, "/", "/dev"])
+      assert.include(await sql(own, "execute", `VACUUM INTO '${directory}/copy'`), "error")
+    assert.isFalse(existsSync(`${node.folder}/copy`))
+
+    const [restored, pid] = [
+      await node.found("restored", backupOf(await rqlite.backup(own))),
+      node.pidOf(own)
+    ]
+    await holds(rqlite, restored, ["mine"])
+    await node.boot({ confine: true })
+    await node.host.stop(own)
+    assert.isFalse(isAlive(pid))
+    assert.match(readFileSync(node.pathOf(own, "log"), "utf8").slice(-200), /rqlite server stopped/)
+  })
+
+  it("gets a certificate that is replaced by a rename", async () => {
+    const [first, second] = [(await forTest(selfSigned)).files, (await forTest(selfSigned)).files]
+    const bundle = `${first.certificate}.both`
+    writeFileSync(
+      bundle,
+      [first, second].map(({ certificate }) => readFileSync(certificate, "utf8")).join("")
+    )
+    const flags = [`-http-cert=${first.certificate}`, `-http-key=${first.key}`]
+    const node = await machine(rqlite, { confine: true, flags, backend: { tls: { ca: bundle } } })
+    const replica = await node.found("a")
+    for (const part of ["key", "certificate"]) renameSync(second[part], first[part])
+    await until("the new certificate", async () => (await node.stateOf(replica)).isOutdated === false)
+    await rqlite.write(replica, "a", { tls: first })
+  })
+})
+
+it.skipIf(!etcd.available || !canConfine)("confined etcd is restored and recovered", async () => {
+  const node = await machine(etcd, { confine: true })
+  const first = await node.found("a")
+  await etcd.write(first, "a")
+  const restored = await node.found("b", backupOf(await etcd.backup(first)))
+  await holds(etcd, await node.found("c", { _tag: "survivor", replica: restored }), ["a"])
+})
+
+it.skipIf(!rqlite.available)(
+  "rqlite stops above its limit, also for the next agent, and runs again under a higher one",
+  async () => {
+    const node = await machine(rqlite)
+    const replica = await node.found("a")
+    await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
+    assert.isFalse((await node.stateOf(replica)).isOutdated)
+    await rqlite.write(replica, "a")
+    await sql(replica, "execute", "CREATE TABLE big AS SELECT zeroblob(2000000)")
+    await until("it stops", async () => !(await node.stateOf(replica)).isRunning)
+    await node.boot()
+    await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
+    assert.deepInclude(await node.stateOf(replica), { isRunning: false, isBroken: false })
+    await node.host.tenants.configure(replica, { maxBytes: 2 ** 24 })
+    await holds(rqlite, replica, ["a"])
+  }
+)

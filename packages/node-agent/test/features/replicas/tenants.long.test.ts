@@ -1,0 +1,117 @@
+/** A group's CA and limit, from the command to the hosts. */
+import { rmSync, writeFileSync } from "node:fs"
+
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { commandLine } from "../../../src/cli/commandLine.ts"
+import { init } from "../../../src/features/init/feature.ts"
+import { runCommand } from "../../cli/localityFleet.ts"
+import { makeFleet, quickly, three, until } from "./fleet.ts"
+
+const soon = (holds) => until(Effect.sync(holds), Boolean)
+
+const platform = Effect.fnUntraced(function* (tenantHosts = [...three, "n4"]) {
+  const fleet = yield* makeFleet("learner")
+  const profiles = Object.fromEntries(three.map((node) => [node, ["default", "open"]]))
+  Object.assign(fleet.state, { profiles, tenantHosts })
+  yield* fleet.start(...three)
+  yield* fleet.says("status", /on 3 nodes/)
+  const folder = `${fleet.stateFolder}/acme`
+  for (const line of ["cert ca", "cert client app"])
+    yield* runCommand([...line.split(" "), "--folder", folder], [], commandLine([init]))
+  const running = () => fleet.replicas.filter(({ isRunning }) => isRunning)
+  const allHaveIt = () =>
+    running().length === 3 &&
+    running().every(
+      ({ clientCaPem, tenancy }) =>
+        clientCaPem?.includes("CERTIFICATE") === true && tenancy.maxBytes === 2 ** 24
+    )
+  return { ...fleet, allHaveIt, folder, running }
+})
+
+it.effect(
+  "the CA and the limit follow a group to a new node, and through a lost registry and a recovery",
+  () =>
+    Effect.gen(function* () {
+      const { allHaveIt, folder, loseList, request, run, running, says, start, state, stateFolder, stop } =
+        yield* platform()
+      assert.match(
+        yield* run(`group create acme --client-ca ${folder}/ca.pem --max-size 16MiB`),
+        /^0.*its own CA/s
+      )
+      assert.isTrue(allHaveIt())
+
+      yield* start("n4")
+      state.down.add("n3")
+      yield* stop("n3")
+      running().find(({ node }) => node === "n3").isRunning = false
+      yield* soon(() => allHaveIt() && running().some(({ node }) => node === "n4"))
+      yield* says("status", /nothing is moving/)
+
+      yield* stop("n1")
+      loseList("n1")
+      rmSync(`${stateFolder}/test/n1/client-cas`, { recursive: true })
+      yield* start("n1")
+      yield* until(request("/v1/groups/acme"), ({ maxBytes }) => maxBytes === 2 ** 24)
+
+      for (const replica of running()) replica.isRunning = replica.node === "n1"
+      yield* says("group recover acme --from n1 --yes", /^0/)
+      yield* soon(allHaveIt)
+
+      assert.match(yield* run("group set acme --client-ca none --max-size none"), /^0/)
+      yield* soon(() =>
+        running().every(({ clientCaPem, tenancy }) => (clientCaPem ?? tenancy.maxBytes) === undefined)
+      )
+    }).pipe(quickly)
+)
+
+it.effect("a key, a client's certificate, an open profile and a limit below the data are refused", () =>
+  Effect.gen(function* () {
+    const { folder, replicas, request, run } = yield* platform()
+    const create = (flags) => run(`group create acme ${flags}`)
+    assert.include(yield* create(`--client-ca ${folder}/ca.key`), "holds a key")
+    assert.include(yield* create(`--client-ca ${folder}/app.pem`), "is no CA")
+    assert.include(yield* create(`--client-ca ${folder}/ca.pem --profile open`), "does not verify clients")
+    assert.include(yield* create("--max-size 5"), "a number with a unit")
+    writeFileSync(`${folder}/cut.pem`, "-----BEGIN CERTIFICATE-----\nMIIB\n")
+    assert.include(yield* create(`--client-ca ${folder}/cut.pem`), "damaged or incomplete")
+    const body = { clientCa: "-----BEGIN PRIVATE KEY-----" }
+    assert.include((yield* request("/v1/groups/acme", { method: "PUT", body })).detail, "holds a key")
+    assert.isEmpty(replicas)
+
+    yield* create("--max-size 16MiB")
+    for (const replica of replicas) replica.databaseBytes = 14 * 2 ** 20
+    assert.include(yield* run("group set acme --max-size 8MiB"), "choose a higher limit")
+    assert.match(yield* run("group list"), /14 MiB of 16 MiB/)
+  }).pipe(quickly)
+)
+
+it.effect("the settings are refused while one agent cannot enforce them", () =>
+  Effect.gen(function* () {
+    const { run } = yield* platform(["n1", "n2"])
+    assert.match(yield* run("group create acme --max-size 16MiB"), /n3 did not confirm/)
+    assert.match(yield* run("group create acme"), /^0/)
+  }).pipe(quickly)
+)
+
+it.effect(
+  "one replica above the limit suspends its group, which keeps its seats until the limit is raised",
+  () =>
+    Effect.gen(function* () {
+      const { replicas, run, running, says, start, state, steps } = yield* platform()
+      yield* run("group create acme --max-size 16MiB")
+      state.log.length = 0
+      Object.assign(replicas[0], { isOverLimit: true, isRunning: false })
+      assert.notInclude(yield* says("status", /replicas\.suspended/), "replicas.unavailable")
+      yield* soon(() => running().length === 0)
+      yield* Effect.andThen(start("n4"), Effect.sleep("30 seconds"))
+      assert.match(yield* run("drain n3 --dry-run"), /acme is suspended/)
+      assert.isEmpty(steps())
+
+      yield* run("group set acme --max-size 32MiB --detach")
+      yield* soon(() =>
+        replicas.every(({ tenancy }) => tenancy.maxBytes === 2 ** 25 && tenancy.isSuspended === undefined)
+      )
+    }).pipe(quickly)
+)
