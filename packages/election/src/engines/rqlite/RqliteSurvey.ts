@@ -92,7 +92,9 @@ const DataReading = Schema.Struct({
   /** The columns that the node fills in from its own clock or at random, as `table.column`. */
   computed: optional(Schema.Array(Text)),
   /** The columns and tables that may differ as a result. */
-  derived: optional(Schema.Array(Text))
+  derived: optional(Schema.Array(Text)),
+  /** The computed columns with a random default. */
+  random: optional(Schema.Array(Text))
 })
 /** What the database of a node that is caught up was found to hold. */
 export type DataReading = typeof DataReading.Type

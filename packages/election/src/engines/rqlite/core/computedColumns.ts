@@ -20,7 +20,7 @@ const isWritten = ([table = "", column = "", , triggers = ""]: Column, by: RegEx
 
 /**
  * `computed` are the columns, as `table.column`, that each node fills in by itself. `derived` are the columns and tables that may differ as a
- * result. `holdsTimes` names the columns to which a client sends `CURRENT_TIMESTAMP`.
+ * result, and `random` those with a random default. `holdsTimes` names the columns to which a client sends `CURRENT_TIMESTAMP`.
  */
 export const computedAmong = (
   columns: ReadonlyArray<Column>,
@@ -36,7 +36,11 @@ export const computedAmong = (
     (column) => reordered.has(column[0]) || isWritten(column, /\b(new|select)\b/i)
   )
   const derived = [...[...indexes, ...copies].map(nameOf), ...indexes.map(([table = ""]) => table)]
-  return { computed: computed.map(nameOf), derived: [...new Set(derived)] }
+  return {
+    computed: computed.map(nameOf),
+    derived: [...new Set(derived)],
+    random: computed.filter((column) => /\brandom/i.test(column[2] ?? "")).map(nameOf)
+  }
 }
 
 const wordsIn = (sql: string): ReadonlyArray<string> => sql.toLowerCase().match(/[\p{L}\d_]+/gu) ?? []

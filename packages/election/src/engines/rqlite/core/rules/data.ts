@@ -38,6 +38,10 @@ const corrupt = rule({
 
 const errorsOf = ({ counters }: RqliteState) => counters?.statementErrors
 
+/** A statement that names a row by such a value finds it on only one node, and may break a constraint only there. */
+const randomIn = ({ data = [] }: RqliteFacts): string | undefined =>
+  data.flatMap(({ random = [] }) => random)[0]
+
 /** A bad statement fails on every node. One that fails on a single node shows a fault of that node. */
 const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
   const current = currentOf(facts).filter(
@@ -60,7 +64,13 @@ const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
       const witnesses = namesOf([...new Set([...passingNow, ...havePassed])])
       if (witnesses.length === 0) return []
       const level = passingNow.length > 0 && id === facts.leader?.id ? "outage" : "problem"
-      return { members: [name], level, evidence: { kind: "failedWrites", witnesses } }
+      const tolerated = { level: "note", impairs: undefined, atStop: "tolerated", explains: [] } as const
+      return {
+        members: [name],
+        level,
+        evidence: { kind: "failedWrites", witnesses },
+        ...(randomIn(facts) !== undefined && tolerated)
+      }
     })
 }
 
@@ -70,14 +80,16 @@ const writesFailed = rule({
   impairs: "copy",
   explains: ["rqlite.diverged"],
   detect: failedWrites,
-  summary: ({ members }) =>
-    `${listed(members)} has failed to apply writes that other nodes applied, so its data differs`,
+  summary: ({ members }, facts) =>
+    `${listed(members)} has failed to apply writes that other nodes applied${randomIn(facts) === undefined ? ", so its data differs" : `; a possible cause is the random DEFAULT of ${randomIn(facts)}`}`,
   remedy: ({ members }, facts) =>
-    `check its disk, and that nothing else writes to its SQLite file; ${replacing(facts, members)}`,
+    randomIn(facts) === undefined
+      ? `check its disk, and that nothing else writes to its SQLite file; ${replacing(facts, members)}`
+      : undefined,
   page: {
     meaning:
       "A node has failed to apply a write that the others applied, and has gone on without it. While that happens on the leader, it is an outage.",
-    seen: "Its `/debug/vars` count more failed statements than those of a node that has run the whole log, or its count rises while another's does not.",
+    seen: "Its `/debug/vars` count more failed statements than those of a node that has run the whole log, or its count rises while another's does not. With a random `DEFAULT` in the schema, that proves nothing, so `check` only notes it.",
     remedy: "Check the node's disk, and that nothing else writes to its SQLite file. Then replace the node."
   }
 })

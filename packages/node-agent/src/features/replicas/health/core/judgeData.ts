@@ -36,17 +36,15 @@ export const isDrift = ({ atStop, evidence }: Finding): boolean =>
  * Whether the finding has a known cause that says nothing new. A difference from a damaged replica is one. So are failed writes where values
  * drift: a statement that names a row by its random id can break a constraint only on the replica that has this id. Then only a comparison counts.
  */
-export const isExplained = (
-  { evidence, members }: Finding,
-  has: (kind: MarkKind, name: string) => boolean
-): boolean => {
+export const isExplained = (finding: Finding, has: (kind: MarkKind, name: string) => boolean): boolean => {
+  const { evidence, members } = finding
   if (evidence === undefined) return false
   const areMarked = (names: ReadonlyArray<string>) =>
     names.length > 0 && names.every((name) => has("damaged", name))
   return (
     areMarked(members) ||
     (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)) ||
-    (evidence.kind === "failedWrites" && members.some((name) => has("drifts", name)))
+    (evidence.kind === "failedWrites" && !isDrift(finding) && members.some((name) => has("drifts", name)))
   )
 }
 
