@@ -15,7 +15,12 @@ const exceptions: Readonly<Record<string, { readonly found: string; readonly bec
   transfers: { found: "unsupported", because: "each node elects by itself" },
   "safe-link-cut": { found: "a and b", because: "b gives a up, while c still hears both" },
   "safe-one-way-cut": { found: "a and b", because: "b gives a up, while a still hears b" },
-  "safe-partition": { found: "a and b", because: "b may give a up before a notices" },
+  "safe-partition": { found: "a and b", because: "b may give a up before a notices" }
+}
+
+/** In `strict` mode, a node that returns follows the incumbent. */
+const exactExceptions: typeof exceptions = {
+  ...exceptions,
   "safe-heal": {
     found: "a and b",
     because: "a finds a quorum and no incumbent, b protects itself by the cooldown"
@@ -29,7 +34,7 @@ const exceptions: Readonly<Record<string, { readonly found: string; readonly bec
 it("every exception names a case", () => {
   assert.includeMembers(
     electionContract.map(({ id }) => id),
-    Object.keys(exceptions)
+    Object.keys(exactExceptions)
   )
 })
 
@@ -39,7 +44,7 @@ for (const [where, world] of Object.entries(worlds)) {
   for (const mode of ["strict", "exact"] as const) {
     describe(`QuorumElection in ${mode} mode ${where}`, () => {
       for (const { id, name, run } of electionContract) {
-        const exception = exceptions[id]
+        const exception = (mode === "exact" ? exactExceptions : exceptions)[id]
         const given = run.pipe(Effect.provide(world(() => QuorumElection.layer({ mode }))))
         if (exception === undefined) it.effect(name, ({ skip }) => skippable(given, skip))
         else {
