@@ -248,6 +248,8 @@ export const Unchecked = Schema.Struct({
   needs: Schema.String,
   /** No reading checks it, or the user cannot change that. Only `--verbose` and JSON show it. */
   isLimit: Schema.optional(Schema.Boolean),
+  /** Whether it keeps the reading from showing that the replicas have the same data. Default: true, unless `isLimit`. */
+  missesComparison: Schema.optional(Schema.Boolean),
   /** A failover depends on it, so `check` does not claim that the cluster survives a loss. */
   isOfFailOver: Schema.optional(Schema.Boolean),
   /** The steps that depend on it, each with the members that it concerns. They are refused without `--accept-unchecked`. */

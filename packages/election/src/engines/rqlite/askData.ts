@@ -150,7 +150,9 @@ export const askData = Effect.fnUntraced(function* (
       name: node.name,
       isDamaged: isDamagedAmong(verdicts, node),
       rows: counted?.get(node)?.rows,
-      ...computed,
+      computed: computed?.computed,
+      derived: computed?.derived,
+      random: computed?.random,
       values: checksums && concealed(checksums, key)
     }
   })
@@ -190,9 +192,10 @@ const verdictOf = (quickCheck: Effect.Effect<Rows, string>): Effect.Effect<PageV
     onFailure: (error) => pageVerdict({ error })
   })
 
+const hasPassed = (verdict: PageVerdict | undefined) => verdict === "sound" || verdict === "content"
+
 /** Undefined if the check proves nothing. A schema that no node can parse is the tenant's doing. */
 const isDamagedAmong = (verdicts: ReadonlyMap<Node, PageVerdict>, node: Node): boolean | undefined => {
-  const hasPassed = (verdict: PageVerdict | undefined) => verdict === "sound" || verdict === "content"
   const verdict = verdicts.get(node)
   if (verdict === "brokenPages" || (verdict === "schema" && [...verdicts.values()].some(hasPassed)))
     return true

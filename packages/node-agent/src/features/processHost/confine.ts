@@ -17,6 +17,7 @@ import { promisify } from "node:util"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
+import { messageOf } from "../../runtime/engines/attempt.ts"
 import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
 import { Refused, tryTo } from "../../runtime/replicaFailure.ts"
 
@@ -58,6 +59,9 @@ export const findBubblewrap = (
     )
   })
 
+/** The error of a program ends with what it has printed. */
+const lastLineOf = (cause: unknown) => messageOf(cause).trim().split("\n").at(-1)
+
 const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | undefined) {
   if (found === undefined)
     return yield* new Refused({
@@ -69,11 +73,7 @@ const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | u
     try: () => promisify(execFile)(path, args, { timeout: 10_000, cwd: "/" }).then(() => path),
     catch: (cause) =>
       new Refused({
-        message: `this node cannot confine a replica (${
-          String((cause as { stderr?: string }).stderr ?? cause)
-            .trim()
-            .split("\n")[0]
-        }); allow user namespaces for bwrap, and in the agent's unit set RestrictNamespaces=user mnt and add @mount to SystemCallFilter`
+        message: `this node cannot confine a replica (${lastLineOf(cause)}); allow user namespaces for bwrap, and in the agent's unit set RestrictNamespaces=user mnt and add @mount to SystemCallFilter`
       })
   })
 })

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs"
 import { open, readlink, stat } from "node:fs/promises"
 import { hostname } from "node:os"
 import { basename } from "node:path"
-import type { Readable } from "node:stream"
+import { Readable } from "node:stream"
 import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
@@ -76,7 +76,8 @@ export const spawnRecorded = Effect.fnUntraced(function* (
     Effect.onExit(({ _tag }) => Effect.sync(() => stdin?.end(_tag === "Success" ? "\n" : "")))
   )
   // Until then, the record of bubblewrap is enough to kill both. But the engine outlives it, so a graceful stop must wait for the engine.
-  if (isConfined) yield* Effect.ignore(Effect.flatMap(childOf(child.stdio[3] as Readable, pid), record))
+  const info = child.stdio[3]
+  if (info instanceof Readable) yield* Effect.ignore(Effect.flatMap(childOf(info, pid), record))
   return { exit: Effect.promise(() => exit), outcome: () => child.signalCode ?? child.exitCode }
 }, Effect.uninterruptible)
 

@@ -146,7 +146,7 @@ const ownFlags = Effect.fnUntraced(function* (
   const [{ clientCaPem, maxBytes } = {}, platformCa] = [record.tenancy, clientCaPathIn(engine, profile.flags)]
   if (clientCaPem !== undefined && platformCa === undefined)
     return yield* new Refused({ message: unverified(record) })
-  const clientCaFile = clientCaPem && join(directory, replicaFiles.clientCas)
+  const clientCaFile = clientCaPem === undefined ? undefined : join(directory, replicaFiles.clientCas)
   if (clientCaFile !== undefined) {
     const both = `${plainLines(yield* read(platformCa))}${clientCaPem}`
     yield* tryTo(`write ${clientCaFile}`, () => replaceFile(clientCaFile, both))

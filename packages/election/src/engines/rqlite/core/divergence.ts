@@ -131,7 +131,8 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
     ? {
         what: `whether rows have the same values on all nodes${isComparable(facts, "values") ? ", beyond a checksum of each table's first rows" : ""}`,
         needs: "your own queries with level=none",
-        isLimit: true
+        isLimit: true,
+        ...(!isComparable(facts, "values") && { missesComparison: true })
       }
     : {
         what: "whether the nodes' rows are equal",
@@ -140,7 +141,8 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const computed = computedColumns(facts)
   const drift = {
     what: `whether the values of ${fewOf(computed)} stay equal: each node computes them by itself, so a restart can make them differ`,
-    needs: "values from your client, instead of ones that SQLite computes"
+    needs: "values from your client, instead of ones that SQLite computes",
+    missesComparison: false
   }
   return [
     ...(unread.length === 0 ? [] : [files]),

@@ -3,8 +3,8 @@ import { once } from "node:events"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
 
-import { pageVerdict, type QuickCheck } from "@coterie/election/pageCheck"
-import { Effect } from "effect"
+import { pageVerdict } from "@coterie/election/pageCheck"
+import { Effect, Schema } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
 
@@ -19,14 +19,20 @@ try {
   parentPort.postMessage({ error: error.message })
 }`
 
+const decodeResult = Schema.decodeUnknownSync(
+  Schema.Union([Schema.Struct({ row: Schema.String }), Schema.Struct({ error: Schema.String })])
+)
+
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */
 export const checkPages = Effect.fnUntraced(function* (file: string) {
   const result = yield* attempt("check its pages", async (signal) => {
     // `immutable` keeps SQLite from creating a WAL beside the file.
     const workerData = `${pathToFileURL(file).href}?immutable=1`
     const thread = new Worker(script, { eval: true, execArgv: ["--no-warnings"], workerData })
-    const [message] = await once(thread, "message", { signal }).finally(() => void thread.terminate())
-    return message as QuickCheck
+    const messages: ReadonlyArray<unknown> = await once(thread, "message", { signal }).finally(
+      () => void thread.terminate()
+    )
+    return decodeResult(messages[0])
   })
   const verdict = pageVerdict(result)
   if (verdict === "brokenPages") return "its SQLite file fails PRAGMA quick_check"

@@ -26,29 +26,23 @@ export const watchSpace = Effect.fnUntraced(function* (
   const reserve = makeReserve(stateFolder, keys.directory)
   const damaged = new Map<string, Damaged>()
   // On the wall clock, like the times of files. Of the time before its start, the agent knows nothing.
-  let [roomAt, timesFull] = [yield* Clock.currentTimeMillis, 0]
+  let [roomAt, timesFull, pollsFull] = [yield* Clock.currentTimeMillis, 0, 0]
   const probing = yield* FiberHandle.make()
   let opened: FullDisk["started"]
   const whileFull = Effect.gen(function* () {
-    timesFull += 1
+    ;[timesFull, pollsFull] = [timesFull + 1, pollsFull + 1]
     // No replica may start while the others are being stopped.
     fullDisk.current = afterFullPoll(fullDisk.current, fullDisk.current.waiting, yield* monotonicMillis)
-    const { waiting } = fullDisk.current
-    const stop = Effect.fnUntraced(
-      function* (one: Hosted) {
-        const key = keyOf(one.home.record())
-        if (yield* isAlive(one.home.record().process)) {
-          if (parts.engine.snapshotSince === undefined) return []
-          const damage = yield* killAndCheck(parts, one, roomAt)
-          if (damage !== undefined) damaged.set(key, damage)
-        }
-        return [[key, waiting.get(key) ?? (yield* neededBytes(parts, one))] as const]
-      },
-      Effect.orElseSucceed(() => [])
-    )
-    const stopped = yield* Effect.forEach(replicas.all(), stop, { concurrency: "unbounded" })
-    fullDisk.current = { ...fullDisk.current, waiting: new Map(stopped.flat()) }
-    yield* reserve.release
+    const stopped = yield* Effect.forEach(replicas.all(), (one) => stop(parts, one, roomAt), {
+      concurrency: "unbounded"
+    })
+    for (const { damage, key } of stopped.flat()) if (damage !== undefined) damaged.set(key, damage)
+    fullDisk.current = {
+      ...fullDisk.current,
+      waiting: new Map(stopped.flat().map(({ key, neededBytes }) => [key, neededBytes]))
+    }
+    // A growing replica of etcd would use the reserve up, so it gets time to exit first.
+    if (parts.engine.snapshotSince !== undefined || pollsFull > 6) yield* reserve.release
   })
   const poll = Effect.gen(function* () {
     // What is at the path of a missing disk says nothing about the replicas.
@@ -57,7 +51,7 @@ export const watchSpace = Effect.fnUntraced(function* (
     const { freeBytes, totalBytes } = yield* diskOf(keys.directory)
     const space = { totalBytes, freeBytes: freeBytes - owedBytes }
     if (isFull(space)) return yield* whileFull
-    roomAt = polledAt
+    ;[roomAt, pollsFull] = [polledAt, 0]
     yield* reserve.restore
     if (!fullDisk.current.isFull && fullDisk.current.waiting.size === 0) return
     const { started } = fullDisk.current
@@ -69,27 +63,34 @@ export const watchSpace = Effect.fnUntraced(function* (
   return () => ({ timesFull, damaged: [...damaged.values()] })
 })
 
-/** The kill takes no turn: a founding or a stop could hold that for minutes. */
-const killAndCheck = Effect.fnUntraced(function* ({ engine }: HostParts, { home }: Hosted, roomAt: number) {
-  const { group, isFounding, name, process } = home.record()
-  yield* Effect.ignore(Effect.timeout(killProcess(process), "5 seconds"))
-  yield* Effect.logWarning("ended a replica, because its disk is full", {
-    event: "replicas.disk_full",
-    group,
-    replica: name
-  })
-  const snapshot = yield* Effect.orElseSucceed(
-    engine.snapshotSince?.(home.pathOf("data"), roomAt) ?? Effect.undefined,
-    () => undefined
-  )
-  return snapshot === undefined || isFounding
-    ? undefined
-    : { group, name, reason: `its snapshot ${snapshot} may lack writes, because its disk was filling up` }
-})
-
-/** Only a replay needs more room than the replica has had. */
-const neededBytes = ({ engine }: HostParts, { sizeBytes }: Hosted) =>
-  engine.snapshotSince === undefined ? Effect.succeed(0) : Effect.map(sizeBytes, (bytes) => 2 * bytes)
+/** Returns nothing for a replica that keeps running. The kill takes no turn: a founding or a stop could hold that for minutes. */
+const stop = Effect.fnUntraced(
+  function* ({ engine, fullDisk }: HostParts, { home, sizeBytes }: Hosted, roomAt: number) {
+    const { group, isFounding, name, process } = home.record()
+    const [key, isRunning] = [keyOf({ group, name }), yield* isAlive(process)]
+    // Only a replay needs more room than the replica has had.
+    if (engine.snapshotSince === undefined)
+      return isRunning ? [] : [{ key, neededBytes: 0, damage: undefined }]
+    const known = fullDisk.current.waiting.get(key)
+    if (known !== undefined && !isRunning) return [{ key, neededBytes: known, damage: undefined }]
+    if (isRunning) {
+      yield* Effect.ignore(Effect.timeout(killProcess(process), "5 seconds"))
+      yield* Effect.logWarning("ended a replica, because its disk is full", {
+        event: "replicas.disk_full",
+        group,
+        replica: name
+      })
+    }
+    const snapshot = yield* Effect.orElseSucceed(
+      engine.snapshotSince(home.pathOf("data"), roomAt),
+      () => undefined
+    )
+    const reason = `its snapshot ${snapshot} may lack writes, because its disk was filling up`
+    const damage = snapshot === undefined || isFounding ? undefined : { group, name, reason }
+    return [{ key, neededBytes: 2 * (yield* Effect.orElseSucceed(sizeBytes, () => 0)), damage }]
+  },
+  Effect.orElseSucceed(() => [])
+)
 
 /** A replica shows its log once it has restored its snapshot. It need not have a leader, since the other disks may still be full. */
 const hasOpened = Effect.fnUntraced(

@@ -42,8 +42,8 @@ export const create = Effect.fnUntraced(function* ({
   const tenancy = yield* readTenantFlags({ clientCa, maxSize })
   const payload = {
     ...wanted,
-    clientCa: tenancy.clientCa ?? undefined,
-    maxBytes: tenancy.maxBytes ?? undefined
+    ...(typeof tenancy.clientCa === "string" && { clientCa: tenancy.clientCa }),
+    ...(typeof tenancy.maxBytes === "number" && { maxBytes: tenancy.maxBytes })
   }
   if (from === undefined && (username ?? passwordFile) !== undefined)
     return yield* usageError(
@@ -51,11 +51,7 @@ export const create = Effect.fnUntraced(function* ({
     )
   const params = { group }
   const report = yield* from === undefined
-    ? ask(
-        GroupListApi,
-        ({ groupList }) => groupList.create({ params, payload: withoutUndefined(payload) }),
-        changePatience
-      )
+    ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
     : upload(from, group, payload, { passwordFile, username })
   if (detach) return yield* printChange(report, report.sentences)
   yield* note(report.sentences.join("\n"))
@@ -65,8 +61,9 @@ export const create = Effect.fnUntraced(function* ({
 const upload = Effect.fnUntraced(function* (
   path: string,
   group: string,
-  wanted: Pick<GroupFlags, "clientCa" | "port" | "profile" | "replicas"> & {
-    readonly maxBytes: number | undefined
+  wanted: Pick<GroupFlags, "port" | "profile" | "replicas"> & {
+    readonly clientCa?: string
+    readonly maxBytes?: number
   },
   login: LoginFlags
 ) {
@@ -82,10 +79,6 @@ const upload = Effect.fnUntraced(function* (
   yield* note(sentences.join("\n"))
   return yield* withBackup(send({}, Duration.infinity))
 }, Effect.scoped)
-
-/** JSON would turn an undefined field into null. */
-const withoutUndefined = <Fields extends object>(fields: Fields) =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Fields
 
 const recordOf = (group: string, query: { readonly details?: "true" } = {}) =>
   ask(GroupListApi, ({ groupList }) => groupList.show({ params: { group }, query }))
@@ -239,10 +232,9 @@ export const show = (group: string) =>
       ...(record.port === undefined ? [] : [`port: ${record.port}`]),
       ...(record.sizeBytes === undefined ? [] : [`size: ${describeSize(record)}`]),
       ...(record.details?.access ?? []),
-      ...(record.health ?? []).flatMap((one) => [
-        describeHealth(one.name, one),
-        ...usageLines(one.name, record)
-      ]),
+      ...(record.health ?? []).flatMap((one) =>
+        [describeHealth(one.name, one)].concat(usageLines(one.name, record))
+      ),
       ...(record.details?.findings ?? []).map(({ code, level, summary }) =>
         printable(`${level === "note" ? "note:" : "!"} ${summary} [${code}]`)
       )

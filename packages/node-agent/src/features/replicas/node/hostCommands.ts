@@ -7,6 +7,7 @@ import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
 import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { markOf } from "../model/core/marks.ts"
 import { isSame, type Named, without } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
@@ -55,7 +56,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
 }
 
 /** One request, with what its handlers need. */
-interface Job extends HostCommand, Pick<LocalNode, "cas" | "host"> {
+interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks"> {
   readonly own: Named
   readonly local: LocalReplicas
   readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
@@ -64,13 +65,21 @@ interface Job extends HostCommand, Pick<LocalNode, "cas" | "host"> {
 /** `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new name. */
 const obey = Effect.fnUntraced(function* (
   request: HostCommand,
-  { cas, host, store }: LocalNode,
+  { cas, host, marks, store }: LocalNode,
   local: LocalReplicas,
   hadMove: Set<string>
 ) {
   const { group, order, token } = request
   const own = { group, name: order.name }
-  const job: Job = { ...request, own, cas, host, local, record: (change) => store.admit(token, change) }
+  const job: Job = {
+    ...request,
+    own,
+    cas,
+    host,
+    marks,
+    local,
+    record: (change) => store.admit(token, change)
+  }
   yield* job.record()
   const [key, stage] = [`${group} ${order.name}`, localStageOf(own, store.records())]
   if (moving.includes(stage)) forgetOldest(hadMove.add(key))
@@ -172,7 +181,7 @@ const destroy = Effect.fnUntraced(function* (job: Job, { records: before = [] }:
   // The host may have been slow, so the token is checked again.
   yield* record()
   const isDiscarded = before.find(isSame(own))?.identity?.discarded.includes(own.name) === true
-  yield* host.destroy(replica, { isReplaced: !isDiscarded })
+  yield* host.destroy(replica, { isReplaced: !isDiscarded && !markOf(job.marks.current(), own, "differs") })
   const left = yield* local.list
   if (left.some(isSame(own)))
     return yield* new Failed({ message: `list() still shows ${own.name} after destroy()` })

@@ -16,7 +16,7 @@ import { Failed, fromSentence, Refused, type ReplicaFailure } from "../../../run
 import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
-import { markOf } from "../model/core/marks.ts"
+import { type MarkKind, markOf } from "../model/core/marks.ts"
 import {
   type HostCommand,
   stepCall,
@@ -86,7 +86,7 @@ const chooseStep = Effect.fnUntraced(function* (
   const proposed = afterDiscard(nextReplicaStep(facts, first.reading), facts, first, node)
   const step = guarded(proposed, {
     isOpening: yield* restartsOpening(proposed, facts, first),
-    unsoundLeader: unsoundLeaderOf(proposed, facts, first, node)
+    ...doubtsAbout(proposed, facts, first, node)
   })
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
   const faults = isNeeded ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
@@ -99,10 +99,26 @@ const chooseStep = Effect.fnUntraced(function* (
   const isOpening = yield* restartsOpening(next, facts, view)
   return {
     view,
-    step: guarded(next, { isOpening, inspection, unsoundLeader: unsoundLeaderOf(next, facts, view, node) }),
+    step: guarded(next, { isOpening, inspection, ...doubtsAbout(next, facts, view, node) }),
     damaged: faults.damaged
   }
 })
+
+const doubtsAbout = (step: ReplicaStep, facts: Facts, view: MembersView, node: InspectingNode) => {
+  const { group, members } = view.reading
+  const leaving = members.find(({ id, name }) =>
+    step._tag === "Host"
+      ? step.order._tag === "Prepare" && step.order.replaces === name
+      : step._tag === "Change" && step.change._tag === "Remove" && step.change.member === id
+  )
+  const isKept =
+    leaving?.isVoter === true && leaving.answers && facts.distrusted?.includes(leaving.name) !== true
+  const has = (kind: MarkKind) => markOf(node.marks.current(), { group, name: leaving?.name ?? "" }, kind)
+  return {
+    unsoundLeader: unsoundLeaderOf(step, facts, view, node),
+    differingVoter: isKept && has("damaged") === undefined ? has("differs") : undefined
+  }
+}
 
 const unsoundLeaderOf = (
   step: ReplicaStep,
@@ -129,7 +145,7 @@ const afterDiscard = (
   step: ReplicaStep,
   facts: Facts,
   { reading }: MembersView,
-  { store }: InspectingNode
+  { marks, store }: InspectingNode
 ): ReplicaStep => {
   const discarded = (store.records().records ?? []).flatMap(({ group, identity }) =>
     group === reading.group ? (identity?.discarded ?? []) : []
@@ -137,9 +153,15 @@ const afterDiscard = (
   const leader = reading.members.find(({ id }) => id === reading.leader)?.name ?? ""
   if (step._tag !== "Host" || !discarded.includes(leader) || facts.distrusted?.includes(leader) === true)
     return step
-  const heir = reading.members.find(
-    ({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && !discarded.includes(name)
-  )
+  const isFit = (name: string) =>
+    !discarded.includes(name) &&
+    (["damaged", "differs"] as const).every(
+      (kind) => !markOf(marks.current(), { group: reading.group, name }, kind)
+    ) &&
+    !facts.nodes.some(
+      ({ hasTurn, id }) => hasTurn && facts.replicas.some((one) => one.name === name && one.node === id)
+    )
+  const heir = reading.members.find(({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name))
   return heir === undefined
     ? { _tag: "Wait", summary: `waiting for a voter that can take over from the discarded ${leader}` }
     : {

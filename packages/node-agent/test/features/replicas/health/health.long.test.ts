@@ -110,10 +110,25 @@ it.effect("a leader that differs from the other survivor is copied only once an 
   }).pipe(quickly)
 )
 
+it.effect("a drain does not give up a voter that differs", () =>
+  Effect.gen(function* () {
+    const { layout, on, request, run, says, start, state } = yield* platform
+    const [leader, other, odd] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
+      ({ node }) => node
+    )
+    state.findings.acme = differing([on(odd)], [on(leader), on(other)])
+    yield* says("status", /replicas\.differs/)
+    yield* Effect.andThen(start("n4"), run(`drain ${odd} --detach`))
+    yield* says("why replicas acme", /differs from other voters; if its data is wrong/)
+    assert.strictEqual(layout().acme, "n1 n2 n3")
+  }).pipe(quickly)
+)
+
 it.effect("a backup that ends just after a disk was full appears only after a clean comparison", () =>
   Effect.gen(function* () {
     const { backups, on, says, state } = yield* platform
-    let [filesBefore, timesFull] = [undefined, 0]
+    let filesBefore
+    let timesFull = 0
     state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull }) }
     // The store reads its draft as it asks for the approval.
     const fillDisk = () => {

@@ -42,6 +42,8 @@ const errorsOf = ({ counters }: RqliteState) => counters?.statementErrors
 const randomIn = ({ data = [] }: RqliteFacts): string | undefined =>
   data.flatMap(({ random = [] }) => random)[0]
 
+const tolerated = { level: "note", impairs: undefined, atStop: "tolerated", explains: [] } as const
+
 /** A bad statement fails on every node. One that fails on a single node shows a fault of that node. */
 const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
   const current = currentOf(facts).filter(
@@ -64,13 +66,8 @@ const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
       const witnesses = namesOf([...new Set([...passingNow, ...havePassed])])
       if (witnesses.length === 0) return []
       const level = passingNow.length > 0 && id === facts.leader?.id ? "outage" : "problem"
-      const tolerated = { level: "note", impairs: undefined, atStop: "tolerated", explains: [] } as const
-      return {
-        members: [name],
-        level,
-        evidence: { kind: "failedWrites", witnesses },
-        ...(randomIn(facts) !== undefined && tolerated)
-      }
+      const found: Detection = { members: [name], level, evidence: { kind: "failedWrites", witnesses } }
+      return randomIn(facts) === undefined ? found : Object.assign(found, tolerated)
     })
 }
 

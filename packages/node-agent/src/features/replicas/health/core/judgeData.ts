@@ -82,7 +82,7 @@ export const isComplete = (reading: EngineReading, group: string, marks: Marks):
   return (
     voters.length > 0 &&
     copies.every(({ canLead, state }) => !canLead || state === "current") &&
-    reading.unchecked.every(({ isLimit }) => isLimit === true)
+    reading.unchecked.every(({ isLimit = false, missesComparison = !isLimit }) => !missesComparison)
   )
 }
 
@@ -144,7 +144,7 @@ export const findingChanges = (
         ...(findings.length === 1 ? end(witnesses, ["differs"]) : [])
       ]
     // Without a majority, each side is in doubt, unless an earlier comparison had one.
-    const sides = [...members, ...witnesses]
+    const sides = [...members, ...witnesses.filter((name) => voters.includes(name))]
     return voters.some((name) => openOf(name, "differs")) ? [] : begin(sides, "differs", finding)
   })
   if (!isClean(reading, group, marks)) return changes

@@ -12,6 +12,8 @@ interface StepEvidence {
   readonly isOpening?: boolean
   /** Why the leader must not be copied, such as "n1.3fa2c01b is damaged". */
   readonly unsoundLeader?: string | undefined
+  /** The voter that the step would replace or remove, if it differs from others and nobody has discarded it. */
+  readonly differingVoter?: { readonly group: string; readonly name: string } | undefined
   readonly inspectionFailure?: string | undefined
   /** The search for damage, with the step that has caused it and the readings around it. */
   readonly inspection?: {
@@ -34,6 +36,7 @@ export const guarded = (step: ReplicaStep, evidence: StepEvidence): ReplicaStep 
   [
     stillOpening,
     copiesDamage,
+    givesUpOneSide,
     inspectionFailed,
     settingsDiffer,
     inspectedTooEarly,
@@ -65,6 +68,13 @@ const copiesDamage: Guard = (step, { unsoundLeader }) => {
     ? blocked(`waiting to ${step.summary}, because the leader ${unsoundLeader}`)
     : undefined
 }
+
+/** If only n3 has a client's write, a drain of n3 would delete the only copy of it. */
+const givesUpOneSide: Guard = ({ summary }, { differingVoter: voter }) =>
+  voter &&
+  blocked(
+    `waiting to ${summary}, because ${voter.name} differs from other voters; if its data is wrong, run coterie group discard ${voter.group} ${voter.name}, or else coterie group recover`
+  )
 
 const inspectionFailed: Guard = ({ summary }, { inspectionFailure: why }) =>
   why === undefined ? undefined : blocked(`waiting to ${summary}, because ${why}`)

@@ -87,7 +87,7 @@ it.each([
   [
     "a learner does not help its leader to a majority",
     [readingOf([differs("b", "al")], "abl")],
-    "a differs, b differs, l differs"
+    "a differs, b differs"
   ],
   ["a learner that differs puts no voter in doubt", [readingOf([differs("l", "a")], "al")], "l differs"],
   [
