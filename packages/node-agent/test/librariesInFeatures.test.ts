@@ -50,7 +50,7 @@ const start = Effect.fnUntraced(function* (features, keys = {}, parts = {}) {
     peer: { listen: "127.0.0.1:0" },
     ...keys
   })
-  return (yield* Layer.build(agent.layer(config, parts))) as Context.Context<unknown>
+  return yield* Layer.build(agent.layer(config, parts))
 })
 
 /** Runs a test, which gets the log so far. */

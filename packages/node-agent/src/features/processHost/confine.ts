@@ -21,12 +21,17 @@ import { messageOf } from "../../runtime/engines/attempt.ts"
 import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
 import { Refused, tryTo } from "../../runtime/replicaFailure.ts"
 
-const systemPaths = [
-  ...["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/etc/ld.so.cache"],
-  ...["/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/localtime", "/usr/share/zoneinfo"],
-  // For an engine's own uploads.
-  ...["/etc/ssl/certs", "/etc/pki/tls/certs", "/etc/pki/ca-trust", "/usr/share/ca-certificates"]
+const libraries = ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/etc/ld.so.cache"]
+const namesAndTimes = [
+  "/etc/hosts",
+  "/etc/nsswitch.conf",
+  "/etc/resolv.conf",
+  "/etc/localtime",
+  "/usr/share/zoneinfo"
 ]
+
+/** For an engine's own uploads. */
+const systemCas = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/etc/pki/ca-trust", "/usr/share/ca-certificates"]
 
 const each = (option: string, paths: ReadonlyArray<string>) =>
   [...new Set(paths)].flatMap((path) => [option, path, path])
@@ -38,11 +43,13 @@ interface Visible {
 
 /** The options of bubblewrap. The program and its arguments follow them. */
 export const sandboxOptions = ({ readable, writable }: Visible): ReadonlyArray<string> => [
-  ...each("--ro-bind-try", systemPaths),
+  ...each("--ro-bind-try", [...libraries, ...namesAndTimes, ...systemCas]),
   ...each("--dev-bind", ["/dev/null", "/dev/urandom"]),
   ...each("--ro-bind", readable),
   ...each("--bind", writable),
-  ...["--remount-ro", "/", "--"]
+  "--remount-ro",
+  "/",
+  "--"
 ]
 
 /** Returns an effect that gives its path, or says what to install or set. A run that fails is repeated only after a while. */

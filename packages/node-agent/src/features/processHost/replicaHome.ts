@@ -7,13 +7,12 @@ import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
-import { plainLines } from "../../config/files/readArmoured.ts"
 import { ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
 import { describeForeign, foreignFiles } from "../../runtime/ownership.ts"
 import { Refused, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { confinedIfWanted, ownFlags } from "./commandLine.ts"
 import type { HostKeys } from "./config.ts"
-import { copiesOf, filesNamedIn, refreshCopies, sandboxOptions } from "./confine.ts"
 import type { FullDisk } from "./core/fullDisk.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
 import type { ReservedPorts } from "./forwarder/reservedPorts.ts"
@@ -23,7 +22,6 @@ import type { Profiles, Runnable } from "./profiles.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "./replicaRecord.ts"
 import { startFiles } from "./startFiles.ts"
 import type { StartGate } from "./startGate.ts"
-import { clientCaPathIn, tenancyVersionOf } from "./tenancy.ts"
 
 /** What the parts of the host share. */
 export interface HostParts {
@@ -41,7 +39,7 @@ export interface HostParts {
 export type ReplicaHome = ReturnType<typeof replicaHome>
 
 export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
-  const { disk, engine, keys } = parts
+  const { disk, engine, keys, profiles } = parts
   let record = stored
   let child: Effect.Success<ReturnType<typeof spawnRecorded>> | undefined
   const directory = join(keys.directory, keyOf(record))
@@ -64,16 +62,10 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
   ) {
     const temporary = pathOf("temporary")
     yield* write(() => mkdir(temporary, { recursive: true, mode: 0o700 }))
-    const command = {
-      ...(yield* commandOf(parts, profile, directory, program, args)),
-      directory,
-      log: pathOf("log")
-    }
     const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
-    const starts = (record.starts ?? 0) + 1
-    child = yield* spawnRecorded({ ...command, environment }, (process) =>
-      save({ ...change, process, starts })
-    )
+    const wanted = { program, args, directory, environment, log: pathOf("log") }
+    const [command, starts] = [yield* confinedIfWanted(profiles, profile, wanted), (record.starts ?? 0) + 1]
+    child = yield* spawnRecorded(command, (process) => save({ ...change, process, starts }))
     return child
   })
   return {
@@ -101,69 +93,31 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     }),
     /** Starts the replica's own process. */
     launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
-      const { member = { role: "voter", peers: [] } } = record
-      yield* requireOwnFiles(directory, keys.directory)
-      const versions = yield* versionsAfter(record, profile, startFiles(engine, directory, profile.flags))
-      const { flags, ...own } = yield* Effect.andThen(
-        disk.requireOpen,
-        ownFlags(engine, record, profile, directory)
-      )
-      const replica = placed(flags)
-      const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
-      return yield* spawn(profile, profile.program, args, { url: replica.url, ...versions, ...own })
+      const { args, change } = yield* planLaunch(parts, record, profile, { reason, hasData: yield* hasData })
+      return yield* spawn(profile, profile.program, args, change)
     })
   }
 }
 
-const commandOf = Effect.fnUntraced(function* (
-  { profiles }: HostParts,
-  profile: Runnable,
-  directory: string,
-  program: string,
-  args: ReadonlyArray<string>
-) {
-  const sandbox = yield* profiles.sandboxOf(profile)
-  if (sandbox === undefined) return { program, args }
-  const visible = {
-    readable: [program, ...(yield* filesNamedIn(args, directory))],
-    writable: [directory, ...(profile.confinePaths ?? [])]
-  }
-  return {
-    program: sandbox,
-    args: ["--chdir", directory, ...sandboxOptions(visible), program, ...args],
-    isConfined: true
-  }
-})
-
-/** The profile's flags with the replica's tenancy and its copies of the certificates. It writes the files that they name. */
-const ownFlags = Effect.fnUntraced(function* (
-  engine: EngineProcesses,
+/** The arguments of the replica's own process, and what its record must say about that start. */
+const planLaunch = Effect.fnUntraced(function* (
+  parts: HostParts,
   record: ReplicaRecord,
   profile: Runnable,
-  directory: string
+  start: Pick<Start, "hasData" | "reason">
 ) {
-  const { listeners, read } = startFiles(engine, directory, profile.flags)
-  const [{ clientCaPem, maxBytes } = {}, platformCa] = [record.tenancy, clientCaPathIn(engine, profile.flags)]
-  if (clientCaPem !== undefined && platformCa === undefined)
-    return yield* new Refused({ message: unverified(record) })
-  const clientCaFile = clientCaPem === undefined ? undefined : join(directory, replicaFiles.clientCas)
-  if (clientCaFile !== undefined) {
-    const both = `${plainLines(yield* read(platformCa))}${clientCaPem}`
-    yield* tryTo(`write ${clientCaFile}`, () => replaceFile(clientCaFile, both))
-  }
-  const copies = profile.confine === true ? copiesOf(listeners, directory) : new Map<string, string>()
-  yield* refreshCopies(copies, directory)
-  const flags = profile.flags.map((flag) => flag.replace(/(?<==).*/s, (path) => copies.get(path) ?? path))
+  const { disk, engine, keys } = parts
+  const { member = { role: "voter", peers: [] } } = record
+  const directory = join(keys.directory, keyOf(record))
+  yield* Effect.andThen(disk.requireOpen, requireOwnFiles(directory, keys.directory))
+  const versions = yield* versionsAfter(record, profile, startFiles(engine, directory, profile.flags))
+  const { flags, ...own } = yield* ownFlags(engine, record, profile, directory)
+  const replica = placedWith(parts, record, flags)
   return {
-    flags: engine.withTenancy?.(flags, { clientCaFile, maxBytes }) ?? flags,
-    tenancyVersion: tenancyVersionOf(engine, record),
-    copies: copies.size === 0 ? undefined : [...copies]
+    args: engine.argumentsOf(replica, { ...member, ...start }),
+    change: { url: replica.url, ...versions, ...own }
   }
 })
-
-/** Without the check, anyone could connect to a group whose operator has given it a CA. */
-export const unverified = ({ group }: ReplicaRecord): string =>
-  `group ${group} has a CA of its own, but its profile does not verify clients; correct the profile, or run coterie group set ${group} --client-ca none`
 
 /** The engine would only say "permission denied", or start and fail at its first write. */
 const requireOwnFiles = Effect.fnUntraced(function* (directory: string, all: string) {

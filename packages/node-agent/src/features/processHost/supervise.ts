@@ -4,14 +4,12 @@ import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
 import {
   DataDamaged,
-  DiskFull,
   Failed,
   failureFrom,
   Refused,
   type ReplicaFailure
 } from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
-import { whyWaiting } from "./core/fullDisk.ts"
 import {
   afterFailure,
   afterPoll,
@@ -27,9 +25,10 @@ import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
-import { keyOf, type ReplicaRecord } from "./replicaRecord.ts"
+import type { ReplicaRecord } from "./replicaRecord.ts"
 import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
-import { databaseBytesIn, hostedLimitOf, overLimit } from "./tenancy.ts"
+import { hostedLimitOf } from "./tenancy.ts"
+import { watchHolds } from "./watchHolds.ts"
 
 /** A replica that keeps running needs little: its log may have to be cut, or its directory may have been deleted. */
 const steadyPollMillis = 5000
@@ -128,18 +127,14 @@ const watchExits = (home: ReplicaHome) => {
   }
 }
 
-const conditionsOf = (parts: HostParts, home: ReplicaHome) => {
+const conditionsOf = (parts: HostParts, home: ReplicaHome, whyHeld: () => string | undefined) => {
   const { name } = home.record()
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
   const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
     if (home.record().isFounding)
       return yield* new Refused({ message: `${name} has not finished founding its group` })
-    const { tenancy } = home.record()
-    if (tenancy?.isSuspended === true)
-      return yield* new Refused({ message: `${name} cannot start, because ${overLimit(tenancy.maxBytes)}` })
-    const waits = whyWaiting(parts.fullDisk.current, keyOf(home.record()))
-    if (waits !== undefined) return yield* new DiskFull({ message: `${name} cannot start: ${waits}` })
+    if (whyHeld() !== undefined) return yield* new Refused({ message: `${name} cannot start: ${whyHeld()}` })
     yield* Effect.mapError(requireData(parts, home), (failure) =>
       failureFrom(failure, (why) => `${name} cannot start, because ${why}`)
     )
@@ -186,29 +181,6 @@ const storePeers = Effect.fnUntraced(function* (
     return yield* new Refused({ message: `the command for ${home.record().name} names no peers to join` })
 })
 
-/** Keeps a replica stopped while its group is suspended, or its own database has exceeded the limit. */
-const watchLimit = ({ engine }: HostParts, home: ReplicaHome) => {
-  /** The limit that it has exceeded. A stop empties the WAL, so the size alone would let it start again. */
-  let exceeded: number | undefined
-  const isExceeded = () => exceeded !== undefined && exceeded === hostedLimitOf(engine, home.record())
-  const isHeld = () => isExceeded() || home.record().tenancy?.isSuspended === true
-  return {
-    isExceeded,
-    why: () => (isHeld() ? overLimit(home.record().tenancy?.maxBytes) : undefined),
-    /** Returns whether the replica must stay stopped. */
-    enforce: Effect.gen(function* () {
-      const limit = hostedLimitOf(engine, home.record())
-      if (!isExceeded())
-        exceeded =
-          limit !== undefined && (yield* databaseBytesIn(engine, home.pathOf("data"))) > limit
-            ? limit
-            : undefined
-      if (isHeld()) yield* endProcess(home.record().process)
-      return isHeld()
-    })
-  }
-}
-
 const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
@@ -216,10 +188,9 @@ const makeRunner = (
   noteVersions: Effect.Effect<void, ReplicaFailure>
 ) => {
   let restarts = noFailures
-  const { group, name } = home.record()
-  const { isRunning, runnable, shouldRun } = conditionsOf(parts, home)
-  const [exits, limit] = [watchExits(home), watchLimit(parts, home)]
-  const waits = () => whyWaiting(parts.fullDisk.current, keyOf(home.record()))
+  const { name } = home.record()
+  const [exits, holds] = [watchExits(home), watchHolds(parts, home)]
+  const { isRunning, runnable, shouldRun } = conditionsOf(parts, home, holds.why)
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
     const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
@@ -234,15 +205,11 @@ const makeRunner = (
       // An earlier agent may have died in the middle of a stop or a founding.
       if (!(yield* shouldRun))
         return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
-      if (yield* limit.enforce) {
+      const [held, runs, now] = [yield* holds.enforce, yield* isRunning, yield* monotonicMillis]
+      // Such a stop makes the replica neither unstable nor broken.
+      if (held !== undefined) {
         restarts = noFailures
-        return noteState("stopped")
-      }
-      const [runs, now] = [yield* isRunning, yield* monotonicMillis]
-      // A full disk is no fault of the replica, so it makes it neither unstable nor broken.
-      if (!runs && waits() !== undefined) {
-        restarts = noFailures
-        return noteState("diskFull", now)
+        return noteState(held, now)
       }
       restarts = afterPoll(restarts, runs, now)
       noteState(runs ? "running" : "exited", now)
@@ -251,9 +218,7 @@ const makeRunner = (
       if (runs) return yield* Effect.andThen(Effect.ignore(adoptFiles(parts, home)), noteVersions)
       if (now < restarts.notBefore || !parts.gate.allows(home.record().spec)) return
       yield* requireData(parts, home)
-      const fields = { event: "replicas.restart", group, replica: name, failures: restarts.failures }
-      yield* Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), fields)
-      yield* launch("restart")
+      yield* Effect.andThen(logRestart(home.record(), restarts), launch("restart"))
     }),
     start: Effect.fnUntraced(function* (role: "learner" | "voter", command: ReadonlyArray<string>) {
       const peers = parts.engine.peersIn(command)
@@ -271,16 +236,27 @@ const makeRunner = (
       restarts = noFailures
       yield* launch("restart", profile)
     }),
-    isOverLimit: limit.isExceeded,
+    isOverLimit: holds.isOverLimit,
     hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
-    lastFailure: Effect.suspend(() => {
-      const cause = limit.why() ?? waits() ?? restarts.cause
-      return restarts.failures === 0 || cause !== undefined ? Effect.succeed(cause) : exits.describe
-    }),
+    lastFailure: Effect.suspend(() => failureOf(restarts, holds.why(), exits.describe)),
     state: Effect.suspend(() => stateOf(parts, home, restarts, exits.describe))
   }
 }
+
+const failureOf = (
+  { cause, failures }: Restarts,
+  hold: string | undefined,
+  lastExit: Effect.Effect<string>
+) => (failures === 0 || (hold ?? cause) !== undefined ? Effect.succeed(hold ?? cause) : lastExit)
+
+const logRestart = ({ group, name }: ReplicaRecord, { failures }: Restarts) =>
+  Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), {
+    event: "replicas.restart",
+    group,
+    replica: name,
+    failures
+  })
 
 /** Fails if the replica must not start on what is in its directory. */
 const requireData = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {

@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises"
 import { join } from "node:path"
 
 import { formatBytes } from "@coterie/election/rules"
-import { Clock, Effect } from "effect"
+import { Clock, DateTime, Effect } from "effect"
 
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
@@ -56,5 +56,5 @@ export const caExpiryOf = Effect.fnUntraced(function* ({ tenancy }: ReplicaRecor
   expiries.set(tenancy, millis)
   return millis - (yield* Clock.currentTimeMillis) > warningMillis
     ? undefined
-    : new Date(millis).toISOString().slice(0, 10)
+    : DateTime.formatIsoDate(DateTime.makeUnsafe(millis))
 })

@@ -35,12 +35,10 @@ const engines = {
     isFull: /NOSPACE|etcd\.noSpace/,
     mischief: [
       "member add stranger --learner --peer-urls https://10.0.0.4:9",
-      ...[
-        "user add root:secret",
-        "user grant-role root root",
-        "auth enable",
-        "--user root:secret user delete coterie"
-      ]
+      "user add root:secret",
+      "user grant-role root root",
+      "auth enable",
+      "--user root:secret user delete coterie"
     ].map((words) => `${etcdctl("acme-next/app", "acme")} ${words}`)
   },
   rqlite: {

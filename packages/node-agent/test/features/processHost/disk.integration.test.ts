@@ -69,12 +69,11 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
   })
 })
 
+const fill = (directory) => assert.throws(() => writeFileSync(`${directory}/other`, mebibytes(21)), /ENOSPC/)
+
 describe.skipIf(!rqlite.available || !requireCapability("root", "a full disk").available)(
   "rqlite on a full disk",
   () => {
-    const fill = (directory) =>
-      assert.throws(() => writeFileSync(`${directory}/other`, mebibytes(21)), /ENOSPC/)
-
     it("is killed, starts again once there is room, and counts as neither unstable nor damaged", async () => {
       const directory = await smallDisk()
       const node = await machine(rqlite, { folder: directory })

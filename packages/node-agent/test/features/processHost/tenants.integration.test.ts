@@ -54,6 +54,7 @@ describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
     for (const part of ["key", "certificate"]) renameSync(second[part], first[part])
     await until("the new certificate", async () => (await node.stateOf(replica)).isOutdated === false)
     await rqlite.write(replica, "a", { tls: first })
+    assert.deepStrictEqual(await rqlite.keys(replica, { tls: first }), ["a"])
   })
 })
 
@@ -62,7 +63,9 @@ it.skipIf(!etcd.available || !canConfine)("confined etcd is restored and recover
   const first = await node.found("a")
   await etcd.write(first, "a")
   const restored = await node.found("b", backupOf(await etcd.backup(first)))
-  await holds(etcd, await node.found("c", { _tag: "survivor", replica: restored }), ["a"])
+  assert.deepStrictEqual(await etcd.keys(await node.found("c", { _tag: "survivor", replica: restored })), [
+    "a"
+  ])
 })
 
 it.skipIf(!rqlite.available)(

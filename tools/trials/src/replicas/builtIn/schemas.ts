@@ -37,8 +37,9 @@ export const oddTables: ReadonlyArray<string> = ["titles", "ledger", "profiles"]
 /** The first error ends an integrity check, so a group has at most one such row. Without one, the check reaches the full-text index. */
 const oddRows = ["INSERT INTO profiles VALUES ('old', '')", "INSERT INTO ledger VALUES ('no number')"]
 
-const unless = (expected: RegExp) => (error: unknown) =>
-  expected.test(String(error)) ? undefined : Promise.reject(error)
+const unless = (expected: RegExp) => (cause: unknown) => {
+  if (!expected.test(String(cause))) throw cause
+}
 
 /** It may be repeated. Any three variants in a row have invalid JSON, a value of the wrong type, and neither. */
 export const createSchema = async (ask: Ask, url: string, variant: number): Promise<void> => {

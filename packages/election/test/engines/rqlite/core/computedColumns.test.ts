@@ -31,6 +31,8 @@ it("a trigger that inserts a whole row concerns every column of that table, and 
   assert.isFalse(isComputedByNode(["orders", "id", "null", trigger]))
 })
 
+const id = (kind) => ["users", "id", "random()", "null", kind]
+
 it("a computed value spreads to indexes, to copies by a trigger, and to the order of a table without a rowid", () => {
   const copy = "CREATE TRIGGER t AFTER INSERT ON users BEGIN INSERT INTO audit (who) VALUES (NEW.id); END"
   const others = [
@@ -39,7 +41,6 @@ it("a computed value spreads to indexes, to copies by a trigger, and to the orde
     ["search_data", "block", "null", "null", "index"],
     ["users", "name", "null", "null", "null"]
   ]
-  const id = (kind) => ["users", "id", "random()", "null", kind]
   assert.sameMembers(
     [...computedAmong([id("null"), ...others]).derived],
     ["audit.who", "search_data.block", "search_data"]

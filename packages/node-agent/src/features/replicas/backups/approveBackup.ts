@@ -21,6 +21,8 @@ const isOwnFault = Effect.fnUntraced(function* (
   return backups.some((one) => one.id === spec?.id && one.node !== node && one.isChecked === true)
 })
 
+const votersOf = ({ record }: ReportedReplica) => record?.identity?.voters ?? []
+
 export const timesFullOf = ({ host }: LocalNode) =>
   Effect.map(
     Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined),
@@ -42,8 +44,7 @@ export const approveBackup = Effect.fnUntraced(function* (
   const reason = damage ?? markOf(marks.current(), replica)?.reason
   if (reason !== undefined) return yield* new DataDamaged({ message: `the replica is damaged: ${reason}` })
   if (engine.session().inspect === undefined) return { unchecked }
-  const voters = replica.record?.identity?.voters ?? []
-  if (isOutvoted(replica, voters, marks.current()))
+  if (isOutvoted(replica, votersOf(replica), marks.current()))
     return yield* new DataDamaged({
       message: "the replica may be damaged: its data differs from that of the majority"
     })

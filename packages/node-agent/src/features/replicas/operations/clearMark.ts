@@ -6,10 +6,16 @@ import { runIdOf } from "../health/Inspector.ts"
 import type { ClearRequest } from "../model/coordinatorCalls.ts"
 import { markKinds, markOf } from "../model/core/marks.ts"
 import { noSuchGroup, refuse } from "../model/errors.ts"
+import type { Mark } from "../model/Mark.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { nodeOfMember } from "../state/core/ClusterState.ts"
 import { idOf } from "./preconditions.ts"
+
+const consequenceOf = ({ kind, name, reason = "its disk was full" }: Mark): string =>
+  kind === "damaged"
+    ? `${name} gets clients and backups again, although ${reason}`
+    : `${name} counts as right, and new replicas may be copied from it, although ${reason}`
 
 export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { tools }: ActiveRound) {
   const [{ by, dryRun, group, node }, { marks }] = [request, tools.nodes]
@@ -28,11 +34,7 @@ export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { t
   const { name } = mark
   if (status.identity?.discarded.includes(name) === true)
     return yield* refuse(`${name} is being replaced already; its data stays for replicas.host.keepRemoved`)
-  const sentences = [
-    mark.kind === "damaged"
-      ? `${name} gets clients and backups again, although ${mark.reason}`
-      : `${name} counts as right, and new replicas may be copied from it, although ${mark.reason ?? "its disk was full"}`
-  ]
+  const sentences = [consequenceOf(mark)]
   const change = { group, id: idOf(status), replica: name, isDone: dryRun !== true, sentences }
   if (dryRun === true) return change
   // The replica may have restarted since it was marked.

@@ -38,13 +38,14 @@ export const handOver = Effect.fnUntraced(function* (
   yield* sendChange(view, { group, change, fence, cause: { kind: "replicas", reason } }, node.observer)
 })
 
+const isIn = (nodes: ReadonlySet<string>, name: string) =>
+  nodes.has(name) || nodes.has(nodeOfReplica(name, nodes) ?? "")
+
 /** As in a move, a node that is being restarted gets no leadership, and a drained one comes last. Without an agents' leader, the last known turns count. */
 const inOrder = Effect.fnUntraced(function* (names: ReadonlyArray<string>) {
   const turns = yield* Turns
   const inTurn = new Set((yield* turns.confirmed) ?? (yield* turns.nodes))
   const drained = new Set((yield* (yield* Overrides).current).drained)
-  const isIn = (nodes: ReadonlySet<string>, name: string) =>
-    nodes.has(name) || nodes.has(nodeOfReplica(name, nodes) ?? "")
   return names
     .filter((name) => !isIn(inTurn, name))
     .toSorted((one, other) => Number(isIn(drained, one)) - Number(isIn(drained, other)))

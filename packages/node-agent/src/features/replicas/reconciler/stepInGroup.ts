@@ -147,14 +147,16 @@ const afterDiscard = (
   { reading }: MembersView,
   { marks, store }: InspectingNode
 ): ReplicaStep => {
-  const discarded = (store.records().records ?? []).flatMap(({ group, identity }) =>
-    group === reading.group ? (identity?.discarded ?? []) : []
+  const discarded = new Set(
+    (store.records().records ?? []).flatMap(({ group, identity }) =>
+      group === reading.group ? (identity?.discarded ?? []) : []
+    )
   )
   const leader = reading.members.find(({ id }) => id === reading.leader)?.name ?? ""
-  if (step._tag !== "Host" || !discarded.includes(leader) || facts.distrusted?.includes(leader) === true)
+  if (step._tag !== "Host" || !discarded.has(leader) || facts.distrusted?.includes(leader) === true)
     return step
   const isFit = (name: string) =>
-    !discarded.includes(name) &&
+    !discarded.has(name) &&
     (["damaged", "differs"] as const).every(
       (kind) => !markOf(marks.current(), { group: reading.group, name }, kind)
     ) &&

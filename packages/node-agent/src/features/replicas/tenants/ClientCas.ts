@@ -63,7 +63,7 @@ export const openClientCas = Effect.fnUntraced(function* (directory: string) {
     return yield* Effect.as(Effect.ignore(store(text)), text)
   })
   return {
-    textOf: (hash: string) => Effect.catch(read(hash), () => fetch(hash)),
+    textOf: (hash: string) => read(hash).pipe(Effect.catch(() => fetch(hash))),
     /** Whether most living agents have stored it. */
     share: Effect.fnUntraced(function* (text: string) {
       const agents = livingAgents(yield* members)

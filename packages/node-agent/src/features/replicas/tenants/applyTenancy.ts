@@ -36,9 +36,8 @@ export const followTenancies = Effect.fnUntraced(function* (node: LocalNode, loc
         : { replica, tenancy }
     })
     for (const { replica, tenancy } of changed)
-      yield* Effect.catch(
-        configure(replica, tenancy, node),
-        warnOf(`a replica of ${replica.group} lacks its group's settings`)
+      yield* configure(replica, tenancy, node).pipe(
+        Effect.catch(warnOf(`a replica of ${replica.group} lacks its group's settings`))
       )
     if (changed.length > 0) yield* Effect.ignore(local.list)
   })

@@ -40,17 +40,10 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
     const { answers } = yield* gather(agents, (id): Effect.Effect<TenantFacts | null, unknown> =>
       id === self ? here({ group, profile }) : tenantCall.call(calls, id, { group, profile })
     )
-    const facts = answers.flatMap(({ agent, value }) => (value === null ? [] : { agent, ...value }))
+    const facts = answers.flatMap(({ agent, value }) =>
+      value === null ? [] : Object.assign({ agent }, value)
+    )
     return { facts, unable: agents.filter((id) => !facts.some(({ agent }) => agent === id)) }
-  })
-  const accessTo = Effect.fnUntraced(function* (
-    group: string,
-    all: ReadonlyArray<TenantFacts>,
-    clientCa: string | null | undefined
-  ) {
-    const text =
-      typeof clientCa === "string" ? yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "") : undefined
-    return describeAccess(group, all, text)
   })
   return {
     /** Returns the settings for the coordinator, and what to tell the operator about a new group. */
@@ -59,24 +52,13 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
       profile: string,
       { clientCa, dryRun, maxBytes }: Wanted
     ) {
-      if (typeof maxBytes === "number" && !(Number.isSafeInteger(maxBytes) && maxBytes >= limitMin))
-        return yield* refuse(
-          `a group's limit is a whole number of bytes, and at least ${formatBytes(limitMin)}`
-        )
       const pem =
         typeof clientCa === "string"
           ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse)
           : clientCa
       const { facts, unable } = yield* askAll(group, profile)
-      if ((pem ?? maxBytes ?? undefined) !== undefined && unable.length > 0)
-        return yield* refuse(
-          `${fewOf(unable)} did not confirm support for a CA or a limit; upgrade or start those agents first, or give a custom host the member tenants`
-        )
-      const open = facts.filter((one) => one.profile?.verifiesClients === false).map(({ agent }) => agent)
-      if (typeof pem === "string" && open.length > 0)
-        return yield* refuse(
-          `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --tls writes the flags`
-        )
+      const refusal = refusalOf({ clientCa, maxBytes }, profile, facts, unable)
+      if (refusal !== undefined) return yield* refuse(refusal)
       if (typeof pem === "string" && dryRun !== true && !(yield* cas.share(pem)))
         return yield* refuse("too few agents could store the CA; check their disks")
       const files = [...new Set(facts.flatMap((one) => one.profile?.namedFiles ?? []))]
@@ -91,14 +73,32 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
         [askAll(group, profile), health.about({ groups: [group] })],
         { concurrency: 2 }
       )
+      const pem =
+        clientCa === undefined ? undefined : yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "")
       return {
-        access: yield* accessTo(group, facts, clientCa),
+        access: describeAccess(group, facts, pem),
         findings: readings.flatMap(({ reading }) => reading.findings),
         replicas: facts.flatMap(({ replicas }) => replicas)
       } satisfies GroupRecord["details"]
     })
   }
 })
+
+const refusalOf = (
+  { clientCa, maxBytes }: Wanted,
+  profile: string,
+  facts: ReadonlyArray<TenantFacts & { readonly agent: string }>,
+  unable: ReadonlyArray<string>
+): string | undefined => {
+  if (typeof maxBytes === "number" && !(Number.isSafeInteger(maxBytes) && maxBytes >= limitMin))
+    return `a group's limit is a whole number of bytes, and at least ${formatBytes(limitMin)}`
+  if ((clientCa ?? maxBytes ?? undefined) !== undefined && unable.length > 0)
+    return `${fewOf(unable)} did not confirm support for a CA or a limit; upgrade or start those agents first, or give a custom host the member tenants`
+  const open = facts.filter((one) => one.profile?.verifiesClients === false).map(({ agent }) => agent)
+  return typeof clientCa === "string" && open.length > 0
+    ? `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --tls writes the flags`
+    : undefined
+}
 
 const describeAccess = (
   group: string,

@@ -118,7 +118,7 @@ it.effect("a drain does not give up a voter that differs", () =>
     )
     state.findings.acme = differing([on(odd)], [on(leader), on(other)])
     yield* says("status", /replicas\.differs/)
-    yield* Effect.andThen(start("n4"), run(`drain ${odd} --detach`))
+    yield* Effect.andThen(start("n4"), run(`drain ${odd}`))
     yield* says("why replicas acme", /differs from other voters; if its data is wrong/)
     assert.strictEqual(layout().acme, "n1 n2 n3")
   }).pipe(quickly)

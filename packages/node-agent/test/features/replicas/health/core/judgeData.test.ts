@@ -62,6 +62,16 @@ const outvoted = readingOf([differs("a", "bc")])
 it.each([
   ["a difference lasts", [outvoted], "a differs"],
   ["failed writes last", [readingOf([failed("a", "bc")])], "a differs"],
+  [
+    "checksums that could not be taken end nothing",
+    [outvoted, readingOf([], "abc", [{ isLimit: true, missesComparison: true }])],
+    "a differs"
+  ],
+  [
+    "a warning about computed columns keeps no finding open",
+    [outvoted, readingOf([], "abc", [{ missesComparison: false }])],
+    ""
+  ],
   ["a comparison of all voters ends it", [outvoted, readingOf([])], ""],
   [
     "two that agree while the third is down end nothing",
@@ -114,8 +124,9 @@ it("no comparison ends a mark, and a clean one ends an earlier release's note of
   assert.isFalse(isClean(readingOf([differs("b", "c")]), "g", after([], known)))
 })
 
+const isOut = (marks) => isOutvoted(mark("a"), ["a", "b", "c"], marks)
+
 it("only a majority that agrees outvotes a replica", () => {
-  const isOut = (marks) => isOutvoted(mark("a"), ["a", "b", "c"], marks)
   assert.isTrue(isOut(after([outvoted])))
   assert.isFalse(isOut(after([readingOf([differs("b", "a")], "ab")])))
 })
