@@ -86,7 +86,7 @@ export interface MemberContact extends Contact {
 }
 
 /** A node whose settings clash with ours may lead until `untilMillis`; see `otherLeaders.ts`. */
-export interface Claim {
+interface Claim {
   readonly holder: string
   readonly epoch: number
   /** False for a bid, which may yet fail. */

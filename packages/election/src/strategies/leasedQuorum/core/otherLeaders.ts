@@ -19,14 +19,10 @@
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { reportGrant } from "./leaseAcceptor.ts"
-import {
-  type Bid,
-  type Claim,
-  configOf,
-  type LeasedQuorumEffect,
-  type LeasedQuorumState
-} from "./leasedQuorumState.ts"
+import { type Bid, configOf, type LeasedQuorumEffect, type LeasedQuorumState } from "./leasedQuorumState.ts"
 import type { GrantReport, LeaseAnswer, LeaseRelease, LeaseRequest, LeaseSettings } from "./leaseMessages.ts"
+
+type Claim = LeasedQuorumState["claims"][number]
 
 const settingsOf = ({ listVersion, members, timing }: LeasedQuorumState): LeaseSettings => ({
   voters: members,
