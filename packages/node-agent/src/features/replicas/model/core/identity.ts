@@ -1,6 +1,26 @@
 /**
- * A group's identity is the chain of its confirmed memberships. A name proves nothing, and neither does the id alone: an emptied or restored
- * replica still has both. So each reading must continue the last link, and the chain records every member that it has lost.
+ * A group's identity tells the real group from a cluster that merely has its name.
+ *
+ * Say a group has the voters n1, n2 and n3, and n3 restarts with an empty directory. An rqlite replica then founds a cluster of one, and leads it. If
+ * the coordinator believed that cluster, n1 and n2 would look like removed members, and it would delete the real data. An id alone does not help,
+ * because n3's node still has the id. So does an old disk image.
+ *
+ * So the identity is a chain of confirmed memberships under a random id. Each change of members adds a link with the next `epoch`. The nodes store
+ * only the latest link, beside each replica, and it lists the last 32 members that the chain has lost. These rules must hold:
+ *
+ * - A reading counts as the group only if it keeps a majority of the last link's voters. A reading of n1, n2 and n4 becomes the next link, whoever
+ *   made that change. A reading of n3 alone is refused. If the voters changed several times while no agent coordinated, the record of a member that
+ *   has followed each change bridges the gap.
+ * - A replica is quarantined if it has joined another id, or if its own list of voters has lost its majority in one jump, as n3's has. It gets no
+ *   clients and keeps its data, and the group replaces it like a dead member. A replica that was merely away has an old list but no jump, and is not
+ *   quarantined.
+ * - No replica joins a group's first id before a majority of the voters has stored it. Otherwise the next coordinator could miss the id and make
+ *   another. An id from a creation, restore or recovery needs no such wait.
+ * - Those three begin a new chain, and a node never goes back to an earlier chain or link (`isLater`). For a group in the registry, the registry says
+ *   which id is current.
+ *
+ * `reconciler/core/confirm.ts` judges a reading, and `reconciler/core/assignments.ts` hands the links to the nodes. `membershipRecord.ts` notices a
+ * jump on the replica's own node, without a coordinator. `state/core/conflicts.ts` finds the replicas that contradict the chain.
  */
 import { listed } from "@coterie/election/rules"
 
@@ -18,7 +38,7 @@ export interface Origin {
   readonly random: number
 }
 
-/** A node that is down for more removals than this returns with a replica that waits for an operator. */
+/** If a node is down for more removals than this, the chain forgets that of its replica, which then waits for an operator. */
 const removalsMax = 32
 
 /** An ordinary change of members always passes this test. A cluster that was founded anew or recovered from a minority does not. */
@@ -40,7 +60,10 @@ export const mayHaveHad = ({ members, removed }: GroupIdentity, voters: Names, r
 export const isOnlyVoter = (replica: string, voters: Names | undefined): boolean =>
   voters?.length === 1 && voters[0] === replica
 
-/** Every group begins with one voter. A disk image from that time has the current id, and needs no other voter to lead. */
+/**
+ * Whether the replica lists itself as the only voter of a group that has grown since. Every group begins with one voter, say n1. A disk image of
+ * n1 from that time has the current id and shows no jump, yet it elects itself and accepts writes.
+ */
 export const hasOutgrown = (
   identity: GroupIdentity | undefined,
   replica: string,
@@ -94,7 +117,7 @@ export const withDiscarded = (before: GroupIdentity, name: string): GroupIdentit
     ? before
     : { ...before, epoch: before.epoch + 1, discarded: [...before.discarded, name].slice(-removalsMax) }
 
-/** Takes back the proof of these removals, so that only an operator can give the replicas up. */
+/** Takes these removals out of the chain, so that it no longer justifies deleting those replicas. */
 export const withoutRemovalOf = (before: GroupIdentity, names: Names): GroupIdentity => {
   const removed = before.removed.filter(({ name }) => !names.includes(name))
   return removed.length === before.removed.length ? before : { ...before, epoch: before.epoch + 1, removed }

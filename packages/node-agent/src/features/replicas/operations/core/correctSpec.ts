@@ -1,6 +1,21 @@
 /**
- * The only two cases in which the nodes overrule the registry. They put back a missing group that a majority of its voters shows, and they prove a
- * committed change that the registry has lost. Neither revives an id that is known as deleted or voided.
+ * Decides which record wins when the registry and the nodes disagree about a group.
+ *
+ * The registry normally wins, because a node may return from an old disk image. But the registry can go back in time too: `coterie recover-quorum`
+ * continues from a voter that may have missed the last writes. Say an operator has recovered a group from n3, which changed its id from A to B, and
+ * the registry then returns to A. If it won, the replicas of B would be quarantined, with every write since the recovery.
+ *
+ * So the nodes overrule the registry in two cases:
+ *
+ * - The group is missing. It is put back under its latest id that has been ready, if a majority of that id's last confirmed voters shows it. With the
+ *   voters n1, n2 and n3, n1 alone is not enough: it may have been down while the group was deleted. The group then stays out of the registry, and n1
+ *   keeps its data.
+ * - The registry has lost a committed change. Nodes store a change only after its commit, so one node is proof enough. An id that is known as deleted
+ *   leaves the registry. An id that is known as voided, or that a later recovery supersedes, gives way to the latest id that has been ready. Settings
+ *   with a higher `revision` replace the registry's. A creation that has no replica gives way to another id only if that id has a majority.
+ *
+ * Neither case revives an id that is known as deleted or voided. So before an id changes, `keepRegistry.ts` asks all living agents which ids have
+ * ended. A replica on a decommissioned node is no witness for an id, because that node may have missed a deletion.
  */
 import { endOf, type Ends, isOutsider, withId } from "../../model/core/groupIds.ts"
 import { isLaterThan, keepingPort, settingsIn } from "../../model/core/groupSettings.ts"
@@ -14,19 +29,19 @@ import { holdersOf } from "../../state/core/tombstones.ts"
 /** Returns the same spec if it stands. */
 export const correctSpec = (spec: GroupSpec | undefined, snapshot: GroupSnapshot): GroupSpec | undefined => {
   const { cluster, status } = snapshot
-  const shown = latestCommitted(spec, snapshot)
-  if (spec === undefined) return shown?.hasMajority === true ? shown.spec : undefined
+  const other = latestOtherId(spec, snapshot)
+  if (spec === undefined) return other?.hasMajority === true ? other.spec : undefined
   const end = cluster.ends?.get(spec.id)
   const isGone = end === "deleted" || (end === "abandoned" && spec.founding !== undefined)
-  if (shown !== undefined && (isGone || end === "voided" || supersedes(shown, spec, status)))
-    return { ...withId(spec, shown.spec.id, holdersOf(status, cluster)), ...shown.spec }
+  if (other !== undefined && (isGone || end === "voided" || supersedes(other, spec, status)))
+    return { ...withId(spec, other.spec.id, holdersOf(status, cluster)), ...other.spec }
   return isGone ? undefined : withLostPort(withLostChange(spec, status), snapshot)
 }
 
-type Shown = NonNullable<ReturnType<typeof latestCommitted>>
+type OtherId = NonNullable<ReturnType<typeof latestOtherId>>
 
-/** The latest id, other than the registry's, that has been ready. A decommissioned node may have missed a deletion, so it is no witness. */
-const latestCommitted = (registered: GroupSpec | undefined, { cluster, status }: GroupSnapshot) => {
+/** The latest id that has been ready and is not the registry's, with the spec that its replicas show. */
+const latestOtherId = (registered: GroupSpec | undefined, { cluster, status }: GroupSnapshot) => {
   const witnesses = status.replicas.filter(
     (one) =>
       one.spec?.id !== registered?.id &&
@@ -38,7 +53,7 @@ const latestCommitted = (registered: GroupSpec | undefined, { cluster, status }:
   const first = witnesses.find(({ record }) => record?.identity === identity)
   if (first?.spec === undefined || registered?.voided?.includes(first.spec.id) === true) return undefined
   const { id, profile } = first.spec
-  // While the registry names another id, all of these are quarantined.
+  // Quarantined replicas don't count, unless the registry names another id: that alone quarantines all of them.
   const same = witnesses.filter(
     ({ record, spec }) => spec?.id === id && (registered !== undefined || !isQuarantined(record))
   )
@@ -63,13 +78,13 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
     return record.voters !== undefined && record.joined.id === (record.identity ?? record.joined).id
       ? record.wanted
       : undefined
-  // All records may be lost. A leader and three voters show it too.
+  // The node may have lost its records. A replica that has a leader and at least three voters has been ready too.
   const voters = view?.voters.length ?? 0
   return follows !== undefined && voters >= 3 ? voters : undefined
 }
 
 /** Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the order. */
-const supersedes = ({ hasMajority, identity }: Shown, spec: GroupSpec, status: GroupStatus): boolean => {
+const supersedes = ({ hasMajority, identity }: OtherId, spec: GroupSpec, status: GroupStatus): boolean => {
   if (spec.founding !== undefined) return hasMajority && status.replicas.every((one) => isOutsider(one, spec))
   return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
 }

@@ -1,10 +1,24 @@
 /**
- * Gives each replica one state, and so decides when its data is deleted. That happens in three cases:
+ * Gives each replica one state, and so decides whether its data may be deleted.
  *
- * - It is `Removed` or `Discarded` (`mayDelete`). `strayStep` of the rebalancer then stops it, reads the group again, and deletes the data once the
- *   group has the wanted number of sound voters.
- * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here. If it was still joining,
- *   any word of the deletion is enough (`node/fenceEnded.ts`).
+ * A replica that its group does not list is a stray. Most strays are leftovers: n3 was down, n4 replaced it, and n3 has returned. But suppose that
+ * n1, n2 and n4 were then emptied, and founded the group again under their old names. n3 looks the same, and now has the only copy of the data. So
+ * being a stray is never enough. A stray is `Removed` only if it does not contradict the group's identity (`conflicts.ts`), and all of this holds:
+ *
+ * - Its removal is proven. The chain has recorded it, or its node has recorded that a coordinator retired it or cancelled its move. For a replica
+ *   that has joined no id, it is enough that the group still has a majority of the voters that the replica lists.
+ * - Nothing suggests that it has data which the group lacks. It does not form a working cluster with other strays, and it has seen no later term than
+ *   the members. In the example, n3's term is later than that of the new cluster.
+ * - If it was cancelled before it ever joined, no group lists its address.
+ *
+ * Any other stray is `Quarantined` or `Orphaned`, and stays on its disk until an operator discards it. A discard overrides every other state.
+ *
+ * A replica's data is deleted in three cases:
+ *
+ * - It is `Removed` or `Discarded` (`mayDelete`). Once it is no member, `strayStep` of the rebalancer stops it. A later step reads the group again,
+ *   and deletes the data if the group has the wanted number of sound voters.
+ * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here. If it was still joining, any
+ *   word of the deletion is enough (`node/fenceEnded.ts`).
  * - It is the first replica of a creation or recovery that has failed, so it has never served (`node/bootstrap.ts`).
  */
 import { keepsMajority } from "../../model/core/identity.ts"
@@ -51,7 +65,7 @@ export const classifyReplica = (
   if (conflict !== undefined) return { _tag: "Quarantined", reason: conflict, isStray }
   if (intents.some(({ name }) => name === replica.name)) return { _tag: "Joining" }
   if (!isStray || identity === undefined) return { _tag: "Member" }
-  const reason = missingProofOf(replica, identity, evidence) ?? reservedAddressOf(replica, cluster)
+  const reason = reasonToKeep(replica, identity, evidence) ?? reservedAddressOf(replica, cluster)
   return reason === undefined ? { _tag: "Removed" } : { _tag: "Orphaned", reason }
 }
 
@@ -66,7 +80,7 @@ export const reasonOf = (state: ReplicaState | undefined): Reason | undefined =>
 export const isKept = (state: ReplicaState | undefined): boolean =>
   state?._tag === "Orphaned" || (state?._tag === "Quarantined" && state.isStray)
 
-const missingProofOf = (
+const reasonToKeep = (
   stray: ReportedReplica,
   identity: GroupIdentity,
   { strays, term }: Evidence
@@ -79,18 +93,19 @@ const missingProofOf = (
   // The members may have been emptied, and have founded the group again under their old names.
   if (term !== undefined && record?.term !== undefined && record.term > term)
     return { _tag: "laterTerm", own: record.term, theirs: term }
-  return isRemoved(stray, identity) ? undefined : { _tag: "removalUnproven" }
+  return isRemovalProven(stray, identity) ? undefined : { _tag: "removalUnproven" }
 }
 
-/** A replica whose record is later than the removal has stayed a member of another branch of the chain, which a restored image can begin. */
-const isRemoved = (stray: ReportedReplica, { removed, voters }: GroupIdentity): boolean => {
+const isRemovalProven = (stray: ReportedReplica, { removed, voters }: GroupIdentity): boolean => {
   const { isRetired, name, record: { joined } = {} } = stray
+  // A restored image can begin a second branch of the chain. If that branch removes n3 after link 5, but n3 has joined link 7, then n3 has
+  // stayed a member of the other branch, and the removal proves nothing.
   if (isRetired || removed.some((one) => one.name === name && one.lastEpoch >= (joined?.epoch ?? 0)))
     return true
   return joined === undefined && keepsMajority(votersKnownTo(stray) ?? [], voters)
 }
 
-/** Without this cancelled replica, its host could hand the same address out again. */
+/** A move is cancelled if its new replica gets an address that a group still lists. That replica stays, or its host would hand the address out again. */
 const reservedAddressOf = (stray: ReportedReplica, cluster: ClusterState): Reason | undefined => {
   const by =
     stray.isRetired && stray.record?.voters === undefined ? groupThatLists(stray, cluster) : undefined
