@@ -1,4 +1,27 @@
-/** The steps that a recovery and a restore share. A node builds a copy first, and one write to the registry then commits the copy's id. */
+/**
+ * Recovery and restore both replace a group with a single new replica under a new id, which repairs then grow. That replica, the copy, is built from
+ * a survivor's data (`recover.ts`) or from a backup (`restore.ts`).
+ *
+ * Either can be cut off at any point, and must then leave the old group or the new one, never both or neither. Say n1 and n2 are down, and an
+ * operator recovers from n3. If n3's replica were rewritten in place and the disk filled up, the last data would be gone. If the copy served at once
+ * and the coordinator died, the registry would still name the old id, and the copy's writes would end up quarantined. So:
+ *
+ * 1. The node records a pending copy, and builds it beside the old data. A survivor is stopped for that, and keeps its data. The node does not report
+ *    a pending copy as a replica, so it gets no clients and no steps.
+ * 2. A recovery gives up if the group has regained its quorum meanwhile. A restore usually meets a working group, which would go on acknowledging
+ *    writes that nobody will see. So it stops the old replicas, and gives up if a majority of the voters could still run (`core/oldVoters.ts`),
+ *    unless the operator has said that they are gone.
+ * 3. One write to the registry commits the copy's id and voids the old ones (`committing`). It fails if the group has been deleted or has got another
+ *    id meanwhile.
+ * 4. `settleCopy` tells the nodes what the registry says. After a commit, the copy becomes the group's first replica. Otherwise its node removes it,
+ *    and the replicas that were stopped for it run again.
+ *
+ * Only the registry decides the outcome. If the coordinator dies, the next one finds the pending copy in the nodes' reports, and runs only step 4
+ * (`keepRegistry.ts`): a recovery that was cut off before step 3 is undone, not resumed. When n1 and n2 return after a commit, `node/fenceEnded.ts`
+ * keeps their replicas stopped, and their data stays until an operator discards it.
+ *
+ * `node/bootstrap.ts` and `node/heldReplicas.ts` are the nodes' side. A group outside the registry is recovered by hand (`acceptRecovery.ts`).
+ */
 import { Effect } from "effect"
 
 import { LeaderUnavailable } from "../../../api/problems.ts"
@@ -86,7 +109,10 @@ export const unsettled = (what: "recovery" | "restore", { command: { group }, no
     mayTakeEffect: true
   })
 
-/** Tells a node whether the registry has its copy's id. A refusal is written first, so that no uncertain commit can take effect afterwards. */
+/**
+ * Tells a node whether the registry has its copy's id. A commit whose write has failed may have reached some voters, and could still take effect
+ * after the node has removed the copy. So before it says no, this writes the unchanged entry again, which supersedes that commit.
+ */
 export const settleCopy = Effect.fnUntraced(function* (
   { group, id, node }: ReturnType<typeof pendingCopies>[number],
   registry: Registry,

@@ -1,4 +1,23 @@
-/** Creates a group, empty or from a backup: records it in the registry, and has a node start its first replica. */
+/**
+ * Founds a group, empty or from a backup. One node starts a single replica under a new id, and the ordinary repair of missing voters grows it.
+ *
+ * A founding can stop halfway, and nobody may be able to tell how far it came. Say n1 is told to start the first replica, and then stops responding.
+ * Waiting for n1 could take for ever. But if n2 simply began again and n1 returned, two clusters would have the same name, and clients could write to
+ * both. These rules prevent that:
+ *
+ * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator finds every attempt, and a
+ *   repeated request finds the group and starts nothing.
+ * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first confirmed. The coordinator then clears
+ *   `founding`, and the nodes store the number of replicas, which lets clients in. Until then, giving an attempt up loses no client's write.
+ * - Each attempt has its own id. The write that begins the attempt on n2 also leaves a tombstone for n1's id, so n1 removes its replica when it
+ *   returns. That tombstone is marked as abandoned, and spares a replica that has been ready: the registry may be out of date.
+ *
+ * The coordinator begins a stalled empty founding again by itself (`keepRegistry.ts`): after 15 s if the order seems to be lost, and otherwise after
+ * `replaceAfter`. It cannot do that with a backup, because only the agent that received the file had it. That agent gets the order as its response,
+ * builds the replica, and reports to `endRestore`. If it dies, the operator gives the file again.
+ *
+ * `node/bootstrap.ts` builds the first replica, `state/core/groupPhase.ts` says how far a founding has come, and `core/followEntry.ts` ends it.
+ */
 import { fewOf, listed } from "@coterie/election/rules"
 import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
@@ -54,13 +73,13 @@ export const createGroup = Effect.fnUntraced(function* (
   const token = yield* tokenToAct(round)
   let founded: { readonly node: string; readonly order: BootstrapCommand } | undefined
   const begin = Effect.fnUntraced(function* (entry: RegistryEntry) {
-    // A restore begins without an order from here, so only its node knows whether it is under way.
+    // The coordinator does not run a founding from a backup, so only the first node knows whether one is under way.
     const first = entry.group?.founding?.node
     if (first !== undefined) yield* refreshNodes(group, tools, [first])
     const snapshot = yield* snapshotOf(group, tools)
     if (stalled !== undefined && entry.group?.id !== stalled) return entry
     if (yield* isRepeated(request, entry, snapshot)) return entry
-    const node = yield* firstNode(request, snapshot, round)
+    const node = yield* chooseFirstNode(request, snapshot, round)
     const port = yield* registry.claimPort(
       { ...request, port: request.port ?? entry.group?.port },
       snapshot.cluster
@@ -91,7 +110,7 @@ export const createGroup = Effect.fnUntraced(function* (
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
 
-/** They must end an earlier group of the name, and keep the port free. */
+/** All nodes must hear of the entry at once if they have to remove an earlier group of the name, or keep the group's port free. */
 const concernsAllNodes = ({ deletions, group }: RegistryEntry = {}): boolean =>
   deletions !== undefined || group?.port !== undefined
 
@@ -146,7 +165,7 @@ const isRepeated = Effect.fnUntraced(function* (
   )
 })
 
-const firstNode = Effect.fnUntraced(function* (
+const chooseFirstNode = Effect.fnUntraced(function* (
   request: CreateRequest,
   snapshot: GroupSnapshot,
   round: ActiveRound
@@ -171,7 +190,7 @@ const firstNode = Effect.fnUntraced(function* (
   )
   const placed = places.map(({ node }) => node).filter((node) => able.includes(node))
   const choices = placed.length > 0 ? placed : able
-  // A node on which the last attempt has failed is then not chosen every time.
+  // The choice is random, so that a node on which the last attempt has failed is not chosen every time.
   return backupAt ?? choices[yield* Random.nextIntBetween(0, choices.length - 1)] ?? ""
 })
 

@@ -1,6 +1,22 @@
 /**
- * Takes one step in one group, at an agent that holds a replica. The same process reads the group, chooses the step and makes the change, without a
- * pause between them.
+ * Takes one step in one group, at an agent that holds one of its replicas.
+ *
+ * A step is safe only for the reading from which it was chosen. Say a group moves a replica from n3 to n4. The coordinator sees that n4 votes,
+ * decides to remove n3, and stalls for a minute, in which n4 dies. The late removal would leave n1 and n2 without a voter to spare. So the
+ * coordinator sends no decision about members. It sends what it knows (`facts`), and this agent reads, chooses and changes in one call:
+ *
+ * 1. It reads the group, and `nextReplicaStep` of the rebalancer chooses a step. If the voters are not those that the coordinator has confirmed, it
+ *    makes no change. `core/guards.ts` may also turn the step into a wait.
+ * 2. A step that gives a vote or the leadership, or gives up a working replica, relies on the members' data. An inspection of that data loads the
+ *    members, so it runs only then, or on request. It takes a while, so the agent reads and chooses again. If the inspection fails, the step waits.
+ * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which fails if this node has seen a
+ *    later one.
+ * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the reading against the group's
+ *    identity, applies the guards again, and sends the order. `node/hostCommands.ts` ignores an order that is out of date.
+ *
+ * A request without a token only reads, and says what the step would be. A call makes at most one change, and times out before its caller does, so
+ * that it sends nothing after the coordinator has turned to another agent. No step relies on the result of the last one: the next reading and the
+ * nodes' records show how far a move has come, so any coordinator can continue it.
  */
 import type { MembersView, Newcomer } from "@coterie/election"
 import {
@@ -72,7 +88,6 @@ const stepInGroup = Effect.fnUntraced(function* (
 
 const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
 
-/** The diagnosis loads the members, so only a step that trusts their data asks for it. That takes a while, so the group is then read again. */
 const chooseStep = Effect.fnUntraced(function* (
   { acceptsTypedErrors, facts, group, inspects, token }: StepRequest,
   node: InspectingNode
@@ -83,18 +98,18 @@ const chooseStep = Effect.fnUntraced(function* (
     _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : new Failed({ message })
   )
   const first = yield* read
-  const proposed = afterDiscard(nextReplicaStep(facts, first.reading), facts, first, node)
+  const proposed = handOverIfDiscarded(nextReplicaStep(facts, first.reading), facts, first, node)
   const step = guarded(proposed, {
     isOpening: yield* restartsOpening(proposed, facts, first),
     ...doubtsAbout(proposed, facts, first, node)
   })
-  const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
-  const faults = isNeeded ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
+  const needsInspection = inspects === true || (token !== undefined && trustsData(step, first.reading))
+  const faults = needsInspection ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
   if (typeof faults === "string" && inspects === true) return yield* new Failed({ message: faults })
   if (typeof faults !== "object")
     return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
   const view = yield* read
-  const next = afterDiscard(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view, node)
+  const next = handOverIfDiscarded(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view, node)
   const inspection = { ...faults, facts, cause: step, before: first.reading, after: view.reading }
   const isOpening = yield* restartsOpening(next, facts, view)
   return {
@@ -111,12 +126,12 @@ const doubtsAbout = (step: ReplicaStep, facts: Facts, view: MembersView, node: I
       ? step.order._tag === "Prepare" && step.order.replaces === name
       : step._tag === "Change" && step.change._tag === "Remove" && step.change.member === id
   )
-  const isKept =
+  const isTrustedVoter =
     leaving?.isVoter === true && leaving.answers && facts.distrusted?.includes(leaving.name) !== true
   const has = (kind: MarkKind) => markOf(node.marks.current(), { group, name: leaving?.name ?? "" }, kind)
   return {
     unsoundLeader: unsoundLeaderOf(step, facts, view, node),
-    differingVoter: isKept && has("damaged") === undefined ? has("differs") : undefined
+    differingVoter: isTrustedVoter && has("damaged") === undefined ? has("differs") : undefined
   }
 }
 
@@ -140,8 +155,11 @@ const unsoundLeaderOf = (
   )
 }
 
-/** A discarded voter counts again while its group needs it for a majority; see `leavingOf`. Even then, no new replica may be copied from it. */
-const afterDiscard = (
+/**
+ * A discarded voter counts again while its group needs it for a majority (`leavingOf`), so it may still lead. A new replica would get its data
+ * from that leader. So every order for a host waits until a fit voter has taken over.
+ */
+const handOverIfDiscarded = (
   step: ReplicaStep,
   facts: Facts,
   { reading }: MembersView,
@@ -163,13 +181,15 @@ const afterDiscard = (
     !facts.nodes.some(
       ({ hasTurn, id }) => hasTurn && facts.replicas.some((one) => one.name === name && one.node === id)
     )
-  const heir = reading.members.find(({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name))
-  return heir === undefined
+  const successor = reading.members.find(
+    ({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name)
+  )
+  return successor === undefined
     ? { _tag: "Wait", summary: `waiting for a voter that can take over from the discarded ${leader}` }
     : {
         _tag: "Change",
-        change: { _tag: "TransferLeadership", member: heir.id },
-        summary: `hand leadership to ${heir.name}`
+        change: { _tag: "TransferLeadership", member: successor.id },
+        summary: `hand leadership to ${successor.name}`
       }
 }
 
@@ -186,7 +206,7 @@ export const serveSteps = Effect.fnUntraced(function* (node: InspectingNode, clo
   )
 })
 
-/** A step ends before its caller's timeout, so that it sends no change after another agent has taken over. A custom driver may also throw. */
+/** `stepCall` times out after 20 s. A custom driver may throw, which fails only this step. */
 const bounded = <A>(step: Effect.Effect<A, StepError>) =>
   step.pipe(
     Effect.catchDefect((defect) => Effect.fail(new Failed({ message: String(defect) }))),
