@@ -1,4 +1,22 @@
-/** Keeps the replicas of deleted and voided ids from running. The node asks the other agents after a boot or a partition, and needs no coordinator. */
+/**
+ * Keeps the replicas of an ended id from running. An id ends when its group is deleted, or when a recovery or restore voids it.
+ *
+ * Say n1 and n2 lose power, and an operator recovers their group from n3. When the two boot, their replicas are a majority of the old voters. They
+ * would elect a leader and acknowledge writes that the recovered group never sees. Their own disks know nothing of the recovery, and there may be no
+ * coordinator to tell them.
+ *
+ * So each node stores the ended ids (`EndedGroups.ts`), and gives them to any agent that asks. An id is never used again, so one agent's word is
+ * enough, however old it is.
+ *
+ * - After a boot, the host starts no replica until every known agent has responded, or 10 s have passed. From then on it starts only replicas whose
+ *   id has not ended. Here n3 responds, so the old replicas on n1 and n2 never start.
+ * - The wait is bounded, because one dead agent must not keep every group down. So if n1 and n2 reach no agent that knows, their replicas do start,
+ *   and may serve. The node keeps asking the agents that have not responded, and stops a replica as soon as it learns of its end.
+ * - An agent that has been out of contact is asked again, because a partition hides a recovery just as a power cut does.
+ *
+ * Fencing keeps the data. The one exception is a replica that was still joining a deleted group. `processHost/startGate.ts` holds the starts back,
+ * and `deletions.ts` removes the replicas for which the registry has a tombstone.
+ */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, FiberMap, Option, Schedule } from "effect"
@@ -22,7 +40,6 @@ const endedCall = PeerCall.make({
   replyBytesMax: 262_144
 })
 
-/** After a boot, the host waits at most this long for agents that do not respond. */
 const bootPatience = "10 seconds"
 
 /** A dead agent is asked after 1, 2, 4 and 8 rounds, and then in every eighth. */
@@ -42,14 +59,15 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
   const heard = new Map<string, boolean>()
   const roundsDead = new Map<string, number>()
   const asking = yield* FiberMap.make<string>()
-  const askSilent = Effect.fnUntraced(function* (others: ReadonlyArray<string>) {
+  const askUnheard = Effect.fnUntraced(function* (others: ReadonlyArray<string>) {
     const all = (yield* members).filter(({ metadata }) => metadata[versionLabel] !== undefined)
     const alive = new Set(all.filter(({ state }) => state === "alive").map(({ id }) => id))
     const peers = union(
       [...all, ...agents.current().list.peers, ...agents.current().list.voters].map(({ id }) => id),
       others
     ).filter((id) => id !== self)
-    // To a replaced machine the others seem dead for ever, and it needs their response most.
+    // A node that sees no majority asks everyone in every round. It may be a machine that the others have replaced: they then seem dead to it
+    // for ever, but still respond to this call.
     const isCutOff = 2 * alive.size <= peers.length + 1
     for (const id of peers) roundsDead.set(id, isCutOff || alive.has(id) ? 0 : (roundsDead.get(id) ?? 0) + 1)
     for (const peer of peers.filter((id) => heard.get(id) !== true || !alive.has(id))) {
@@ -62,13 +80,13 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
   })
   // Membership may not have met the nodes of the other voters yet.
   const voters = (store.records().records ?? []).flatMap(({ identity }) => identity?.voters ?? [])
-  yield* Effect.repeat(askSilent(voters.flatMap((name) => nodeOfReplica(name, new Set()) ?? [])), {
+  yield* Effect.repeat(askUnheard(voters.flatMap((name) => nodeOfReplica(name, new Set()) ?? [])), {
     until: (hasAll) => hasAll,
     schedule: Schedule.spaced("250 millis")
   }).pipe(
     Effect.timeoutOption(bootPatience),
     Effect.map(() => host.allowStarts((spec) => endOf({ spec }, ended.ends) === undefined)),
-    Effect.andThen(Effect.repeat(askSilent([]), Schedule.spaced("1 second"))),
+    Effect.andThen(Effect.repeat(askUnheard([]), Schedule.spaced("1 second"))),
     Effect.forkScoped
   )
   yield* Effect.forkScoped(keepStopped(node, local))
@@ -80,11 +98,11 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
   )
 })
 
-/** A replica that is not running gets one stop too, so that it stays stopped after its id is forgotten. */
+/** A replica that is not running is stopped once too. The host remembers that, so it stays stopped after this node has forgotten its id. */
 const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const { ended, host, settings, store } = node
   const stopped = new Set<string>()
-  const isDue = (one: Listed[number]) =>
+  const needsStop = (one: Listed[number]) =>
     endOf(one, ended.ends) !== undefined && (one.isRunning || !stopped.has(keyOf(one)))
   const stop = Effect.fnUntraced(function* (replica: Listed[number]) {
     const fields = { event: "replicas.fence", group: replica.group, replica: replica.name }
@@ -110,7 +128,7 @@ const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalRe
     if (isNews) yield* Effect.ignore(local.list)
     const listed = new Set(local.last().map(keyOf))
     for (const key of stopped) if (!listed.has(key)) stopped.delete(key)
-    const failures = yield* Effect.forEach(local.last().filter(isDue), failureOfStop, {
+    const failures = yield* Effect.forEach(local.last().filter(needsStop), failureOfStop, {
       concurrency: "unbounded"
     })
     const failure = failures.find((one) => one !== undefined)

@@ -32,15 +32,15 @@ export const markOf = (
 /** A mark outlasts its replica, whose name is never used again, because it also applies to that replica's backups. */
 const marksMax = 4000
 
-const rankOf = (mark: Mark | undefined): number =>
+const precedenceOf = (mark: Mark | undefined): number =>
   mark === undefined ? -1 : 2 * mark.revision + Number(mark.isSet)
 
-const weightOf = ({ isSet, kind }: Mark): number =>
+const importanceOf = ({ isSet, kind }: Mark): number =>
   isSet || kind === "damaged" ? (markKinds as ReadonlyArray<string>).indexOf(kind) : -1
 
 /** The later revision wins, and a set mark wins a tie. Returns the same map if nothing is new. */
 export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
-  const news = heard.filter((mark) => rankOf(mark) > rankOf(known.get(markKey(mark, mark.kind))))
+  const news = heard.filter((mark) => precedenceOf(mark) > precedenceOf(known.get(markKey(mark, mark.kind))))
   if (news.length === 0) return known
   const merged = new Map(known)
   for (const mark of news) {
@@ -49,6 +49,6 @@ export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
     merged.set(key, { ...known.get(key), ...mark })
   }
   return new Map(
-    [...merged].toSorted(([, one], [, other]) => weightOf(one) - weightOf(other)).slice(-marksMax)
+    [...merged].toSorted(([, one], [, other]) => importanceOf(one) - importanceOf(other)).slice(-marksMax)
   )
 }
