@@ -2,7 +2,7 @@
 import { Metric } from "effect"
 
 import type { ClusterState } from "../state/core/ClusterState.ts"
-import type { GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../state/core/groupStatus.ts"
 import { backupStateOf, failingBackups } from "./core/backupState.ts"
 
 const age = Metric.gauge("replicas_backup_age_seconds", {
@@ -20,7 +20,7 @@ const failing = Metric.gauge("replicas_backup_failing", {
 
 /** Yields each gauge with its value. */
 export function* backupGauges(
-  groups: Iterable<GroupStatus>,
+  groups: Iterable<CoordinatedGroup>,
   cluster: ClusterState
 ): Iterable<readonly [Metric.Gauge<number>, number]> {
   for (const status of groups) {

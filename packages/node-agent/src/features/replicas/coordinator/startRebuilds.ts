@@ -5,12 +5,12 @@ import { nextRebuild } from "../operations/core/nextRebuild.ts"
 import { discardReplica } from "../operations/discard.ts"
 import { idOf } from "../operations/preconditions.ts"
 import type { ActiveRound } from "../reconciler/GroupTools.ts"
-import type { GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../state/core/groupStatus.ts"
 
 /** Returns the function to call after each round. It keeps the last refusal of each group in `refusals`. */
 export const makeRebuilder = Effect.fnUntraced(function* (refusals: Map<string, string>) {
   const [running, turn] = [yield* FiberMap.make<string>(), yield* Semaphore.make(4)]
-  const rebuild = (status: GroupStatus, name: string, round: ActiveRound) =>
+  const rebuild = (status: CoordinatedGroup, name: string, round: ActiveRound) =>
     discardReplica(
       {
         action: "discard",

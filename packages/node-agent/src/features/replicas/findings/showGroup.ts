@@ -7,10 +7,10 @@ import { idOf } from "../operations/preconditions.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import {
+  type CoordinatedGroup,
   damagedVoters,
   type GroupSnapshot,
   groupState,
-  type GroupStatus,
   healthOfVoters,
   workingVoters
 } from "../state/core/groupStatus.ts"
@@ -51,7 +51,7 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
   } satisfies GroupRecord
 })
 
-const problemOf = (status: GroupStatus, obstacle: string | undefined, round: ActiveRound) =>
+const problemOf = (status: CoordinatedGroup, obstacle: string | undefined, round: ActiveRound) =>
   whyNotRebuilt(status, round) ??
   (round.plan.stranded.has(status.group) ? whyStranded(round) : obstacle) ??
   portProblem(status, round)
@@ -69,7 +69,7 @@ const whyStranded = ({ cluster }: ActiveRound): string => {
 }
 
 const progressOf = (
-  status: GroupStatus,
+  status: CoordinatedGroup,
   isBuilding: boolean
 ): { step?: string | undefined; obstacle?: string | undefined } => {
   const hasVoters = workingVoters(status) > 0
@@ -78,7 +78,7 @@ const progressOf = (
   return { step: hasVoters ? status.progress?.summary : undefined, obstacle: obstacleOf(status) }
 }
 
-const hasAllVoters = (status: GroupStatus): boolean =>
+const hasAllVoters = (status: CoordinatedGroup): boolean =>
   status.registered?.founding === undefined &&
   groupState(status) !== "unavailable" &&
   workingVoters(status) === status.wanted &&
@@ -87,7 +87,7 @@ const hasAllVoters = (status: GroupStatus): boolean =>
   status.voters.every(({ name }) => isServed(name, status))
 
 /** Clients get an address only once its node has the record. */
-const isServed = (voter: string, { registered, identity, replicas }: GroupStatus): boolean =>
+const isServed = (voter: string, { registered, identity, replicas }: CoordinatedGroup): boolean =>
   registered === undefined ||
   (identity?.voters.includes(voter) === true &&
     replicas.some(

@@ -11,7 +11,7 @@ import type { Registry } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
 import { type Bootstrap, isBootstrapping } from "../state/core/ClusterState.ts"
 import { groupPhase, pendingCopies } from "../state/core/groupPhase.ts"
-import { type GroupStatus, groupStatusOf } from "../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupStatusOf } from "../state/core/groupStatus.ts"
 import { assignMissingPort } from "./assignPorts.ts"
 import { settleCopy } from "./copies.ts"
 import { groupsWithoutPort } from "./core/choosePort.ts"
@@ -84,7 +84,11 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
 })
 
 /** Measures how long a creation has stalled. Returns its spec if it is empty, and has waited long enough to begin again. */
-const dueCreation = (status: GroupStatus, { cluster, now }: Round, bootstraps: Map<string, Bootstrap>) => {
+const dueCreation = (
+  status: CoordinatedGroup,
+  { cluster, now }: Round,
+  bootstraps: Map<string, Bootstrap>
+) => {
   const { group, registered, replicas } = status
   if (registered?.founding === undefined) return []
   const { founding, id } = registered

@@ -10,7 +10,7 @@ import { whyUnable } from "../scheduler/core/explainTargets.ts"
 import { runsProfile, takesReplicas } from "../scheduler/core/filters.ts"
 import { isKept } from "../state/core/classifyReplica.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
-import type { GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../state/core/groupStatus.ts"
 import { deleteLine } from "./core/commandLines.ts"
 
 /** The registry, unless the host's `wanted` owns this group or all of them. */
@@ -66,7 +66,7 @@ export const checkId = ({ dryRun, group, id }: DeleteRequest, ids: ReadonlyArray
   )
 }
 
-export const idOf = ({ identity, registered }: GroupStatus) => registered?.id ?? identity?.id
+export const idOf = ({ identity, registered }: CoordinatedGroup) => registered?.id ?? identity?.id
 
 /** The group by fresh reports, for `recover` and `discard`. Only a recovery can adopt a group that the registry omits. */
 export const checkedSnapshot = Effect.fnUntraced(function* (request: ReplicaRequest, tools: GroupTools) {
@@ -90,6 +90,6 @@ export const checkedSnapshot = Effect.fnUntraced(function* (request: ReplicaRequ
 
 /** Whether the request means this replica. A kept replica may be named as its node, and that name must not choose its successor there. */
 export const isMeant =
-  ({ node: word = "", replica }: ReplicaRequest, { states }: GroupStatus) =>
+  ({ node: word = "", replica }: ReplicaRequest, { states }: CoordinatedGroup) =>
   ({ name, node }: { readonly name: string; readonly node?: string | undefined }): boolean =>
     (replica ?? name) === name && (word === name || (word === node && !isKept(states.get(word))))

@@ -24,7 +24,7 @@ import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import { awaitsCommit, mayHaveBeenSource } from "../state/core/earlierReleases.ts"
-import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
 import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
 import { recoverFrom } from "./core/commandLines.ts"
@@ -95,7 +95,7 @@ const hasLedTo = ({ id, replica }: ReplicaRequest, { earlier, source }: GroupSpe
   source !== undefined && replica === source && id === earlier?.ids.at(-1)
 
 /** A replica that the registry omits brings its own spec. */
-const specOf = ({ record, spec }: ReportedReplica, { registered }: GroupStatus): GroupSpec =>
+const specOf = ({ record, spec }: ReportedReplica, { registered }: CoordinatedGroup): GroupSpec =>
   registered ?? {
     id: spec?.id ?? "",
     profile: spec?.profile ?? "default",

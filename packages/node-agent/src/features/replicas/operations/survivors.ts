@@ -9,7 +9,7 @@ import { refuse } from "../model/errors.ts"
 import type { GroupChange } from "../model/responses.ts"
 import type { GroupTools } from "../reconciler/GroupTools.ts"
 import { healthIn, type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
-import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { recoverFrom } from "./core/commandLines.ts"
 import { idOf, isMeant } from "./preconditions.ts"
 
@@ -106,7 +106,7 @@ export const nameSurvivor = Effect.fnUntraced(function* (snapshot: GroupSnapshot
   return { group, id: idOf(snapshot.status), isDone: false, sentences } satisfies GroupChange
 })
 
-export const writesGivenUp = (survivors: ReadonlyArray<string>, { identity, replicas }: GroupStatus) => {
+export const writesGivenUp = (survivors: ReadonlyArray<string>, { identity, replicas }: CoordinatedGroup) => {
   const names = replicas.map(({ name }) => name)
   const others = union(identity?.members ?? [], names).filter((name) => !survivors.includes(name))
   return others.length === 0

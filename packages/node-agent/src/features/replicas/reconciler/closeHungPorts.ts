@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import type { StepReply } from "../model/nodeCalls.ts"
-import type { GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../state/core/groupStatus.ts"
 import type { GroupTools } from "./GroupTools.ts"
 
 /** Each reading of the group renews it, and those are at most 20 s apart. */
@@ -14,7 +14,7 @@ const forMillis = 60_000
  */
 export const closeHungPorts = Effect.fnUntraced(function* (
   { leader, members }: StepReply["reading"],
-  { group, progress, replicas }: GroupStatus,
+  { group, progress, replicas }: CoordinatedGroup,
   { nodes: { closePort }, token }: GroupTools
 ) {
   if (closePort === undefined || token === undefined || leader === undefined) return

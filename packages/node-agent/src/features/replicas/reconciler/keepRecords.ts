@@ -7,7 +7,7 @@ import { isLater, type Origin } from "../model/core/identity.ts"
 import type { Assignment, GroupIdentity } from "../model/records.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Reports } from "../state/collectReports.ts"
-import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { assignmentsAt, assignmentsOf } from "./core/assignments.ts"
 import { confirm, keepingRivals, type Reading } from "./core/confirm.ts"
 
@@ -91,7 +91,7 @@ const firstBatch = (all: ReadonlyArray<Assignment>): ReadonlyArray<Assignment> =
   return end === -1 ? all : all.slice(0, end)
 }
 
-const readingIn = ({ leader, members, replicas }: GroupStatus): Reading => {
+const readingIn = ({ leader, members, replicas }: CoordinatedGroup): Reading => {
   const peers = replicas.flatMap(({ view }) => view?.peers ?? [])
   const addressOf = (name: string) => peers.find((peer) => peer.name === name)?.address
   return {

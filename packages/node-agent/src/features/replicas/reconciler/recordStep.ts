@@ -9,7 +9,7 @@ import type { StepReply } from "../model/nodeCalls.ts"
 import { type Round, runningMoves } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
-import { groupState, type GroupStatus, healthOfVoters, sourceOf } from "../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupState, healthOfVoters, sourceOf } from "../state/core/groupStatus.ts"
 import { usageOf } from "../tenants/core/limits.ts"
 
 export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")
@@ -57,7 +57,7 @@ const usage = {
   })
 }
 
-const usageGauges = (status: GroupStatus) => {
+const usageGauges = (status: CoordinatedGroup) => {
   const used = usageOf(status)
   return (["sizeBytes", "maxBytes", "memoryBytes"] as const).flatMap((key) =>
     used[key] === undefined
@@ -77,7 +77,7 @@ const count = (cause: string, outcome: string) =>
 export const recordStep = Effect.fnUntraced(function* (
   { host, sent, summary }: StepReply,
   { group, planned }: Task,
-  status: GroupStatus,
+  status: CoordinatedGroup,
   cluster: ClusterState
 ) {
   yield* Effect.logInfo("a step of a group's replicas", { event: "replicas.step", group, step: summary })

@@ -9,7 +9,7 @@ import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
 import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
-import { damagedVoters, type GroupSnapshot, type GroupStatus } from "../state/core/groupStatus.ts"
+import { type CoordinatedGroup, damagedVoters, type GroupSnapshot } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
 import { describeReason } from "../state/core/Reason.ts"
 import { closeHungPorts } from "./closeHungPorts.ts"
@@ -54,7 +54,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
 
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
 const stopVoided = (
-  { conflicts, group, identity, registered, replicas }: GroupStatus,
+  { conflicts, group, identity, registered, replicas }: CoordinatedGroup,
   { nodes, reports, token }: StepTools
 ) =>
   Effect.forEach(

@@ -1,7 +1,7 @@
 /** Combines the nodes' reports about their backups. A dead node's files don't count, because nobody can restore them. */
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** A backup is overdue after one and a half intervals, and this long. */
 const graceMillis = 30_000
@@ -14,7 +14,7 @@ export interface BackupState {
 
 /** Undefined if the group has neither a backup nor a schedule. */
 export const backupStateOf = (
-  { registered }: GroupStatus,
+  { registered }: CoordinatedGroup,
   { nodes }: ClusterState
 ): BackupState | undefined => {
   if (registered === undefined) return undefined

@@ -8,7 +8,7 @@ import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
-import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupState, workingVoters } from "../../state/core/groupStatus.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { denialOf, foundingProblem } from "./registryRules.ts"
@@ -23,7 +23,7 @@ import {
 } from "./remedies.ts"
 
 /** For `coterie why replicas`. */
-export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<string> => {
+export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> => {
   const { group: name, members, outage, strays, voters, wanted } = group
   if (groupState(group) === "unavailable")
     return group.registered?.founding === undefined
@@ -59,7 +59,7 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
 }
 
 /** Such a group probably serves its clients, so a recovery would only lose writes. */
-const explainRefusal = (group: GroupStatus, round: Round): ReadonlyArray<string> | undefined => {
+const explainRefusal = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> | undefined => {
   const advice =
     denialOf(group, round)?.remedy ??
     (group.progress?.isUnauthorized === true ? group.progress.summary : undefined)
@@ -71,7 +71,7 @@ const explainRefusal = (group: GroupStatus, round: Round): ReadonlyArray<string>
 }
 
 /** Without a majority, nothing confirms who is a member. So this says only what each node reports. */
-const explainOutage = (group: GroupStatus, { cluster }: Round): ReadonlyArray<string> => {
+const explainOutage = (group: CoordinatedGroup, { cluster }: Round): ReadonlyArray<string> => {
   const { group: name, identity, replicas, progress, voters } = group
   const alone = keptReplicas(group)
   const names = new Set([
@@ -97,7 +97,7 @@ const explainOutage = (group: GroupStatus, { cluster }: Round): ReadonlyArray<st
   ]
 }
 
-const asReported = (name: string, { replicas }: GroupStatus, { nodes }: Round["cluster"]): string => {
+const asReported = (name: string, { replicas }: CoordinatedGroup, { nodes }: Round["cluster"]): string => {
   const replica = replicas.find((one) => one.name === name)
   const node = replica?.node ?? nodeOfMember(name, nodes)
   if (node === undefined) return `${name} is named after no node, so nothing is known about it`
@@ -110,8 +110,8 @@ const asReported = (name: string, { replicas }: GroupStatus, { nodes }: Round["c
 }
 
 const explainSilence = (
-  { isDead, name, node = name }: GroupStatus["voters"][number],
-  group: GroupStatus,
+  { isDead, name, node = name }: CoordinatedGroup["voters"][number],
+  group: CoordinatedGroup,
   round: Round
 ): string => {
   const [{ identity, progress }, { now, cluster }] = [group, round]
@@ -137,7 +137,7 @@ const explainSilence = (
   return `${silence}, and ${cause}; ${restartAdvice(group, name)}`
 }
 
-const explainMoves = (group: GroupStatus, round: Round): ReadonlyArray<string> => {
+const explainMoves = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> => {
   const { cluster, plan, policy } = round
   const running = runningMoves(round).find((move) => move.group === group.group)
   const [planned, drop] = [running ? undefined : plan.moves.get(group.group), plan.drops.get(group.group)]

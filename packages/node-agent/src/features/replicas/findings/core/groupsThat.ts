@@ -3,13 +3,13 @@ import { fewOf } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** An election or a busy engine holds a group up for less than this. */
 const patienceMillis = 10_000
 
 /** One case for all groups that fit. A suspended group has a finding of its own. */
-export const groupsThat = (fits: (group: GroupStatus, round: Round) => boolean) => (round: Round) => {
+export const groupsThat = (fits: (group: CoordinatedGroup, round: Round) => boolean) => (round: Round) => {
   const groups = [...round.cluster.groups.values()].filter(
     (group) => !isSuspended(group.registered) && fits(group, round)
   )
@@ -20,5 +20,5 @@ export const groupsThat = (fits: (group: GroupStatus, round: Round) => boolean) 
   return [{ members: [], first, isOne, named: `${isOne ? "group" : "groups"} ${fewOf(names)}` }]
 }
 
-export const hasLasted = ({ progress }: GroupStatus, { now }: Round) =>
+export const hasLasted = ({ progress }: CoordinatedGroup, { now }: Round) =>
   progress === undefined || now - progress.stepSince >= patienceMillis

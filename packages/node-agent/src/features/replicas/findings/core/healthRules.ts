@@ -2,13 +2,13 @@ import { type Rule, rule } from "@coterie/election/rules"
 
 import { nextRebuild } from "../../operations/core/nextRebuild.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat } from "./groupsThat.ts"
 
 /** These rules report replicas whose health needs an operator. */
 
 /** Why the group's damaged voter is still in place. */
-export const whyNotRebuilt = (group: GroupStatus, round: Round): string | undefined => {
+export const whyNotRebuilt = (group: CoordinatedGroup, round: Round): string | undefined => {
   const next = nextRebuild(group, round)
   const why = next && (next.hold ?? round.refusedRebuilds?.get(group.group))
   return why === undefined ? undefined : `${next?.name} is not rebuilt, because ${why}`
@@ -29,7 +29,7 @@ const notRebuilt = rule({
   }
 })
 
-const unstableIn = ({ voters }: GroupStatus) => voters.find(({ health }) => health?.state === "unstable")
+const unstableIn = ({ voters }: CoordinatedGroup) => voters.find(({ health }) => health?.state === "unstable")
 
 const unstable = rule({
   code: "replicas.unstable",

@@ -7,7 +7,7 @@ import { shortDuration } from "../../../../core/shortDuration.ts"
 import { takesReplicas } from "../../scheduler/core/filters.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { mayActIn } from "../../scheduler/core/selectTasks.ts"
-import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupState, workingVoters } from "../../state/core/groupStatus.ts"
 
 interface DeadMachine {
   readonly subject: string
@@ -41,7 +41,7 @@ export const deadMachines = (round: Round): ReadonlyArray<Finding> => {
   const dead = [...Map.groupBy(held, ({ member }) => member.node ?? "")].filter(
     ([node, all]) => cluster.nodes.get(node)?.state === "dead" && all.every(({ member }) => !member.isUp)
   )
-  const lostBy = ({ voters }: GroupStatus) =>
+  const lostBy = ({ voters }: CoordinatedGroup) =>
     voters.filter(({ node }) => dead.some(([id]) => id === node)).length
   // Each of these findings covers all groups, so it stays if one of them has another cause.
   const explainsAll = [
@@ -85,11 +85,15 @@ export const deadMachinesIn = (
   )
 }
 
-const named = (groups: ReadonlyArray<GroupStatus>): string =>
+const named = (groups: ReadonlyArray<CoordinatedGroup>): string =>
   `${groups.length === 1 ? "group" : "groups"} ${fewOf(groups.map(({ group }) => group))}`
 
 /** One clause for each thing that the repairs are waiting for. */
-const outlook = (node: string, groups: ReadonlyArray<GroupStatus>, round: Round): ReadonlyArray<string> => {
+const outlook = (
+  node: string,
+  groups: ReadonlyArray<CoordinatedGroup>,
+  round: Round
+): ReadonlyArray<string> => {
   const byState = Map.groupBy(groups, (group) => repairState(node, group, round))
   return [...byState].map(
     ([state, some]) =>
@@ -100,7 +104,7 @@ const outlook = (node: string, groups: ReadonlyArray<GroupStatus>, round: Round)
 /** Undefined while only `replaceAfter` holds the repair back. */
 const repairState = (
   node: string,
-  group: GroupStatus,
+  group: CoordinatedGroup,
   { cluster, plan, policy }: Round
 ): string | undefined => {
   if (group.wanted === undefined) return "needs an entry in the registry"
@@ -119,7 +123,11 @@ const repairState = (
   return group.voters.some((voter) => voter.node === node && !voter.isDead) ? undefined : "is queued"
 }
 
-const countdown = (node: string, groups: ReadonlyArray<GroupStatus>, { cluster, now }: Round): string => {
+const countdown = (
+  node: string,
+  groups: ReadonlyArray<CoordinatedGroup>,
+  { cluster, now }: Round
+): string => {
   const since = groups.flatMap(({ progress, voters }) =>
     voters.flatMap((voter) => (voter.node === node ? (progress?.silentSince.get(voter.name) ?? now) : []))
   )

@@ -4,7 +4,7 @@ import { listed, plural, type Rule, rule } from "@coterie/election/rules"
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isGivenUp, type NodeStatus, responds } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 import { groupsThat } from "./groupsThat.ts"
 
@@ -114,7 +114,7 @@ const weakVoters = rule({
 })
 
 /** A group that has too few or too many voters is reported as such, or is moving. */
-const vitalZoneOf = ({ voters, wanted }: GroupStatus, round: Round): string | undefined =>
+const vitalZoneOf = ({ voters, wanted }: CoordinatedGroup, round: Round): string | undefined =>
   voters.length === wanted
     ? vitalZone(
         voters.map(({ node = "" }) => node),

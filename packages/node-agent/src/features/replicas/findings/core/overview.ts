@@ -6,7 +6,7 @@ import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Rou
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
-import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupState } from "../../state/core/groupStatus.ts"
 import { usageOf } from "../../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
 import { portProblem } from "./portRules.ts"
@@ -56,7 +56,7 @@ const stateOf = ({ hasTurn, isDrained, state }: NodeStatus): Overview["nodes"][n
 }
 
 /** What keeps the group from its next step. */
-export const obstacleOf = (group: GroupStatus): string | undefined => {
+export const obstacleOf = (group: CoordinatedGroup): string | undefined => {
   const { progress, registered, replicas } = group
   if (isSuspended(registered)) return whySuspended(group)
   if (replicas.length === 0) return "no live node has a replica"
@@ -64,7 +64,7 @@ export const obstacleOf = (group: GroupStatus): string | undefined => {
   return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
 }
 
-const groupRow = (group: GroupStatus, round: Round): GroupRow => {
+const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
   const { cluster, plan } = round
   const { leader, members, replicas, strays, wanted } = group
   const urlOf = (name: string) => replicas.find((replica) => replica.name === name)?.url
@@ -108,7 +108,9 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
 }
 
 /** While no replica lists the members, a replica counts as the voter that it last was. */
-const roleOfStray = ({ isRetired, name }: GroupStatus["strays"][number], { states, members }: GroupStatus) =>
-  members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter"
+const roleOfStray = (
+  { isRetired, name }: CoordinatedGroup["strays"][number],
+  { states, members }: CoordinatedGroup
+) => (members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter")
 
 export const noTarget = "no other node can take a replica"

@@ -3,12 +3,12 @@ import { listed, rule, type Rule } from "@coterie/election/rules"
 
 import type { Round } from "../../scheduler/core/Round.ts"
 import { responds } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat } from "./groupsThat.ts"
 
 /** Why the node of a voter does not serve the group's port. */
 export const portProblem = (
-  { group, registered, voters }: GroupStatus,
+  { group, registered, voters }: CoordinatedGroup,
   { cluster }: Round
 ): string | undefined => {
   if (registered?.port === undefined) return undefined

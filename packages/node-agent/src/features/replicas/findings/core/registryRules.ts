@@ -4,13 +4,13 @@ import { fewOf, listed, rule, type Rule, shellLine } from "@coterie/election/rul
 import { stallMillis } from "../../operations/core/followEntry.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { awaitedBy } from "../../state/core/tombstones.ts"
 import { groupsThat } from "./groupsThat.ts"
 import { discardLine } from "./remedies.ts"
 
 /** Why a founding has stopped, and what goes on from here; undefined while it makes progress. */
-export const foundingProblem = (group: GroupStatus, { now, cluster }: Round): string | undefined => {
+export const foundingProblem = (group: CoordinatedGroup, { now, cluster }: Round): string | undefined => {
   const founding = group.registered?.founding
   if (founding === undefined || isBootstrapping(group.group, cluster)) return undefined
   const { failure, stalledSince = now } = cluster.bootstraps?.get(group.group) ?? {}
@@ -55,7 +55,7 @@ const deleting = rule({
   }
 })
 
-const brokenAgainIn = ({ replicas, voters }: GroupStatus) =>
+const brokenAgainIn = ({ replicas, voters }: CoordinatedGroup) =>
   replicas.find(
     ({ isBroken, name, spec }) =>
       isBroken === true && spec?.isRebuilt === true && voters.some((one) => one.name === name && !one.isDead)
@@ -77,7 +77,7 @@ const brokenAgain = rule({
   }
 })
 
-export const denialOf = ({ group }: GroupStatus, { cluster }: Round) =>
+export const denialOf = ({ group }: CoordinatedGroup, { cluster }: Round) =>
   [...cluster.nodes.values()].flatMap(({ denied }) => denied?.find((one) => one.group === group) ?? [])[0]
 
 export const permissionMissing = rule({

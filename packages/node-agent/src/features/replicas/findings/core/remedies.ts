@@ -4,11 +4,11 @@ import { shellLine } from "@coterie/election/rules"
 import { recoverFrom } from "../../operations/core/commandLines.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { describeReason } from "../../state/core/Reason.ts"
 
 /** The replicas that are quarantined or orphaned. A stopped one that is no member does no harm. */
-export const keptReplicas = ({ identity, replicas, states, wanted }: GroupStatus) =>
+export const keptReplicas = ({ identity, replicas, states, wanted }: CoordinatedGroup) =>
   replicas.flatMap(({ isRunning, name }) => {
     const reason = reasonOf(states.get(name))
     if (reason === undefined || wanted === undefined) return []
@@ -17,22 +17,22 @@ export const keptReplicas = ({ identity, replicas, states, wanted }: GroupStatus
   })
 
 /** The node's id, unless the node has two replicas of the group. */
-const handleOf = ({ replicas }: GroupStatus, name: string): string => {
+const handleOf = ({ replicas }: CoordinatedGroup, name: string): string => {
   const node = replicas.find((replica) => replica.name === name)?.node
   return node === undefined || replicas.filter((one) => one.node === node).length > 1 ? name : node
 }
 
-export const discardLine = (group: GroupStatus, name: string): string =>
+export const discardLine = (group: CoordinatedGroup, name: string): string =>
   shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
 
 /** In a group of the registry, only its own name chooses a replica that is quarantined. */
-const recoverLine = (group: GroupStatus, name: string): string => {
+const recoverLine = (group: CoordinatedGroup, name: string): string => {
   const from = group.registered === undefined ? handleOf(group, name) : name
   return recoverFrom(group.group, from)
 }
 
 /** `discard` needs a confirmed group, so without one the operator must choose a side with `recover`. */
-export const remedyFor = (group: GroupStatus, name: string): string => {
+export const remedyFor = (group: CoordinatedGroup, name: string): string => {
   const { identity, leader } = group
   const ifRight = `if ${name} has the right data, run ${recoverLine(group, name)}`
   if (leader === undefined) return `${ifRight}; otherwise start the group's other voters`
@@ -41,7 +41,7 @@ export const remedyFor = (group: GroupStatus, name: string): string => {
 
 /** A voter that is down, and that nothing will replace. */
 export const stoppedVoter = (
-  group: GroupStatus,
+  group: CoordinatedGroup,
   { cluster }: { readonly cluster: ClusterState }
 ): string | undefined =>
   group.progress?.reading &&
@@ -61,7 +61,7 @@ export const stoppedVoter = (
   })?.name
 
 /** Two spellings of one address do no harm, so only a voter that is down counts. */
-export const movedVoter = ({ replicas, progress }: GroupStatus) =>
+export const movedVoter = ({ replicas, progress }: CoordinatedGroup) =>
   progress?.reading?.members.flatMap(({ answers, isVoter, name, peerAddress = "" }) => {
     const listed = replicas.find((replica) => replica.name === name)?.peerAddress ?? peerAddress
     return answers || !isVoter || peerAddress === "" || listed === peerAddress
@@ -70,7 +70,7 @@ export const movedVoter = ({ replicas, progress }: GroupStatus) =>
   })[0]
 
 /** For a group whose last inspection has found a damaged voter. */
-export const rebuildAdvice = (group: GroupStatus): string | undefined => {
+export const rebuildAdvice = (group: CoordinatedGroup): string | undefined => {
   const voter = group.progress?.reading?.members.find(
     ({ damage, isVoter }) => isVoter && damage !== undefined
   )
@@ -78,7 +78,7 @@ export const rebuildAdvice = (group: GroupStatus): string | undefined => {
 }
 
 /** For a voter that is down on a healthy node. */
-export const restartAdvice = (group: GroupStatus, name: string): string => {
+export const restartAdvice = (group: CoordinatedGroup, name: string): string => {
   const { isHung } = group.replicas.find((one) => one.name === name) ?? {}
   return isHung === undefined
     ? `restart it, or rebuild it with ${discardLine(group, name)}`

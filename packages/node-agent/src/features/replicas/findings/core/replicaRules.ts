@@ -3,11 +3,11 @@ import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
 
 import type { Round } from "../../scheduler/core/Round.ts"
 import { mayDelete } from "../../state/core/classifyReplica.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { discardLine, keptReplicas, movedVoter, remedyFor, restartAdvice, stoppedVoter } from "./remedies.ts"
 
-const harmfulIn = (group: GroupStatus) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
+const harmfulIn = (group: CoordinatedGroup) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
 
 const doubtful = rule({
   code: "replicas.doubtful",
@@ -25,7 +25,7 @@ const doubtful = rule({
   }
 })
 
-const discardAdvice = (group: GroupStatus): string => {
+const discardAdvice = (group: CoordinatedGroup): string => {
   const all = keptReplicas(group)
   const list = `coterie why replicas ${group.group} lists the others`
   if (all.length > 1 && all.every(({ isOld }) => isOld))

@@ -6,7 +6,7 @@ import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isKept } from "../../state/core/classifyReplica.ts"
 import { nodeOfMember } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { obstacleOf } from "./overview.ts"
 import { discardLine } from "./remedies.ts"
 
@@ -28,7 +28,7 @@ export const replicasOn = (
       // Only a node whose host lists its replicas can show that it has no part in a group that cannot be read.
       (group.members.length === 0 && own?.state !== "up" && mayHaveMemberOn(node, group, cluster))
   )
-  const keptOn = ({ identity, states, members, replicas }: GroupStatus): string | undefined => {
+  const keptOn = ({ identity, states, members, replicas }: CoordinatedGroup): string | undefined => {
     const here = [...members, ...replicas].filter((one) => one.node === node)
     return identity !== undefined && here.every(({ name }) => isKept(states.get(name)))
       ? here[0]?.name
@@ -39,7 +39,7 @@ export const replicasOn = (
     const name = keptOn(group)
     return name === undefined || group.wanted === undefined ? [] : discardLine(group, name)
   })
-  const whyStays = (group: GroupStatus) => {
+  const whyStays = (group: CoordinatedGroup) => {
     const { voters, wanted } = group
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
@@ -61,5 +61,8 @@ export const replicasOn = (
   })
 }
 
-const mayHaveMemberOn = (node: string, { identity }: GroupStatus, { nodes }: Round["cluster"]): boolean =>
-  identity?.members.some((name) => nodeOfMember(name, nodes) === node) ?? true
+const mayHaveMemberOn = (
+  node: string,
+  { identity }: CoordinatedGroup,
+  { nodes }: Round["cluster"]
+): boolean => identity?.members.some((name) => nodeOfMember(name, nodes) === node) ?? true

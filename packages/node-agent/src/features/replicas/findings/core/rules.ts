@@ -5,7 +5,7 @@ import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
 import { endOf } from "../../model/core/groupIds.ts"
 import { deleteLine, recoverFrom } from "../../operations/core/commandLines.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupState, workingVoters } from "../../state/core/groupStatus.ts"
 import { backupRules } from "./backupRules.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { healthRules } from "./healthRules.ts"
@@ -55,7 +55,7 @@ export const hostFailing = rule({
 })
 
 /** A voter that responds, on a node whose host has just listed its replicas without it. */
-const omittedVoter = ({ replicas, progress, voters }: GroupStatus, { cluster }: Round) =>
+const omittedVoter = ({ replicas, progress, voters }: CoordinatedGroup, { cluster }: Round) =>
   progress?.reading &&
   voters.find(
     ({ isUp, name, node = "" }) =>
@@ -90,7 +90,7 @@ const wantedFailing = rule({
   }
 })
 
-const isReady = ({ registered }: GroupStatus) => registered?.founding === undefined
+const isReady = ({ registered }: CoordinatedGroup) => registered?.founding === undefined
 
 const unavailable = rule({
   code: "replicas.unavailable",

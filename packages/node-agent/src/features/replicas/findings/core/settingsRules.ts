@@ -3,12 +3,12 @@ import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
 import type { ReplicaSettings } from "../../model/records.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat } from "./groupsThat.ts"
 
 type FlagsOf = (settings: ReplicaSettings) => ReadonlyArray<string>
 
-const exampleIn = ({ replicas }: GroupStatus, namesOf: FlagsOf) =>
+const exampleIn = ({ replicas }: CoordinatedGroup, namesOf: FlagsOf) =>
   replicas
     .flatMap(({ isRetired, name, settings }) =>
       isRetired || settings === undefined ? [] : [{ name, names: namesOf(settings) }]

@@ -3,20 +3,21 @@ import { formatBytes, type Rule, rule, shellLine } from "@coterie/election/rules
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { usageOf } from "../../tenants/core/limits.ts"
 
-const eachThat = (fits: (group: GroupStatus) => boolean) => (round: Round) =>
+const eachThat = (fits: (group: CoordinatedGroup) => boolean) => (round: Round) =>
   [...round.cluster.groups.values()]
     .filter(fits)
     .map((status) => ({ members: [], subject: `group ${status.group}`, status }))
 
-const limitOf = ({ registered }: GroupStatus) => formatBytes(registered?.tenancy?.maxBytes ?? 0)
+const limitOf = ({ registered }: CoordinatedGroup) => formatBytes(registered?.tenancy?.maxBytes ?? 0)
 
-const raise = ({ group }: GroupStatus) => `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
+const raise = ({ group }: CoordinatedGroup) =>
+  `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
 
 /** Undefined unless the group is suspended. */
-export const whySuspended = (group: GroupStatus): string | undefined =>
+export const whySuspended = (group: CoordinatedGroup): string | undefined =>
   isSuspended(group.registered)
     ? `it is suspended, because it has exceeded its limit of ${limitOf(group)}`
     : undefined
@@ -56,7 +57,7 @@ const nearLimit = rule({
   }
 })
 
-const expiryOf = ({ registered, replicas }: GroupStatus) =>
+const expiryOf = ({ registered, replicas }: CoordinatedGroup) =>
   replicas.find(
     ({ caExpiry, tenancy }) => caExpiry !== undefined && tenancy?.clientCa === registered?.tenancy?.clientCa
   )?.caExpiry

@@ -4,7 +4,7 @@ import { listed } from "@coterie/election/rules"
 import { keepsMajority } from "../../model/core/identity.ts"
 import type { ClusterStatus } from "../../scheduler/core/Round.ts"
 import { type ClusterState, responds } from "../../state/core/ClusterState.ts"
-import { type GroupStatus, groupStatusOf } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, groupStatusOf } from "../../state/core/groupStatus.ts"
 import { awaitedBy, hasLeftForGood, holdersOf } from "../../state/core/tombstones.ts"
 
 const livingNodes = ({ nodes }: ClusterState) =>
@@ -90,7 +90,10 @@ export const defaultPort = (
 }
 
 /** A registry may have lost the port, so a majority of the voters must show that the group has none. A silent agent may be an old one. */
-export const needsPort = ({ identity, registered, replicas }: GroupStatus, cluster: ClusterState): boolean =>
+export const needsPort = (
+  { identity, registered, replicas }: CoordinatedGroup,
+  cluster: ClusterState
+): boolean =>
   registered !== undefined &&
   registered.port === undefined &&
   identity !== undefined &&

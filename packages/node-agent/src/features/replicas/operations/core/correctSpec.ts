@@ -23,7 +23,7 @@ import { isLater, keepsMajority, latestOf } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import { isGivenUp, type ReportedReplica, votersKnownTo } from "../../state/core/ClusterState.ts"
-import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { holdersOf } from "../../state/core/tombstones.ts"
 
 /** Returns the same spec if it stands. */
@@ -84,12 +84,16 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
 }
 
 /** Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the order. */
-const supersedes = ({ hasMajority, identity }: OtherId, spec: GroupSpec, status: GroupStatus): boolean => {
+const supersedes = (
+  { hasMajority, identity }: OtherId,
+  spec: GroupSpec,
+  status: CoordinatedGroup
+): boolean => {
   if (spec.founding !== undefined) return hasMajority && status.replicas.every((one) => isOutsider(one, spec))
   return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
 }
 
-const withLostChange = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
+const withLostChange = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {
   const later = settingsIn(
     replicas.find((one) => !isOutsider(one, spec) && isLaterThan(one.record, spec))?.record
   )

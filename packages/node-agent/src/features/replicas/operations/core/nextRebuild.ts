@@ -3,16 +3,16 @@ import { shellLine } from "@coterie/election/rules"
 
 import { makeTargetFilter, penaltyOf, takesReplicas } from "../../scheduler/core/filters.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { damagedVoters, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, damagedVoters } from "../../state/core/groupStatus.ts"
 
 /** The group's first damaged voter that is not discarded yet, and what keeps it from being rebuilt. */
-export const nextRebuild = (group: GroupStatus, round: Round) => {
+export const nextRebuild = (group: CoordinatedGroup, round: Round) => {
   const waiting = damagedVoters(group).filter(({ name }) => group.identity?.discarded.includes(name) !== true)
   const all = waiting.map(({ name }) => ({ name, hold: holdOf(name, group, round) }))
   return all.find(({ hold }) => hold === undefined) ?? all[0]
 }
 
-const holdOf = (name: string, status: GroupStatus, { cluster, policy }: Round): string | undefined => {
+const holdOf = (name: string, status: CoordinatedGroup, { cluster, policy }: Round): string | undefined => {
   const { group, replicas, voters } = status
   const sound = voters.filter(({ health, isUp }) => isUp && health?.state !== "damaged")
   if (2 * damagedVoters(status).length >= voters.length)
@@ -30,7 +30,7 @@ const holdOf = (name: string, status: GroupStatus, { cluster, policy }: Round): 
 }
 
 /** Its own node will do. */
-const hasPlace = (name: string, group: GroupStatus, cluster: Round["cluster"]): boolean => {
+const hasPlace = (name: string, group: CoordinatedGroup, cluster: Round["cluster"]): boolean => {
   const replicas = group.voters.flatMap((one) => (one.name === name ? [] : (one.node ?? [])))
   const [filter, wanted] = [makeTargetFilter(cluster), group.wanted ?? 0]
   const fits = (to: string) =>

@@ -3,13 +3,13 @@ import { listed } from "@coterie/election/rules"
 
 import { isOutsider, union } from "../../model/core/groupIds.ts"
 import { isGivenUp, mayExist, nodeOfMember, responds } from "../../state/core/ClusterState.ts"
-import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 
-const currentIn = ({ registered, replicas }: GroupStatus) =>
+const currentIn = ({ registered, replicas }: CoordinatedGroup) =>
   replicas.filter((one) => !isOutsider(one, registered))
 
 /** The confirmed voters may lag behind a change of members, so each replica's own list counts too. */
-const voterLists = (status: GroupStatus) =>
+const voterLists = (status: CoordinatedGroup) =>
   [status.identity, ...currentIn(status).map(({ view }) => view)]
     .map((one) => one?.voters ?? [])
     .filter((voters) => voters.length > 0)

@@ -22,13 +22,13 @@ import {
   responds
 } from "../../state/core/ClusterState.ts"
 import { hasOtherId } from "../../state/core/conflicts.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
 export const assignmentsAt = (
   node: NodeStatus,
   name: string,
-  group: GroupStatus | undefined,
+  group: CoordinatedGroup | undefined,
   cluster: ClusterState
 ): ReadonlyArray<Assignment> => {
   const groupReport = node.groupReports.get(name)
@@ -57,14 +57,14 @@ const leftoverOf = (
     : undefined
 
 /** By node, without the nodes whose records of the group are current. */
-export const assignmentsOf = (group: GroupStatus, cluster: ClusterState) =>
+export const assignmentsOf = (group: CoordinatedGroup, cluster: ClusterState) =>
   [...cluster.nodes.values()]
     .map((node) => [node.id, assignmentsAt(node, group.group, group, cluster)] as const)
     .filter(([, assignments]) => assignments.length > 0)
 
 const assignmentOf = (
   replica: ReportedReplica,
-  group: GroupStatus,
+  group: CoordinatedGroup,
   cluster: ClusterState
 ): Assignment | undefined => {
   const { conflicts, registered, states } = group
@@ -106,7 +106,7 @@ const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["jo
  */
 const isEstablished = (
   identity: GroupIdentity,
-  { records }: GroupStatus,
+  { records }: CoordinatedGroup,
   { nodes }: ClusterState
 ): boolean => {
   const holders = records.filter((record) => record.identity?.id === identity.id)
@@ -127,7 +127,7 @@ const isEstablished = (
 const joins = (
   replica: ReportedReplica,
   identity: GroupIdentity,
-  { conflicts, intents }: GroupStatus
+  { conflicts, intents }: CoordinatedGroup
 ): boolean => {
   const { follows = "", name, record, view } = replica
   const isMember = identity.members.includes(name)

@@ -22,7 +22,7 @@ import {
 } from "../../state/core/ClusterState.ts"
 import { hasOtherId } from "../../state/core/conflicts.ts"
 import { isUnrecordedRival, unreadAddresses } from "../../state/core/earlierReleases.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { describeReason } from "../../state/core/Reason.ts"
 
 /** What counts here of a reading that a majority has confirmed. */
@@ -47,7 +47,7 @@ export const confirmedBy = ({ members }: Reading, { nodes }: ClusterState): Conf
 /** The group's identity after the reading, or a sentence that says why the reading does not count. */
 export const confirm = (
   reading: Reading,
-  group: GroupStatus,
+  group: CoordinatedGroup,
   cluster: ClusterState,
   origin: Origin
 ): GroupIdentity | string => {
@@ -71,14 +71,14 @@ export const confirm = (
   return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, cluster))
 }
 
-const addressesIn = ({ members }: Reading, group: GroupStatus): ReadonlyArray<string> => [
+const addressesIn = ({ members }: Reading, group: CoordinatedGroup): ReadonlyArray<string> => [
   ...new Set(members.flatMap(({ name, peerAddress }) => peerAddress ?? unreadAddresses(name, group)))
 ]
 
 /** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
 export const keepingRivals = (
   identity: GroupIdentity,
-  { conflicts, replicas }: GroupStatus
+  { conflicts, replicas }: CoordinatedGroup
 ): GroupIdentity => {
   const views = replicas.flatMap(({ follows, name, view }) =>
     follows !== undefined && identity.members.includes(name) && !conflicts.has(name) ? (view ?? []) : []
@@ -98,7 +98,7 @@ export const keepingRivals = (
 const continues = (
   { voters }: Confirmed,
   identity: GroupIdentity,
-  { conflicts, replicas }: GroupStatus
+  { conflicts, replicas }: CoordinatedGroup
 ): boolean =>
   keepsMajority(identity.voters, voters) ||
   replicas.some(
@@ -108,7 +108,7 @@ const continues = (
       keepsMajority(record.voters ?? [], voters)
   )
 
-const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupStatus): string | undefined => {
+const whyNoFirstId = ({ members, voters }: Confirmed, group: CoordinatedGroup): string | undefined => {
   const { registered, intents, replicas, wanted = 0 } = group
   const found = `it has no id yet, and its reading has ${theVoters(voters)}`
   for (const replica of replicas) {

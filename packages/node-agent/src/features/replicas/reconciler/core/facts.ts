@@ -7,12 +7,12 @@ import type { Task } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
 import { findsDamage } from "../../state/core/earlierReleases.ts"
-import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 
 export const factsOf = (
   task: Task,
-  status: GroupStatus,
+  status: CoordinatedGroup,
   cluster: ClusterState,
   suffix: number
 ): GroupFacts => {
@@ -45,7 +45,7 @@ export const factsOf = (
 }
 
 /** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
-const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["replicas"] => {
+const replicasFor = (status: CoordinatedGroup, cluster: ClusterState): GroupFacts["replicas"] => {
   const { identity, intents, states, replicas } = status
   return replicas.flatMap((reported) => {
     const { name } = reported
@@ -63,7 +63,7 @@ const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["re
   })
 }
 
-export const distrustedIn = ({ conflicts, leaving }: GroupStatus) => [...conflicts.keys(), ...leaving]
+export const distrustedIn = ({ conflicts, leaving }: CoordinatedGroup) => [...conflicts.keys(), ...leaving]
 
 export const readingRequest = ({ status, cluster }: GroupSnapshot): StepRequest => {
   const { group, wanted = 0 } = status

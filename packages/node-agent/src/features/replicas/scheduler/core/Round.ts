@@ -3,12 +3,12 @@ import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
 import type { Overview } from "../../model/responses.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
-import { type GroupStatus, sourceOf } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, sourceOf } from "../../state/core/groupStatus.ts"
 import type { RoundTrips } from "./quorumTime.ts"
 
 /** The cluster at one moment. */
 export interface ClusterStatus extends ClusterState {
-  readonly groups: ReadonlyMap<string, GroupStatus>
+  readonly groups: ReadonlyMap<string, CoordinatedGroup>
   /** Moves whose first step is running, so that no report shows them yet. */
   readonly beginning: ReadonlyMap<string, PlannedMove>
   /** Absent without the feature `locality`. */

@@ -1,25 +1,26 @@
 /** Decides whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
 import { isKept } from "../../state/core/classifyReplica.ts"
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 
 /** A node gets a replica only if its disk is then at most this full. */
 const takeUpTo = 0.9
 
 /** A replica that only keeps old data neither moves nor says how large its group is. */
-const inUse = ({ replicas, states }: GroupStatus) => replicas.filter(({ name }) => !isKept(states.get(name)))
+const inUse = ({ replicas, states }: CoordinatedGroup) =>
+  replicas.filter(({ name }) => !isKept(states.get(name)))
 
 /** A new replica grows as large as the group's largest. 0 if no host reports a size. */
-export const sizeOf = (group: GroupStatus): number =>
+export const sizeOf = (group: CoordinatedGroup): number =>
   Math.max(0, ...inUse(group).map(({ sizeBytes = 0 }) => sizeBytes))
 
-const sizeOn = (group: GroupStatus, node: string): number =>
+const sizeOn = (group: CoordinatedGroup, node: string): number =>
   Math.max(0, ...inUse(group).flatMap((replica) => (replica.node === node ? (replica.sizeBytes ?? 0) : [])))
 
 /** A move that is running, or whose first step is. */
 export interface OpenMove {
-  readonly group: GroupStatus
+  readonly group: CoordinatedGroup
   readonly from: string | undefined
   readonly to: string
 }
@@ -48,9 +49,9 @@ export const roomOf = (
  */
 export const groupToShed = (
   node: NodeStatus,
-  groups: ReadonlyArray<GroupStatus>,
-  mayGo: (group: GroupStatus) => boolean
-): GroupStatus | undefined => {
+  groups: ReadonlyArray<CoordinatedGroup>,
+  mayGo: (group: CoordinatedGroup) => boolean
+): CoordinatedGroup | undefined => {
   const [{ id, state }, excess] = [node, excessOf(node)]
   if (excess <= 0 || state !== "up") return undefined
   if (

@@ -2,7 +2,7 @@
 import { fewOf } from "@coterie/election/rules"
 
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { roomOf, sayDisk, takeUpToPercent } from "./diskRoom.ts"
 import {
   makeTargetFilter,
@@ -20,7 +20,7 @@ import type { ClusterStatus, ReplicaPlan } from "./Round.ts"
 const reasonsMax = 8
 
 export const explainTargets = (
-  group: GroupStatus,
+  group: CoordinatedGroup,
   cluster: ClusterStatus,
   plan: ReplicaPlan
 ): ReadonlyArray<string> => {
@@ -109,7 +109,7 @@ const sayBytes = (bytes: number): string =>
   bytes >= 2 ** 30 ? `${(bytes / 2 ** 30).toFixed(1)} GiB` : `${Math.ceil(bytes / 2 ** 20)} MiB`
 
 const sayShedding = (
-  { group }: GroupStatus,
+  { group }: CoordinatedGroup,
   { nodes }: ClusterStatus,
   { shed }: ReplicaPlan
 ): ReadonlyArray<string> => {

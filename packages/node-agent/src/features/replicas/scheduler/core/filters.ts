@@ -3,7 +3,7 @@ import type { ConsideredMove } from "@coterie/rebalancer"
 
 import { isKept } from "../../state/core/classifyReplica.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
-import { type GroupStatus, sourceOf } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, sourceOf } from "../../state/core/groupStatus.ts"
 import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"
 import { fastestQuorum, type RoundTrips, slowdown } from "./quorumTime.ts"
 import type { ClusterStatus } from "./Round.ts"
@@ -25,12 +25,12 @@ export const openMoves = (cluster: ClusterStatus): ReadonlyArray<OpenMove> =>
   })
 
 /** Its move copies nothing, and so holds no other back. */
-export const isStalled = ({ progress }: Pick<GroupStatus, "progress">): boolean =>
+export const isStalled = ({ progress }: Pick<CoordinatedGroup, "progress">): boolean =>
   progress?.kind === "Blocked" || progress?.kind === "Unreadable"
 
 /** A change to a group, which is undefined if it does not exist yet. */
 export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "replicas" | "to"> {
-  readonly group: GroupStatus | undefined
+  readonly group: CoordinatedGroup | undefined
   readonly wanted: number
   /** Only a group of the registry has one. */
   readonly profile?: string | undefined
@@ -91,7 +91,7 @@ const lackOfRoom = (free: number | undefined, { arrivingBytes, group }: Candidat
 }
 
 /** A node's agent reads one replica of a group, so a new one would hide a quarantined one from `recover`. */
-export const unwantedOn = ({ states, replicas, voters }: GroupStatus) =>
+export const unwantedOn = ({ states, replicas, voters }: CoordinatedGroup) =>
   replicas.filter(
     ({ isRunning, name }) =>
       (isRunning && isKept(states.get(name))) || voters.some((voter) => voter.name === name && voter.isDead)

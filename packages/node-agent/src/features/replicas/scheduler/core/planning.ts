@@ -3,7 +3,7 @@ import type { ConsideredMove, ExplainedPlan, SnapshotInput } from "@coterie/reba
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupToShed, roomOf, sizeOf } from "./diskRoom.ts"
 import {
   failedTargets,
@@ -32,7 +32,7 @@ const sheddingOf = (cluster: ClusterStatus): ReadonlyMap<string, string> => {
   const shed = new Map<string, string>()
   for (const node of nodes.filter(({ isDrained }) => !isDrained)) {
     const leaving = moves.find(({ from }) => from === node.id)?.group
-    const mayGo = (group: GroupStatus) =>
+    const mayGo = (group: CoordinatedGroup) =>
       leaving === undefined
         ? group.isSettled &&
           !shed.has(group.group) &&
@@ -92,17 +92,17 @@ const plannerNode = (node: NodeStatus): SnapshotInput["nodes"][number] => ({
 })
 
 /** In order of name, so that a change of leader is no reason to plan again. */
-export const nodesOf = ({ voters }: GroupStatus): ReadonlyArray<string> =>
+export const nodesOf = ({ voters }: CoordinatedGroup): ReadonlyArray<string> =>
   [...new Set(voters.flatMap(({ isDead, node }) => (isDead ? [] : (node ?? []))))].toSorted()
 
 /** Voters that are not ours, or share a node, count towards the wanted number, and the planner does not see them. */
-const wantedOfUs = (group: GroupStatus): number => {
+const wantedOfUs = (group: CoordinatedGroup): number => {
   const ours = nodesOf(group).length
   const unseen = group.voters.filter(({ isDead }) => !isDead).length - ours
   return group.wanted === undefined ? ours : Math.max(1, group.wanted - unseen)
 }
 
-const meanLoad = ({ replicas, voters }: GroupStatus, kind: string): number => {
+const meanLoad = ({ replicas, voters }: CoordinatedGroup, kind: string): number => {
   const loads = replicas.flatMap(({ load, name }) =>
     voters.some((voter) => voter.name === name) ? (load?.[kind] ?? []) : []
   )
@@ -200,7 +200,7 @@ const mayBegin = (moves: ReplicaPlan["moves"], shed: ReadonlyMap<string, string>
   }
 }
 
-const whyAdded = ({ voters }: GroupStatus): Pick<PlannedMove, "cause" | "from"> => {
+const whyAdded = ({ voters }: CoordinatedGroup): Pick<PlannedMove, "cause" | "from"> => {
   const dead = voters.find(({ isDead }) => isDead)
   return dead === undefined ? { cause: "missing" } : { from: dead.node, cause: "dead" }
 }

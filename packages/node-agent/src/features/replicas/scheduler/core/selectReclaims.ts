@@ -1,7 +1,7 @@
 /** Decides which replicas are defragmented now, and which groups' alarms are cleared: one at a time in a group and on a node. */
 import type { StorageOrder } from "../../model/storageCalls.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import type { ClusterStatus, Round } from "./Round.ts"
 
 export type Reclaim = Omit<StorageOrder, "token"> & { readonly node: string }
@@ -47,7 +47,7 @@ export const isDefragmenting = (group: string, { nodes }: ClusterStatus): boolea
 
 /** The leader comes last, so that one handover is enough. */
 const candidatesIn = (
-  { group, leader, voters }: GroupStatus,
+  { group, leader, voters }: CoordinatedGroup,
   cluster: ClusterStatus
 ): ReadonlyArray<Reclaim> => {
   if (isDefragmenting(group, cluster)) return []

@@ -2,7 +2,7 @@
 import { fewOf } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
-import { type GroupStatus, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
+import { type CoordinatedGroup, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
 import { isStalled } from "./filters.ts"
 import type { ClusterStatus, PlannedMove, Policy, ReplicaPlan } from "./Round.ts"
 
@@ -27,7 +27,7 @@ export const selectTasks = (
 ): ReadonlyArray<Task> => {
   const isBalancingHeld = balancingHolds(cluster, policy).length > 0
   const slots = makeSlots(cluster, policy.movesPerNode)
-  const urgency = (group: GroupStatus) =>
+  const urgency = (group: CoordinatedGroup) =>
     workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group), plan) ? 0.5 : 0)
   const candidates = [...cluster.groups.values()]
     .filter(({ group, registered }) => !busy.has(group) && !isSuspended(registered))
@@ -36,7 +36,7 @@ export const selectTasks = (
     .toSorted((one, other) => urgency(one) - urgency(other))
   const admit = (move: PlannedMove | undefined) =>
     move !== undefined && !(isOptional(move, plan) && isBalancingHeld) && slots.take(move) ? move : undefined
-  const taskFor = (candidate: GroupStatus): Task | undefined => {
+  const taskFor = (candidate: CoordinatedGroup): Task | undefined => {
     const { group, isSettled, progress, wanted } = candidate
     if (wanted === undefined) return undefined
     const mayAct = mayActIn(candidate, cluster, policy)
@@ -58,12 +58,12 @@ export const selectTasks = (
 const isOptional = (move: PlannedMove | undefined, { shed }: ReplicaPlan) =>
   (move?.cause === "balance" || move?.cause === "zone") && shed?.has(move.group) !== true
 
-const isRestarting = ({ voters }: GroupStatus, { nodes }: ClusterStatus) =>
+const isRestarting = ({ voters }: CoordinatedGroup, { nodes }: ClusterStatus) =>
   voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)
 
 /** During a pause, only a drain goes on. */
 export const mayActIn = (
-  group: GroupStatus,
+  group: CoordinatedGroup,
   cluster: ClusterStatus,
   { isPaused, mode, unreadable }: Policy
 ): boolean => {

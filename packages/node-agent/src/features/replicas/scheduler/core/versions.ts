@@ -1,13 +1,13 @@
 /** Decides whether the version of a node's program may join a group. A version that is not known rules nothing out. */
 import { isWithin, oldestOf, seriesOf } from "../../../../core/releases.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 const programOf = (node: NodeStatus | undefined, profile: string | undefined) =>
   node?.programs?.find((one) => one.profile === profile)
 
 /** A dead voter does not count, because it leaves before its successor joins. */
-export const oldestVersionIn = ({ members, replicas }: GroupStatus): string | undefined =>
+export const oldestVersionIn = ({ members, replicas }: CoordinatedGroup): string | undefined =>
   oldestOf(
     replicas.flatMap(({ name, version }) =>
       version !== undefined && members.some((one) => one.name === name && !one.isDead) ? version : []
@@ -17,7 +17,7 @@ export const oldestVersionIn = ({ members, replicas }: GroupStatus): string | un
 /** Undefined if the node's program fits the group. */
 export const versionMismatch = (
   node: NodeStatus | undefined,
-  group: GroupStatus | undefined
+  group: CoordinatedGroup | undefined
 ): string | undefined => {
   const program = programOf(node, group?.registered?.profile)
   const oldest = program && group && oldestVersionIn(group)

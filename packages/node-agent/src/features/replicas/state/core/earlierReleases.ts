@@ -3,7 +3,7 @@ import { withId } from "../../model/core/groupIds.ts"
 import type { StepReply } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import { type NodeStatus, type ReportedReplica, votersKnownTo } from "./ClusterState.ts"
-import type { GroupStatus } from "./groupStatus.ts"
+import type { CoordinatedGroup } from "./groupStatus.ts"
 
 /** An earlier agent chooses a step without looking for damage. */
 export const findsDamage = (node: NodeStatus | undefined): boolean => node?.keepsRecords === true
@@ -19,13 +19,13 @@ export const awaitsCommit = (node: NodeStatus | undefined): boolean => node?.cop
 export const tellsOfRefusal = (failure: string): boolean => failure.includes("refused the credentials")
 
 /** An earlier agent reads no addresses. The hosts list those of their members, and the chain knows the others. */
-export const unreadAddresses = (member: string, { identity, replicas }: GroupStatus) =>
+export const unreadAddresses = (member: string, { identity, replicas }: CoordinatedGroup) =>
   replicas.find(({ name }) => name === member)?.peerAddress ?? identity?.addresses ?? []
 
 /** An earlier agent keeps no record, so the conflict ends when its replica stops. */
 export const isUnrecordedRival = (
   { follows, name, record }: ReportedReplica,
-  conflicts: GroupStatus["conflicts"]
+  conflicts: CoordinatedGroup["conflicts"]
 ): boolean => record === undefined && conflicts.has(name) && follows !== undefined
 
 /** Earlier releases recorded no source, so any replica that they have voided may have been one. */
@@ -33,7 +33,7 @@ export const mayHaveBeenSource = (replica: ReportedReplica, { source, voided }: 
   source === undefined && voided?.includes(replica.spec?.id ?? "") === true
 
 /** Earlier releases stored a recovery's id before its copy was built. The latest id whose replicas have run is the group. */
-export const settleEarlierRecovery = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
+export const settleEarlierRecovery = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {
   const hasRun = (id: string) =>
     replicas.some((one) => one.spec?.id === id && votersKnownTo(one) !== undefined)
   if (hasRun(spec.id)) return { ...spec, isRecovering: undefined, voided: spec.earlier?.ids }

@@ -1,7 +1,7 @@
 /** Says where a group is in its life cycle. */
 import { hasBeenReady, isOutsider } from "../../model/core/groupIds.ts"
 import { type ClusterState, isBootstrapping } from "./ClusterState.ts"
-import { groupState, type GroupStatus } from "./groupStatus.ts"
+import { type CoordinatedGroup, groupState } from "./groupStatus.ts"
 
 export type GroupPhase =
   /** Nodes may have replicas, but neither the registry nor a host wants the group. */
@@ -16,7 +16,7 @@ export type GroupPhase =
   /** A node is building a copy of a survivor or a backup, or waiting to hear of the commit. */
   | "Recovering"
 
-export const groupPhase = (status: GroupStatus, cluster: ClusterState): GroupPhase => {
+export const groupPhase = (status: CoordinatedGroup, cluster: ClusterState): GroupPhase => {
   const { group, registered, replicas, wanted } = status
   const isBuilding = isBootstrapping(group, cluster)
   if (registered?.founding === undefined) {
@@ -36,5 +36,5 @@ export const pendingCopies = ({ nodes }: ClusterState) =>
     [...copies, ...held].map(({ group, id }) => ({ group, id, node }))
   )
 
-const confirmedVoters = ({ conflicts, identity, replicas }: GroupStatus) =>
+const confirmedVoters = ({ conflicts, identity, replicas }: CoordinatedGroup) =>
   replicas.filter(({ name }) => identity?.voters.includes(name) === true && !conflicts.has(name))

@@ -32,7 +32,8 @@ export interface MemberStatus {
   readonly health?: ReplicaHealth | undefined
 }
 
-export interface GroupStatus extends GroupReport, Identified {
+/** A group as the coordinator sees it, from the reports of all nodes. */
+export interface CoordinatedGroup extends GroupReport, Identified {
   readonly group: string
   /** Undefined if the group is to be left alone. */
   readonly wanted: number | undefined
@@ -61,7 +62,7 @@ export interface GroupStatus extends GroupReport, Identified {
 const writtenOffMillis = 5000
 
 /** Every group that is wanted, or of which a node has a replica. */
-export const groupStatuses = (cluster: ClusterState): ReadonlyMap<string, GroupStatus> => {
+export const groupStatuses = (cluster: ClusterState): ReadonlyMap<string, CoordinatedGroup> => {
   const byGroup = new Map<string, Array<GroupReport>>([...cluster.wanted.keys()].map((group) => [group, []]))
   for (const { groupReports } of cluster.nodes.values())
     for (const [group, groupReport] of groupReports)
@@ -71,7 +72,7 @@ export const groupStatuses = (cluster: ClusterState): ReadonlyMap<string, GroupS
   return new Map(existing.map((status) => [status.group, status]))
 }
 
-export const groupStatusOf = (group: string, cluster: ClusterState): GroupStatus =>
+export const groupStatusOf = (group: string, cluster: ClusterState): CoordinatedGroup =>
   combine(
     group,
     [...cluster.nodes.values()].flatMap(({ groupReports }) => groupReports.get(group) ?? []),
@@ -82,7 +83,7 @@ const combine = (
   group: string,
   groupReports: ReadonlyArray<GroupReport>,
   cluster: ClusterState
-): GroupStatus => {
+): CoordinatedGroup => {
   const { nodes } = cluster
   const replicas = groupReports.flatMap((groupReport) => groupReport.replicas)
   const intents = groupReports.flatMap((groupReport) => groupReport.intents)
@@ -155,7 +156,16 @@ const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes
 const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
 
 const isSettled = (
-  { admitted, conflicts, identity, intents, states, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
+  {
+    admitted,
+    conflicts,
+    identity,
+    intents,
+    states,
+    strays,
+    voters,
+    wanted
+  }: Omit<CoordinatedGroup, "isSettled">,
   reported: ReturnType<typeof membersIn>,
   nodes: ClusterState["nodes"]
 ): boolean => {
@@ -228,16 +238,17 @@ const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
   isBroken === true && spec?.isRebuilt !== true
 
 /** The voters that respond. */
-export const workingVoters = ({ voters }: GroupStatus): number => voters.filter(({ isUp }) => isUp).length
+export const workingVoters = ({ voters }: CoordinatedGroup): number =>
+  voters.filter(({ isUp }) => isUp).length
 
-export const damagedVoters = ({ voters }: GroupStatus): ReadonlyArray<MemberStatus> =>
+export const damagedVoters = ({ voters }: CoordinatedGroup): ReadonlyArray<MemberStatus> =>
   voters.filter(({ health }) => health?.state === "damaged")
 
 /** The node that a move empties, if any. */
 export const sourceOf = ({ replaces }: ReplicaIntent, { nodes }: ClusterState): string | undefined =>
   replaces === undefined ? undefined : nodeOfReplica(replaces, nodes)
 
-export const groupState = (group: GroupStatus): Overview["groups"][number]["state"] => {
+export const groupState = (group: CoordinatedGroup): Overview["groups"][number]["state"] => {
   const { conflicts, identity, intents, leader, progress, voters, wanted } = group
   if (wanted === undefined) return "unmanaged"
   if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
@@ -248,13 +259,13 @@ export const groupState = (group: GroupStatus): Overview["groups"][number]["stat
   return hasLeftovers(group) ? "moving" : "ok"
 }
 
-const hasLeftovers = ({ states, members, strays }: GroupStatus): boolean =>
+const hasLeftovers = ({ states, members, strays }: CoordinatedGroup): boolean =>
   strays.some(({ name }) => !isKept(states.get(name))) ||
   members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
 
 /** One group as of one moment. */
 export interface GroupSnapshot {
-  readonly status: GroupStatus
+  readonly status: CoordinatedGroup
   readonly cluster: ClusterState
 }
 

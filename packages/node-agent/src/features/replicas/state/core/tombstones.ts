@@ -8,7 +8,7 @@ import {
   nodeOfMember,
   type NodeStatus
 } from "./ClusterState.ts"
-import type { GroupStatus } from "./groupStatus.ts"
+import type { CoordinatedGroup } from "./groupStatus.ts"
 
 /** Hides the replicas that must go, so that a successor under the same name never meets them. */
 export const withoutDeleted = (
@@ -36,7 +36,7 @@ const withoutNames = (names: ReadonlyArray<string>, groupReport: GroupReport): G
 }
 
 /** The nodes that have, or may still have, a replica of the group. */
-export const holdersOf = ({ latestIdentity, replicas }: GroupStatus, { nodes }: ClusterState) => {
+export const holdersOf = ({ latestIdentity, replicas }: CoordinatedGroup, { nodes }: ClusterState) => {
   const { members = [], removed = [] } = latestIdentity ?? {}
   const names = [...members, ...removed.map(({ name }) => name)]
   return union(
