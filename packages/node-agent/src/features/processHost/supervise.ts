@@ -1,4 +1,23 @@
-/** Keeps one replica as it was last told to be: running or stopped. */
+/**
+ * Keeps one replica as it was last told to be: running or stopped.
+ *
+ * Replicas outlive their agent, so that its restart or upgrade interrupts no database. An agent therefore cannot wait for a child process, or keep
+ * its orders in memory. The order is the file `enabled` in the replica's directory, the process is named in the replica's record, and a poll
+ * compares the two: twice a second, or every few seconds once the replica has stayed up.
+ *
+ * Say n2 is told to stop its replica of `orders`. It removes `enabled`, and its agent is killed before it can end the process. The next agent finds
+ * a process that should not run, and ends it. Had the process crashed while `enabled` existed, the poll would have started it again.
+ *
+ * What must hold:
+ *
+ * - The order is stored before the process is touched. Polls, starts, stops and foundings take turns, so no poll undoes one that is half done.
+ * - A replica that has held data never starts on an empty directory or a stale copy (`requireData`). It would be a voter that has forgotten writes
+ *   which it acknowledged. It is reported as broken instead.
+ * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute. After five failures in a row the
+ *   replica is reported as broken, but the starts continue, because the cause may pass (`core/restarts.ts`).
+ * - A stop for a full disk, a suspension or a tenant's limit is no failure. The replica stays enabled, and starts when the hold ends (`watchHolds.ts`).
+ * - After a boot, a poll starts nothing until `startGate.ts` allows it, because the group may have been deleted meanwhile.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
@@ -202,11 +221,9 @@ const makeRunner = (
   return {
     poll: Effect.gen(function* () {
       yield* noteData(home)
-      // An earlier agent may have died in the middle of a stop or a founding.
       if (!(yield* shouldRun))
         return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
       const [held, runs, now] = [yield* holds.enforce, yield* isRunning, yield* monotonicMillis]
-      // Such a stop makes the replica neither unstable nor broken.
       if (held !== undefined) {
         restarts = noFailures
         return noteState(held, now)
@@ -258,7 +275,6 @@ const logRestart = ({ group, name }: ReplicaRecord, { failures }: Restarts) =>
     failures
   })
 
-/** Fails if the replica must not start on what is in its directory. */
 const requireData = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {
   yield* disk.requireOpen
   if (yield* home.isStale)

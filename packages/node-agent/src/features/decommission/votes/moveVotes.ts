@@ -1,4 +1,24 @@
-/** On a platform, the agents' leader watches the voters, and gives the vote of one that has failed to a spare. It also spreads such votes over the zones again. */
+/**
+ * On a platform, the agents' leader gives the vote of a failed agent to a spare.
+ *
+ * Only some agents vote in their own election, and without a majority of those no leader repairs any group. Say n1, n2 and n3 vote, and n4 does not.
+ * n3 dies, and its replicas are replaced. If its vote stayed, the loss of n2 a month later would stop all repairs, however many machines were left.
+ *
+ * So once n3 has been dead, unable to write or without its state directory for `replaceAfter`, the leader n1 has n4 store its appointment as a spare.
+ * It then changes the list of voters twice (`changeList.ts`): n3 goes, and n4 is added. In the other order, the list would need three of its four
+ * voters while n3 is dead, and the loss of the spare would cost the majority. If n3 returns, it is an agent without a vote.
+ *
+ * What must hold:
+ *
+ * - A failed voter goes only when a fit spare has responded, the working voters are a majority, and every living agent can follow the change.
+ *   Otherwise the vote stays, and `obstacle` says why. A voter that a restart or a decommission is working on is left alone.
+ * - A move that has begun is finished first, even during a pause. The list stores the wanted number of voters, so any later leader sees the vacancy.
+ * - The timers are the leader's own. They survive the new term that each change begins, but not a time in which this agent did not lead.
+ * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone has been up for
+ *   `replaceAfter`. All voters work then, so the new one is added first.
+ *
+ * `core/nextVoteStep.ts` decides, and `candidacy.ts` is the part of the other agents.
+ */
 import type { Election } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"

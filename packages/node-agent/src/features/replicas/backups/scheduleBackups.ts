@@ -1,4 +1,23 @@
-/** Each node backs up its own voters, so the schedule needs no coordinator. The files say when a backup is due, also after a restart. */
+/**
+ * Takes the scheduled backups of this node's voters.
+ *
+ * Backups matter most when the cluster is in trouble, so the schedule depends on no coordinator and on no stored timer. Each node backs up its own
+ * voters, one at a time, and its own files say when: a backup is due once the newest file of the group's id is as old as the profile's interval.
+ *
+ * Say `orders` has voters on n1, n2 and n3, and is backed up hourly. Each node writes its own file every hour, so the loss of n1 leaves two. If n2's
+ * agent restarts 40 minutes after a backup, it finds the file and waits 20 more. If the voter on n3 moves to n4, n4 has no file and takes one at
+ * once. So does every voter after a restore, which gives the group a new id.
+ *
+ * What must hold:
+ *
+ * - A file that is suspect or dated in the future does not count (`latestById`). Otherwise a clock that was once a year ahead would stop the backups.
+ * - A replica that is unwell or has no leader is skipped, and that is no failure: it has a finding already.
+ * - A failed backup is retried after 2 s, doubling up to a minute. Only the third failure in a row is reported, because an election or a restart
+ *   causes fewer.
+ * - The node's report stays current while a backup takes long. The coordinator tells from it whether a group is overdue (`core/backupState.ts`).
+ *
+ * `takeBackup.ts` waits for the replica to catch up, `approveBackup.ts` decides whether the file is kept, and `pruneBackups.ts` has old ones deleted.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"
 
@@ -17,6 +36,7 @@ interface Scheduled {
   readonly replica: ReportedReplica
   readonly health: ReplicaHealth
   readonly everyMs: number
+  /** When this agent first saw the schedule. The wait for a first backup counts from then. */
   readonly since: number
   readonly takenAt: number | undefined
 }
@@ -28,10 +48,9 @@ interface Failures {
   readonly retryAt: number
 }
 
-/** An election or a restart causes fewer failures in a row. */
 const failuresReported = 3
 
-/** Runs until the scope closes. It keeps reporting while a backup takes long. */
+/** Runs until the scope closes. */
 export const scheduleBackups = Effect.fnUntraced(function* (
   node: LocalNode,
   backups: NonNullable<CheckedHost["backups"]>,
@@ -92,7 +111,6 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   )
 })
 
-/** A replica that is unwell or has no leader has a finding already. */
 const isDue = (one: Scheduled | undefined, now: number): boolean =>
   one?.replica.follows !== undefined &&
   isUsable(one.health) &&

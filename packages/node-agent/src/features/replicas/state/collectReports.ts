@@ -1,4 +1,11 @@
-/** Keeps each node's latest report. A node does not resend an unchanged report, so an idle cluster needs one small call per node and interval. */
+/**
+ * Keeps each node's latest report for the coordinator. A node does not resend an unchanged report, so an idle cluster needs one small call per node
+ * and interval.
+ *
+ * It shares nothing with `lastReports.ts`, which fetches the same reports on demand. These requests also carry the coordinator's token, its
+ * assignments and the deleted ids, so no cached report can stand in for one, and an assignment must not queue behind another caller's request.
+ * A dead node's report is dropped here, while the readers of `lastReports.ts` still need it.
+ */
 import { type Member, Membership } from "@coterie/membership"
 import { Duration, Effect, FiberMap, Stream, Struct } from "effect"
 

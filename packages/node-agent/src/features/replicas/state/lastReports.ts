@@ -1,4 +1,10 @@
-/** Fetches the nodes' reports for any agent, without a coordinator. A node does not resend an unchanged report. */
+/**
+ * Fetches the nodes' reports on demand, for any agent and without a coordinator. A node does not resend an unchanged report.
+ *
+ * The reports of `collectReports.ts` will not do. They exist only at the agents' leader and are up to an `interval` old, while a client that asks for
+ * a group's address needs one from the last second, even when no agent leads. So each caller says how old a report may be, and a request times out
+ * after a second. The last report of a dead node is kept, because it may be the only one that tells of a recovery.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Semaphore } from "effect"
 

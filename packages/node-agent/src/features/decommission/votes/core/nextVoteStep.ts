@@ -1,7 +1,4 @@
-/**
- * When the vote of a failed agent moves, and to which spare. A move is two changes of the list: the failed voter goes, and the spare is added.
- * In the other order, the loss of the spare would cost the majority. A vote that moves for the sake of the zones is added first.
- */
+/** Decides when a vote moves, and to which spare. `moveVotes.ts` explains the rules. */
 import { listed, quorumSize } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
@@ -47,7 +44,6 @@ type VoteStep =
   | { readonly _tag: "Resign" }
   | ({ readonly _tag: "Blocked" } & VoteObstacle)
 
-/** A vacancy is filled before the next voter goes. It is also filled during a pause, which would otherwise leave a move half done. */
 export const nextVoteStep = (facts: VoteFacts): VoteStep | undefined => {
   const { busy, failing, isPaused, leader, list, overdue, silent } = facts
   if (hasSurplus(list)) return { _tag: "Move", voter: surplusVoter(facts), spare: undefined }
