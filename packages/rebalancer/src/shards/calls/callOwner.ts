@@ -1,4 +1,18 @@
-/** The caller's side of a call: it makes attempts until one is taken or the time is over, and ends with one outcome. */
+/**
+ * The caller's side of a call: when it is retried, and what its outcome is.
+ *
+ * The caller's table of owners lags behind each move, so a call must be retried. But a handler may charge a card, so it must not run twice.
+ * Suppose that a calls shard 7 at b, just after the shard has left for c. b replies `Retry`, which promises that the handler did not run
+ * and will not. a asks for the new owners, pauses, and tries c. If instead the connection breaks after a has sent the call, b may have run
+ * the handler. The call then ends as `unknown`, although c could take it and time remains.
+ *
+ * What must hold: one attempt is open at a time, and only `Retry` leads to another. A call ends once, and as `notRun` only if that is
+ * certain. At a timeout or an abort, the attempt is withdrawn, and the outcome is `unknown` if it has already been sent to another process
+ * or its handler has started. A stream or a connection is also retried after a lost owner, but only until it opens (`channelReply`).
+ *
+ * `Attempt.ts` has the replies. The owner gives them in `host/requestHandler.ts`, and `outboundConnection.ts`, `connectionPool.ts` and
+ * `messageCalls.ts` turn network failures into them.
+ */
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { keepRunning } from "@coterie/membership/keepRunning"
@@ -88,7 +102,7 @@ const callsMade = (space: string, outcome: string) =>
 export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   const context = yield* Effect.context()
   const answered = callsMade(route.name, "answered")
-  const wantsNews = Latch.makeUnsafe()
+  const needsOwners = Latch.makeUnsafe()
   const clock = yield* Clock.Clock
   const calls: Calls = {
     route,
@@ -99,13 +113,13 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     openBytes: 0,
     requests: makeOpenRequests("calls"),
     channels: makeOpenRequests("streams and connections"),
-    wantsNews,
+    needsOwners,
     count: (outcome) =>
       (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
   }
-  // One request for news serves all calls that wait.
-  yield* wantsNews.await.pipe(
-    Effect.andThen(wantsNews.close),
+  // One request for the new owners serves all waiting calls.
+  yield* needsOwners.await.pipe(
+    Effect.andThen(needsOwners.close),
     Effect.andThen(route.refresh),
     Effect.andThen(Effect.sleep(pauseMillis.first)),
     Effect.forever,
@@ -123,7 +137,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   return {
     call: (key, question, options, onResult) =>
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
-      start(calls, { key, question, options, onResult: onResult as Asker["onResult"] }),
+      start(calls, { key, question, options, onResult: onResult as Recipient["onResult"] }),
     holdStop: calls.requests.hold,
     ...calls.requests.finishing
   } satisfies Caller
@@ -149,18 +163,17 @@ interface Calls {
   openBytes: number
   readonly requests: OpenRequests
   readonly channels: OpenRequests
-  readonly wantsNews: Latch.Latch
+  readonly needsOwners: Latch.Latch
   readonly count: (outcome: "answered" | ShardCallFailed["outcome"]) => void
 }
 
-/** Whom a result goes to. */
-interface Asker {
+interface Recipient {
   readonly key: string
   readonly options: CallerOptions | undefined
   readonly onResult: (result: CallResult) => void
 }
 
-interface Call extends Asker {
+interface Call extends Recipient {
   readonly shard: number
   readonly question: Encoded
   /** Undefined for the default: a call then waits that long for an owner, and as long again for the answer. */
@@ -181,7 +194,7 @@ interface Call extends Asker {
   pauseMillis: number
 }
 
-interface Request extends Asker {
+interface Request extends Recipient {
   readonly question: unknown
 }
 
@@ -218,7 +231,7 @@ const start = (calls: Calls, request: Request): (() => void) => {
   return () => giveUp(calls, call, "aborted", abortedDetail)
 }
 
-const requestsOf = (calls: Calls, { options }: Asker): OpenRequests =>
+const requestsOf = (calls: Calls, { options }: Recipient): OpenRequests =>
   options?.channel === undefined ? calls.requests : calls.channels
 
 const abortedDetail = "the caller aborted the call"
@@ -234,11 +247,13 @@ const ownKey: Unsent = {
   detail: "the handler of this key made the call, and calls of a key run one at a time"
 }
 
-const refusalOf = (calls: Calls, asker: Asker): Unsent | undefined => {
-  const { held, signal } = asker.options ?? {}
+const refusalOf = (calls: Calls, recipient: Recipient): Unsent | undefined => {
+  const { held, signal } = recipient.options ?? {}
   if (signal?.aborted === true) return { code: "aborted", detail: abortedDetail }
-  if (held?.isHeld === true && held.key === asker.key && held.name === calls.route.name) return ownKey
-  return requestsOf(calls, asker).refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
+  if (held?.isHeld === true && held.key === recipient.key && held.name === calls.route.name) return ownKey
+  return (
+    requestsOf(calls, recipient).refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
+  )
 }
 
 const prepare = (calls: Calls, request: Request): Pick<Call, "question" | "timeoutMillis"> | Unsent => {
@@ -273,7 +288,7 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
       if (!isOpen(calls, call)) return
       call.withdraw = undefined
       const reply = channel === undefined ? given : channelReply(call, given)
-      if (reply._tag === "Retry") pause(calls, call, reply)
+      if (reply._tag === "Retry") retryLater(calls, call, reply)
       else end(calls, call, reply)
     }
   )
@@ -297,11 +312,11 @@ const channelReply = ({ isOpened }: Call, reply: Reply): Reply => {
   return reply.code === "shardFailing" ? { ...reply, _tag: "Retry" } : reply
 }
 
-const pause = (calls: Calls, call: Call, refusal: NoAnswer): void => {
+const retryLater = (calls: Calls, call: Call, refusal: NoAnswer): void => {
   if (refusal.code === "noOwner" && calls.route.isLastToStop?.() === true)
     return end(calls, call, notRun("noOwner", "this process is stopping, and no other can take the shard"))
   call.refusal = refusal
-  calls.wantsNews.openUnsafe()
+  calls.needsOwners.openUnsafe()
   const nextMillis = monotonicMillisOf(calls.clock) + call.pauseMillis
   wakeAt(calls, call, nextMillis < call.lastAttemptMillis ? nextMillis : call.deadlineMillis)
   call.pauseMillis = Math.min(call.pauseMillis * pauseMillis.factor, pauseMillis.longest)
@@ -316,7 +331,6 @@ const wakeAt = (calls: Calls, call: Call, dueMillis: number): void => {
   calls.alarm.set(dueMillis)
 }
 
-/** Calls that are due together go on in the order of their times. */
 const wakeDue = (calls: Calls, nowMillis: number): void => {
   calls.wakeMillis = Infinity
   const due: Array<Call> = []
@@ -330,6 +344,7 @@ const wakeDue = (calls: Calls, nowMillis: number): void => {
 const wake = (calls: Calls, call: Call, nowMillis: number): void => {
   if (call.withdraw === undefined && nowMillis < call.deadlineMillis) return attempt(calls, call, nowMillis)
   const time = Duration.format(Duration.millis(call.timeoutMillis ?? defaultTimeoutMillis))
+  // The time is up. `withdraw` returns false if the handler may have run.
   if (call.withdraw?.() === false)
     return end(calls, call, {
       _tag: "Unknown",
@@ -355,13 +370,13 @@ const end = (calls: Calls, call: Call, reply: Reply): void => {
   requestsOf(calls, call).end()
 }
 
-const report = (calls: Calls, asker: Asker, reply: Reply): void => {
-  const onOwnerLost = asker.options?.onOwnerLost
+const report = (calls: Calls, recipient: Recipient, reply: Reply): void => {
+  const onOwnerLost = recipient.options?.onOwnerLost
   if (onOwnerLost !== undefined && "code" in reply && reply.code === "ownerLost") return onOwnerLost()
-  const result = resultOf(calls.route, asker.key, reply)
-  if (asker.options?.channel === undefined)
+  const result = resultOf(calls.route, recipient.key, reply)
+  if (recipient.options?.channel === undefined)
     calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)
-  asker.onResult(result)
+  recipient.onResult(result)
 }
 
 const resultOf = (route: Route, key: string, reply: Reply): CallResult => {

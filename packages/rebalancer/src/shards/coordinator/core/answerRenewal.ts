@@ -28,7 +28,7 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   const { run, sentAtMillis } = renewal
   if (obeysAnother(state, renewal)) {
     effects.push({ _tag: "Dropped", reason: "higherTerm" })
-    // No cluster has had so many coordinators, and a term above it would leave no tokens.
+    // A term this high is corrupt. Outbidding it could leave no room for fencing tokens.
     if (renewal.term < termEnd / 2) effects.push({ _tag: "Outranked", term: renewal.term })
     return undefined
   }
@@ -61,13 +61,13 @@ const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean
   renewal.term > term ||
   (renewal.term === term && id !== undefined && renewal.termBy !== undefined && renewal.termBy !== id)
 
-/** Where nothing says how many shards there are, a host that was served before knows better than one that has just come. */
+/** Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names another number. */
 const findSpace = (
   { nowMillis, state }: CoordinatorTurn,
   { owned, space: settings, table }: Renewal
 ): Space => {
   const known = state.spaces.get(settings.name)
-  // Its term does not tell: even a refusal gives a host one, so two hosts would overrule each other forever.
+  // Having a term proves nothing: a refused host learns it too, so two hosts would overrule each other forever.
   const wasServed = table.version > 0 || owned.length > 0
   if (known !== undefined && (known.isEstablished || !wasServed || known.settings.shards === settings.shards))
     return known
@@ -76,7 +76,7 @@ const findSpace = (
   return opened
 }
 
-/** Returns whether the host is new or says something else of itself than before. A renewal that was overtaken by a later one says nothing new. */
+/** Returns whether the host is new, or its capacity or draining has changed. Ignores a renewal that a later one has overtaken. */
 const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): boolean => {
   const { nowMillis, state } = turn
   if (renewal.sentAtMillis <= host.sentAtMillis) return false
@@ -150,7 +150,10 @@ const answer = (
   })
 }
 
-/** Never longer than a lease, because the next coordinator waits no longer than that. */
+/**
+ * How long a host may keep shards that it has not reported yet: until this coordinator would treat them as free. It is never longer than a
+ * lease, because the next coordinator may wait no longer than that.
+ */
 const tellGrace = (
   { outageEndsAtMillis = Infinity, timing, unreportedAreFreeAtMillis }: CoordinatorState,
   nowMillis: number
@@ -182,7 +185,7 @@ const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listi
   return { since: listing.confirmed, version, run, stop }
 }
 
-/** Neighbours with one owner and one token are told together: after a start or a failover that is nearly all of them. */
+/** Consecutive changes with the same owner and token share one entry. After a start or a failover, nearly all of them do. */
 const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChanges => {
   const owners: Array<OwnedShards & { readonly shards: Array<number> }> = []
   const shardBytes = String(space.settings.shards).length + 1
@@ -193,7 +196,7 @@ const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChan
     const readers = isStateful(space) ? readersOf(space, shard, zone) : undefined
     const last = owners.at(-1)
     const isSame = last?.token === token && last.node === node && String(last.readers) === String(readers)
-    bytes += shardBytes + (isSame ? 0 : groupBytes + nameBytes(node, readers))
+    bytes += shardBytes + (isSame ? 0 : entryBytes + nameBytes(node, readers))
     if (bytes > listBytesMax) return false
     if (isSame) last.shards.push(shard)
     else
@@ -211,5 +214,5 @@ const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChan
 const nameBytes = (node = "", readers?: ReadonlyArray<string>): number =>
   2 * (node.length + (readers === undefined ? 0 : JSON.stringify({ readers }).length))
 
-/** What a group costs besides its shards and the name of its node. */
-const groupBytes = 60
+/** The size of an entry, without its shards and the name of its node. */
+const entryBytes = 60

@@ -1,5 +1,6 @@
 /**
  * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name) of the cluster.
+ * `freeShards.ts` explains how its leases keep a shard from running twice.
  *
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
  * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
@@ -99,11 +100,11 @@ const react = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> 
     }
     case "Members":
       noteMembers(turn, event.members)
-      return lookAtHosts(turn)
+      return noteHostsOfAllSpaces(turn)
     case "Decided":
       state.decisions = event.decisions
       for (const space of state.spaces.values()) space.isPlanDue = true
-      return lookAtHosts(turn)
+      return noteHostsOfAllSpaces(turn)
     case "Planned": {
       const space = state.spaces.get(event.space)
       if (space === undefined) return []
@@ -113,7 +114,7 @@ const react = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> 
     }
     case "TermRose":
       state.term = event.term
-      // Hosts take nothing from a new term for known.
+      // A host renews a lease in a new term only after that term has listed the shard, so every listing starts over.
       for (const space of state.spaces.values())
         for (const host of space.hosts.values()) restartListing(host.listing, shardsOf(space, host))
       return []
@@ -139,7 +140,7 @@ const isAwaited = ({ nowMillis, state }: CoordinatorTurn, space: Space, { incomi
   return false
 }
 
-const lookAtHosts = (turn: CoordinatorTurn): Iterable<Space> => {
+const noteHostsOfAllSpaces = (turn: CoordinatorTurn): Iterable<Space> => {
   for (const space of turn.state.spaces.values()) noteHosts(turn, space)
   return turn.state.spaces.values()
 }

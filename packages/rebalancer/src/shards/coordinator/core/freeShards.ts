@@ -1,7 +1,19 @@
 /**
- * When a shard may be reassigned: after its owner has released it, or after the owner's lease has expired by every clock.
+ * The leases of shards, at the coordinator: when a shard may get a new owner. `host/core/leaseShards.ts` has the host's side.
  *
- * The coordinator never infers anything from what a host leaves unsaid.
+ * A host that stops renewing may be dead, or cut off and still working. Suppose that a coordinates, and loses contact with b, which owns
+ * shard 7. If a gave the shard to c at once, it would run twice. So a notes when a response last listed b's shards (`answerRenewal.ts`),
+ * and waits `waitMillis` from then. b counts its lease from the moment it sent that renewal, which is earlier, so b's lease ends first. If
+ * b's renewals arrive but a's responses are lost, a would hold the shard for b forever. So a stops listing b's shards once b has confirmed
+ * no response for three intervals (`hostCondition.ts`), and the same wait begins.
+ *
+ * The assignment is not stored. If a dies and c takes over, c learns the owners from their renewals (`takeOver.ts`). A shard that no host
+ * reports is not free yet: a may have leased it to b, which c cannot reach. So c waits `waitMillis` from its own start, unless the election
+ * shows that there never was an earlier coordinator. Time without any coordinator, as in an outage of the store, counts toward that wait
+ * once every living member has reported.
+ *
+ * What must hold: a shard gets a new owner only after its owner has released it, or after every lease on it has expired. Neither a death in
+ * the membership nor a renewal that omits the shard frees it. Each new owner gets a higher fencing token (`moveShards.ts`).
  */
 import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
@@ -10,19 +22,17 @@ import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
 import { restartListing } from "./hostListing.ts"
 import { clearTarget, removeOwner, type Space, type SpaceHost } from "./space.ts"
 
-/**
- * Whether nobody can run the shard. One that was never heard of may have been given out by an earlier coordinator: it is free once every lease
- * of that time has run out.
- */
+/** Whether the shard may get a new owner. A token of 0 means that this coordinator has never known an owner of it. */
 export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
   space.owners[shard] === -1 &&
   (space.tokens[shard] !== 0 ||
     nowMillis >= state.unreportedAreFreeAtMillis ||
     (space.hasResumed === true && nowMillis >= (state.outageEndsAtMillis ?? Infinity)))
 
-/** Takes back what this run let go, under this token or an earlier one; its next owner is asked to come for it. */
+/** Frees the shards that the host has released, and asks their next owners to renew. */
 export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { letGo }: Renewal): void => {
   eachToken(letGo, space.settings.shards, (shard, token) => {
+    // A late release must not free a shard that the host has since been given again, with a higher token.
     if (space.owners[shard] !== host.slot || token < (space.tokens[shard] ?? 0)) return
     removeOwner(space, shard, { cause: "orphaned", nowMillis: turn.nowMillis })
     const next = space.slots[space.targets[shard] ?? -1]
@@ -30,7 +40,7 @@ export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, 
   })
 }
 
-/** Takes the shards of hosts to which none were listed for so long that their leases are over, and forgets hosts that stay silent. */
+/** Frees the shards of hosts whose leases have expired, and forgets hosts that have also stopped renewing. */
 export const expireHosts = ({ nowMillis, state }: CoordinatorTurn, space: Space): void => {
   for (const host of space.hosts.values()) {
     if (nowMillis <= host.listedAtMillis + state.timing.waitMillis) continue

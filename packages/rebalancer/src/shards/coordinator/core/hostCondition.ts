@@ -13,10 +13,7 @@ export const conditionOf = (state: CoordinatorState, host: SpaceHost, nowMillis:
   return state.members.get(host.node)?.isAlive === false ? "suspect" : "active"
 }
 
-/**
- * Whether a host names no newer answer for three intervals: it can be heard but does not hear. Its shards would be held for it although its
- * leases run out.
- */
+/** Whether the host has confirmed no newer response for three intervals, as when the link to it works in one direction only. */
 export const isDeaf = ({ timing }: CoordinatorState, host: SpaceHost, nowMillis: number): boolean =>
   nowMillis - host.heardAtMillis > 3 * timing.intervalMillis
 

@@ -1,5 +1,6 @@
 /**
- * The host is the part of a process that runs shards for as long as the coordinator leases them to it.
+ * The host is the part of a process that runs shards for as long as the coordinator leases them to it. `leaseShards.ts` explains the
+ * leases.
  *
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at `hostDeadlineMillis` and
  * performs the effects. It makes no decisions.

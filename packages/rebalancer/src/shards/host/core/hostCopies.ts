@@ -274,12 +274,12 @@ const endStep = (turn: Turn, copy: Copy, beganAtMillis: number, result: StepResu
   } else if (result.position === "reopen") discard(turn, copy, `catchUp returned "reopen"`)
   else if (result.position < copy.position)
     discard(turn, copy, `catchUp returned position ${result.position} after ${copy.position}`)
-  else close(turn, copy, beganAtMillis, result.position)
+  else noteCaughtUp(turn, copy, beganAtMillis, result.position)
   turn.hasChanged ||= wasLoading || stateOfCopy(copy) !== before
 }
 
-/** The catch-up has applied what was committed before it began. Of later writes it may have missed any. */
-const close = (turn: Turn, copy: Copy, beganAtMillis: number, position: number): void => {
+/** A copy's age counts from when its catch-up began, because that may have missed any later write. */
+const noteCaughtUp = (turn: Turn, copy: Copy, beganAtMillis: number, position: number): void => {
   const { intervalMillis } = turn.state.options
   Object.assign(copy, {
     closedMillis: beganAtMillis,

@@ -1,6 +1,19 @@
 /**
- * A host runs a shard only under a lease. A response leases the shards that it lists, for a time that starts when the host sent its
- * request. When the lease expires, the shard stops, regardless of which nodes are reachable.
+ * The leases of shards, at the host: how long this process may run a shard. `coordinator/core/freeShards.ts` has the coordinator's side.
+ *
+ * A host that is cut off cannot be told to stop, so it must stop by itself before the coordinator gives its shards away. It renews at every
+ * interval (`renewLeases.ts`), and a response leases the shards that it lists. The lease counts from when the host sent the renewal, less a
+ * margin for clock drift. Suppose that a lease lasts 10 s. b sends a renewal at 0 s, is paused, and reads the response at 12 s. The
+ * coordinator may have given shard 7 to c by then. Counted from the response, the lease would let both run the shard. Counted from the
+ * renewal, it has expired, and b stops the shard.
+ *
+ * If the coordinator has not reassigned shard 7, and lists it again under the same token, b does not start it again, but releases it
+ * (`letGo.ts`). The shard is then assigned anew, with a higher token. Once b has heard of a newer coordinator, it ignores the earlier one
+ * (`newestTerm.ts`). Its running leases continue, and the new coordinator renews them after b has reported the shards.
+ *
+ * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired, and a token starts
+ * work at most once. In a move, the host releases a shard only after its finalizers have ended, or `handOverMillis` has passed. When a
+ * lease expires, the coordinator does not wait for finalizers, so only the fencing token can stop their writes.
  */
 import type { Leases, Listing } from "../../core/messages.ts"
 import { tokensPerList } from "../../core/messageSize.ts"
@@ -48,16 +61,17 @@ const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMi
     if (!hosted.isReported) hosted.leasedUntilMillis = Math.max(hosted.leasedUntilMillis, untilMillis)
 }
 
-/** What a host knows by itself, under a coordinator of an earlier release. */
+/** A coordinator of an earlier release sends no `isReady`, so the host judges by its own shards. */
 const hasStarted = ({ shards }: HostState): boolean =>
   shards.size === 0 || [...shards.values()].some(({ work }) => work === "running")
 
-/** Whether a listing brings the known one further, or says that it still holds. */
+/** A listing holds the changes from `since` to `version`. It applies only if it leaves no gap, and is not older than what the host knows. */
 const continues = (listing: Listing, version: number): boolean =>
   listing.since <= version && version <= listing.version
 
 const takeListing = (turn: HostTurn, { run, since, stop }: Listing, untilMillis: number): void => {
   const { options, shards } = turn.state
+  // A listing from 0 replaces all earlier ones. A shard that it omits is no longer renewed, and stops when its lease expires.
   if (since === 0) for (const hosted of shards.values()) hosted.isListed = false
   eachToken(run, options.space.shards, (shard, token) => runShard(turn, shard, token))
   eachToken(stop, options.space.shards, (shard, token) => {
@@ -77,7 +91,6 @@ const markListed = ({ shards }: HostState, shard: number, token: number): boolea
   return true
 }
 
-/** Starts a shard, unless it runs already or its token is spent: what ended or was to be stopped never starts again. */
 const runShard = (turn: HostTurn, shard: number, token: number): void => {
   const { effects, state } = turn
   if (markListed(state, shard, token)) return

@@ -41,7 +41,7 @@ export const workEnded = (turn: HostTurn, shard: number, token: number): void =>
   else letGo(turn, shard)
 }
 
-/** Finalizers had their time: what they still do can only be refused by the resource, by its token. */
+/** Releases a shard whose finalizers have run out of time. From now on, only the fencing token can stop their writes. */
 export const letGoOverdue = (turn: HostTurn, shard: number, hosted: HostedShard): void => {
   hosted.letGoAtMillis = Number.POSITIVE_INFINITY
   turn.state.overdue = (turn.state.overdue ?? 0) + 1
@@ -54,7 +54,7 @@ export const wasLetGo = ({ letGoAtMillis, phase }: HostedShard): boolean =>
 
 const letGo = (turn: HostTurn, shard: number): void => {
   const { letGo } = turn.state
-  // At the end of the list, as it has not been told yet.
+  // Moves the shard to the end of the map, because renewals send the oldest releases first.
   letGo.delete(shard)
   letGo.set(shard, Number.POSITIVE_INFINITY)
   renewSoon(turn)

@@ -87,7 +87,7 @@ const writeAges = (
         ...(rolloutUntilMillis > nowMillis && { rolloutMillis: rolloutUntilMillis - nowMillis })
       }
 
-/** The oldest news first, so that what was told once is told again until it is known. */
+/** Takes the oldest entries first, so each renewal repeats what earlier ones sent. Any later response then acknowledges those too. */
 const writeShards = (state: HostState, nowMillis: number): Pick<Renewal, "owned" | "letGo" | "ending"> => {
   // A renewal has two lists of tokens.
   const room = tokensPerList(state.options.space.shards, state.term)

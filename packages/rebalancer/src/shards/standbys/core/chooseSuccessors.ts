@@ -39,12 +39,17 @@ export const chooseSuccessors = (turn: CoordinatorTurn, space: StatefulShardSet)
     const owner = ownerOfShard(space, shard)
     const target = space.slots[space.targets[shard]!]
     if (target !== undefined && space.moving.has(shard)) continue
-    if (owner === undefined || space.stopping[shard] === 1) adopt(turn, choice, shard, target)
-    else if (withProblems.has(owner)) prepare(turn, choice, shard, owner)
+    if (owner === undefined || space.stopping[shard] === 1) chooseTarget(turn, choice, shard, target)
+    else if (withProblems.has(owner)) enlistSuccessor(turn, choice, shard, owner)
   }
 }
 
-const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: SpaceHost | undefined): void => {
+const chooseTarget = (
+  turn: CoordinatorTurn,
+  choice: Choice,
+  shard: number,
+  target: SpaceHost | undefined
+): void => {
   const { space } = choice
   const successor = readier(choice, shard, target)
   if (successor === undefined) return
@@ -57,7 +62,7 @@ const adopt = (turn: CoordinatorTurn, choice: Choice, shard: number, target: Spa
   want(turn, successor.node)
 }
 
-const prepare = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: SpaceHost): void => {
+const enlistSuccessor = (turn: CoordinatorTurn, choice: Choice, shard: number, owner: SpaceHost): void => {
   const { added, space } = choice
   const chosen = chooseLearner(turn, choice, shard, owner)
   if (chosen === undefined) return

@@ -1,4 +1,20 @@
-/** What the coordinator does after each event in a space whose shards have state. No decision here affects safety: a wrong one costs memory or time. */
+/**
+ * Standbys: how the coordinator keeps a shard with state from pausing while a new owner loads it, which may take minutes.
+ *
+ * Other hosts load the state in advance. Each copy follows the user's database, never the owner, and is warm once it keeps up
+ * (`host/core/hostCopies.ts`). Hosts report their copies with each renewal, and the response says which to keep (`copyRoles.ts`).
+ *
+ * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits for a's lease to expire. It
+ *   then goes to the host with the best copy, b, even if c is emptier (`chooseSuccessors.ts`).
+ * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is warm. If c is not warm
+ *   within `warmUp`, a drain proceeds with a cold start, and any other move is postponed (`warmMoves.ts`).
+ * - A new coordinator knows no copies. If it acted on the first reports, it would have c load what b already holds. So it places no standby
+ *   and drops no copy until every living member has reported, or the old leases have expired (`isInformed`).
+ *
+ * What must hold: a loaded copy is dropped only when the owner has loaded the shard and enough standbys are warm. No decision here affects
+ * safety: a wrong one costs memory or time. A copy gives no right to write, and b may lack a's last writes. So every new owner needs a
+ * lease, runs the user's `fence`, and catches up once more before it starts (`promote.ts`).
+ */
 import { want } from "../../coordinator/core/askToRenew.ts"
 import { logChange } from "../../coordinator/core/changeLog.ts"
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
@@ -10,10 +26,11 @@ import { placeStandbys } from "./placeStandbys.ts"
 import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulShardSet } from "./shardSetCopies.ts"
 import { cutOver, enlistLearners, mayBalance } from "./warmMoves.ts"
 
-/** Moves shards warm, and places their standbys. It takes the place of `beginMoves`. */
+/** Runs after each event in a space whose shards have state, in place of `beginMoves`. */
 export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { copies } = space
-  if (!copies.isInformed && haveAllReported(turn, space)) {
+  const oldLeasesHaveExpired = turn.nowMillis >= turn.state.unreportedAreFreeAtMillis
+  if (!copies.isInformed && (oldLeasesHaveExpired || hasHeardAll(turn.state, space))) {
     copies.isInformed = true
     for (let shard = 0; shard < space.settings.shards; shard++) logChange(space.log, shard)
   }
@@ -35,9 +52,6 @@ export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet):
   for (const host of space.hosts.values()) listReadable(turn, space, host)
 }
 
-const haveAllReported = ({ nowMillis, state }: CoordinatorTurn, space: Space): boolean =>
-  nowMillis >= state.unreportedAreFreeAtMillis || hasHeardAll(state, space)
-
 /** Notes in the table of owners where the copies that answer reads have changed. A suspect host is left out. */
 const listReadable = (
   { nowMillis, state }: CoordinatorTurn,
@@ -49,7 +63,7 @@ const listReadable = (
   if (states === before) return
   host.listedStates = states
   for (let shard = 0; shard < space.settings.shards; shard++) {
-    // An entry for a shard whose owner has not reported yet would take that owner from the callers.
+    // If the owner has not reported yet, the entry would name no owner, and callers would forget the one that they know.
     const isKnown = space.copies.isInformed || space.tokens[shard] !== 0
     if (isKnown && states?.[shard] !== before?.[shard]) logChange(space.log, shard)
   }

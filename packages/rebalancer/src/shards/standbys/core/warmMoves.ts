@@ -1,9 +1,4 @@
-/**
- * How a shard with state moves: its target becomes a learner while the owner keeps working, and the owner is stopped only once the learner
- * is warm.
- *
- * A learner that is not warm within `warmUp` is abandoned. A drain then proceeds with a cold start, and any other move is postponed.
- */
+/** Moves a shard with state: its target loads it as a learner while the owner keeps working. `reconcileCopies.ts` has an example. */
 import type { ShardMove } from "../../../planner/core/plan.ts"
 import { want } from "../../coordinator/core/askToRenew.ts"
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
@@ -39,9 +34,9 @@ const enlist = (turn: CoordinatorTurn, space: StatefulShardSet, { cause, shard, 
   const host = space.plannedHosts.get(to)
   if (host === undefined || !mayTake(turn.state, host, turn.nowMillis)) return
   if (host === ownerOfShard(space, shard)) return setLearner(turn, space, shard, undefined)
-  const restsUntilMillis = restOf(space, host)
-  if (cause !== "draining" && (!mayBalance(space) || turn.nowMillis < restsUntilMillis))
-    planBy(space, restsUntilMillis)
+  const backoffUntilMillis = backoffEndMillis(space, host)
+  if (cause !== "draining" && (!mayBalance(space) || turn.nowMillis < backoffUntilMillis))
+    planBy(space, backoffUntilMillis)
   else setLearner(turn, space, shard, { host, cause, sinceMillis: turn.nowMillis })
 }
 
@@ -49,8 +44,8 @@ const planBy = ({ copies }: StatefulShardSet, millis: number): void => {
   copies.planAtMillis = Math.min(copies.planAtMillis, millis)
 }
 
-/** A host whose learner was given up gets no other for `warmUp`, so that the space comes to rest in between. */
-const restOf = (space: StatefulShardSet, host: SpaceHost): number => {
+/** A host whose learner timed out gets no other for `warmUp`, except in a drain. Otherwise it would be loading all the time. */
+const backoffEndMillis = (space: StatefulShardSet, host: SpaceHost): number => {
   let untilMillis = Number.NEGATIVE_INFINITY
   for (const givenUp of space.copies.givenUp.values())
     if (givenUp.host === host) untilMillis = Math.max(untilMillis, givenUp.atMillis)
@@ -62,7 +57,7 @@ export const cutOver = (turn: CoordinatorTurn, space: StatefulShardSet): void =>
   const { nowMillis } = turn
   const { givenUp, learners } = space.copies
   const { warmUpMillis } = copySettings(space)
-  // The shard rests longer than the host, so that the next attempt is made with another shard.
+  // The shard backs off for longer than the host, so that the next attempt is made with another shard.
   for (const [shard, { atMillis }] of givenUp)
     if (nowMillis > atMillis + 2 * warmUpMillis) givenUp.delete(shard)
   for (const [shard, learner] of learners) {
