@@ -100,10 +100,10 @@ export const trackReplica = Effect.fnUntraced(function* (
 
   const round = Effect.gen(function* () {
     const beganMillis = nowMillis()
-    // Observes after a failure too, to notice a restart behind a cut.
+    // Observes after a failure too, because a replica that is cut off from the majority may still restart.
     const position = yield* Effect.tapError(options.confirmed, () => refresh)
     tracker = confirm(tracker, { beganMillis, position })
-    // The next round goes on from there.
+    // Polls for one interval at most. If the replica needs longer, a later round's observation closes this one.
     const untilMillis = nowMillis() + intervalMillis
     while ((yield* refresh) && awaitsObservation(tracker) && nowMillis() < untilMillis) {
       if (tracker.open.length > 0) yield* Effect.sleep(pollInterval)

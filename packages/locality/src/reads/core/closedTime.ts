@@ -1,9 +1,20 @@
 /**
- * Tracks the closed timestamp of one replica: the latest time before which it has every acknowledged write. All times are on the monotonic
- * clock of the process that tracks.
+ * Closed time: the latest time before which a replica is known to have every acknowledged write. A read's age counts from there.
  *
- * A round notes the time and only then asks for a position that a majority confirms. The time is closed once the replica is seen to have applied
- * that position. A leader is no exception: it may have been deposed without knowing it.
+ * A replica cannot tell from its own data how far behind it is. Behind a slow link, n3 keeps hearing from the leader while its data grows
+ * old. Even a leader may have been deposed without knowing it. So a round notes the time, say 10.0 s, and then asks for a position that a
+ * majority confirms, say 812. Once n3 is seen to have applied 812, the time 10.0 s is closed, and a read at 12.0 s is at most 2 s stale.
+ * The order matters. If the round took the time of the response, 10.2 s, it would vouch for a write that was acknowledged at 10.1 s as 813.
+ *
+ * What must hold: a time closes only when the replica has applied a position that was requested after it. If rounds fail, the closed time
+ * stands still, and reads become strong as they outgrow their bound. If n3 restarts or its position goes back, it may have lost data. Its
+ * closed time is then forgotten, and a new `life` begins.
+ *
+ * A cached value keeps the closed time from before it was read (`Stamp`). While the replica reports no change, the value is still what a
+ * new read would return, so its closed time advances too.
+ *
+ * All times are on this process's monotonic clock; no two clocks are compared. `../trackReplica.ts` runs the rounds, and `../gatedRead.ts`
+ * and `../readCache.ts` use the result.
  */
 
 /** A time, and the position that a majority confirmed after it. */
@@ -61,14 +72,14 @@ export const untracked: Tracker = {
 export const confirm = (tracker: Tracker, round: Round): Tracker => {
   if (round.beganMillis <= tracker.closedMillis) return tracker
   const open = [...tracker.open, round].toSorted((a, b) => a.beganMillis - b.beganMillis)
-  // The newest stays too: after a restore from a backup, the replica never reaches the older ones.
+  // A full list drops its second newest round. The newest must stay: after a restore from a backup, the replica never reaches the older ones.
   return { ...tracker, open: open.length > openMax ? open.toSpliced(-2, 1) : open }
 }
 
 /** Takes in what the replica says, and closes the rounds that it has applied. Observations must not overlap. */
 export const observe = (tracker: Tracker, observation: Observation): Tracker => {
   const { lastChange, run } = observation
-  // No number, no closing: a starting replica reports no position.
+  // A starting replica reports no position, and so closes no round.
   const position = observation.position ?? never
   const isSameLife = run === tracker.run && position >= tracker.position
   const isUnchanged = isSameLife && lastChange !== undefined && lastChange === tracker.lastChange
@@ -81,7 +92,7 @@ export const observe = (tracker: Tracker, observation: Observation): Tracker => 
     lastChange,
     life: isSameLife ? tracker.life : tracker.life + 1,
     dataVersion: isUnchanged ? tracker.dataVersion : tracker.dataVersion + 1,
-    // Not the time that closes just now: an engine may read `lastChange` before `position`, with a write between the two.
+    // Uses the previous closed time. An engine may read `lastChange` before `position`, and so miss a write that the new closed time covers.
     unchangedMillis: isUnchanged ? tracker.closedMillis : never,
     open: tracker.open.filter((round) => round.beganMillis > closedMillis)
   }

@@ -110,15 +110,17 @@ export const matrixPolicy =
     const wishing = recordWish(seen, target, nowMillis)
     const budget = {
       ...limits,
-      attemptsPerDay: view.targeted ? limits.attemptsPerDay : Math.min(limits.attemptsPerDay, rollsPerDay),
+      attemptsPerDay: view.targeted
+        ? limits.attemptsPerDay
+        : Math.min(limits.attemptsPerDay, untargetedAttemptsPerDay),
       settleMillis: pinned === undefined ? limits.settleMillis : Math.max(limits.settleMillis, unpinMillis)
     }
     const wait = whyWait(wishing, { target, gainMillis }, budget, view)
     return [wishing, wait === undefined ? transfer(view, finding, false) : stay(wait)]
   }
 
-/** Attempts in 24 h on an engine that chooses for itself: each one is a roll of the dice. */
-const rollsPerDay = 3
+/** An engine that chooses the next leader itself may choose a worse one, so its attempts are limited whatever the options say. */
+const untargetedAttemptsPerDay = 3
 
 /** A handover by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in between. */
 const unpinMillis = 10_000

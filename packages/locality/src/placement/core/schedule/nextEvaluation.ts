@@ -1,8 +1,8 @@
-/** When a group is evaluated again before the next pass. */
+/** When a group is evaluated again before the next regular pass. `passSchedule.ts` explains why. */
 import type { StayReason } from "../../PlacementDecision.ts"
 import type { GuardLimits, GuardState } from "../transfer/transferGuards.ts"
 
-/** Minimum time between two evaluations of a group, in ms. */
+/** The shortest wait that an evaluation sets for the next one, in ms. A change, such as new options, may end it sooner. */
 export const pauseMillisMin = 5000
 /** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. Each evaluation costs requests, so many groups wait longer. */
 const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * groups)
@@ -50,7 +50,7 @@ const judgingPause = ({ wish }: GuardState, { persistenceMillis, persistenceRoun
 /** How long after an attempt leadership may still arrive, in ms. */
 const arrivalMillis = 60_000
 
-/** After an attempt leadership may be on its way to this node, whose agent then decides. */
+/** After an attempt, this node may be about to lead, and its agent must notice that. It checks at growing intervals. */
 const arrivalPause = ({ attempts }: GuardState, nowMillis: number): number => {
   const agoMillis = nowMillis - (attempts.at(-1)?.atMillis ?? Number.NEGATIVE_INFINITY)
   return agoMillis < arrivalMillis ? agoMillis : Number.POSITIVE_INFINITY

@@ -1,6 +1,20 @@
 /**
- * When groups are evaluated: all of them once per interval, and some earlier, so that a group that is waiting for something need not also
- * wait for the next pass.
+ * When a group is evaluated.
+ *
+ * An evaluation costs requests to the engine, so the regular pass over all groups (`beat`) is rare: every 90 s by default. That alone would
+ * be slow. Suppose that n1 leads a group, and its agent finds n2 better. The guards want three such evaluations that span a minute, and
+ * regular passes would need three minutes for them. So the group is evaluated again after 30 s and after 60 s, in early passes that cover
+ * only the groups that are due. A group is due when:
+ *
+ * - the wait that its last decision named may be over, or a failing engine should be tried again (`nextEvaluation.ts`);
+ * - all the links that its last decision lacked have been measured (`groupsDue`);
+ * - its assigned leader or the options have changed (`../inputs.ts`), or another agent reports a transfer (`../reports.ts`).
+ *
+ * The agent does not watch the engine. It notices an election at the group's next evaluation, or when `explain` reads the group.
+ *
+ * What must hold: one pass runs at a time, including its transfers, and whatever becomes due meanwhile waits for its end. Early passes
+ * never shift the regular ones. Regular passes that become due during a pass over all groups are dropped, so a slow engine causes no
+ * backlog. `evaluations.ts` has the steps of one evaluation.
  */
 import { jittered } from "../../../latency/core/probeSchedule.ts"
 import { distinctLinks, openLinks } from "../../../latency/core/wantedLinks.ts"
@@ -38,13 +52,13 @@ export const begin = (
   state: PlacementState,
   { asked, nowMillis, random }: Extract<PlacementEvent, { readonly _tag: "Woke" }>
 ): PlacementStep | undefined => {
-  const isBeat = state.beat.atMillis <= nowMillis
-  const isFull = asked || isBeat || state.listAgainMillis <= nowMillis
+  const isRegularDue = state.beat.atMillis <= nowMillis
+  const isFull = asked || isRegularDue || state.listAgainMillis <= nowMillis
   const waiting = isFull ? [] : groupsDue(state, nowMillis)
   if (!isFull && waiting.length === 0) return undefined
   const pass: Pass = {
     startedMillis: nowMillis,
-    isEarly: !asked && !isBeat,
+    isEarly: !asked && !isRegularDue,
     isListing: isFull,
     listed: undefined,
     waiting: listOf(waiting),
@@ -55,14 +69,14 @@ export const begin = (
     random
   }
   const beat =
-    isBeat && !asked
-      ? beatAfter(state, state.beat.dueMillis + state.limits.intervalMillis, random)
+    isRegularDue && !asked
+      ? regularPassAt(state, state.beat.dueMillis + state.limits.intervalMillis, random)
       : state.beat
   return [{ ...state, beat, pass }, isFull ? [{ _tag: "List" }] : []]
 }
 
-/** The regular pass that is due then, or up to 20 % of an interval off it by chance: agents that start together must not probe together. */
-const beatAfter = (
+/** A regular pass starts up to 20 % of an interval early or late, so that agents that start together don't probe together. */
+const regularPassAt = (
   { limits: { intervalMillis } }: PlacementState,
   dueMillis: number,
   random: number
@@ -71,7 +85,6 @@ const beatAfter = (
   atMillis: dueMillis - intervalMillis + jittered(intervalMillis, random)
 })
 
-/** Groups whose wait may be over, and those whose missing links are known by now. */
 const groupsDue = (state: PlacementState, nowMillis: number): ReadonlyArray<string> => {
   const freshness = freshnessAt(state.limits, nowMillis)
   return [...state.groups].flatMap(([group, { lacking, lookAgainMillis }]) => {
@@ -113,12 +126,12 @@ export const recordListFailure = (
   }
 }
 
-/** Ends the pass and tells the others what it brought. Regular passes that were due during one over all groups are dropped. */
+/** Ends the pass, and publishes this agent's report. */
 export const end = (state: PlacementState, pass: Pass, nowMillis: number): PlacementStep => {
   const { dueMillis } = state.beat
-  const isLate = pass.listed !== undefined && dueMillis > pass.startedMillis && dueMillis <= nowMillis
+  const hasOverrun = pass.listed !== undefined && dueMillis > pass.startedMillis && dueMillis <= nowMillis
   const next = nextTick(dueMillis, nowMillis, state.limits.intervalMillis)
-  const beat = isLate ? beatAfter(state, next.dueMillis, pass.random) : state.beat
+  const beat = hasOverrun ? regularPassAt(state, next.dueMillis, pass.random) : state.beat
   const lacking = distinctLinks([...state.groups.values()].flatMap((group) => group.lacking))
   const ended = considerProbes({ ...state, beat, lacking, pass: undefined }, nowMillis, pass.random)
   return andThen(publish(ended), (published) => [
@@ -128,7 +141,7 @@ export const end = (state: PlacementState, pass: Pass, nowMillis: number): Place
         _tag: "EndPass",
         startedMillis: pass.startedMillis,
         listed: pass.listed,
-        droppedBeats: isLate ? next.dropped + 1 : 0
+        droppedBeats: hasOverrun ? next.dropped + 1 : 0
       }
     ]
   ])

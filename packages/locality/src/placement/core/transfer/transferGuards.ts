@@ -1,33 +1,43 @@
 /**
- * The guards that can delay a wanted transfer of one group: persistence, settling, cooldown, a budget, and backoff after failures.
+ * The guards of a transfer: how long a wanted move of one group's leader must wait.
  *
- * The attempts of all nodes count, as far as this node knows them. Times are monotonic ms of this node.
+ * Each transfer pauses writes, and measurements are noisy. Suppose that n1 and n2 are about equally good, and a burst of traffic makes n1
+ * look slow. Without guards, n1's agent would hand over to n2, and n2's agent would hand back after the next burst. So `whyWait` demands
+ * that:
+ *
+ * - the group is not frozen, by `attemptsPerDay` attempts in 24 h, or by one that cost more than it could win back (`payback.ts`);
+ * - the cooldown after the last attempt is over, and this agent is not moving too many groups at once (`attempts.ts`);
+ * - the leader has settled: this agent has seen the same leader and term for `settleMillis`;
+ * - the wish has persisted: the same target in `persistenceRounds` evaluations in a row, and for `persistenceMillis`.
+ *
+ * What must hold: an attempt counts however it ends, and whichever agent made it. After the transfer it is n2's agent that decides, so n1's
+ * agent records and publishes the attempt before it calls the engine (`transfers.ts`). Attempts are kept only in memory, and times are
+ * monotonic ms of this node. After a failed attempt, the agent that made it also avoids that target, for a minute at first and an hour at
+ * most.
+ *
+ * A draining node cannot wait that long. It waits only `evacuationMillis` after the last attempt, and for the short freeze after a failure.
+ * Its attempts start a cooldown, but don't count toward `attemptsPerDay`. The policy `nearestPeer` has only the cooldown and that short
+ * freeze, and counts only its own agent's attempts. `../policy/matrixPolicy.ts` applies the guards.
  */
 import type { QuorumReason, TransferWish } from "../policy/QuorumVerdict.ts"
 
-/** How patient the guards are. */
+/** The limits of the guards. */
 export interface GuardLimits {
-  /** A wish must be the same in this many evaluations in a row, */
   readonly persistenceRounds: number
-  /** and for this long. */
   readonly persistenceMillis: number
-  /** No transfer for so long after leadership changed, whatever the cause, or was first seen. */
   readonly settleMillis: number
-  /** The cooldown of the group after an attempt by any agent. */
   readonly cooldownMillis: number
-  /** Voluntary attempts in 24 h before the group is frozen. */
   readonly attemptsPerDay: number
-  /** Least time between two attempts to evacuate. */
   readonly evacuationMillis: number
 }
 
-/** An attempt to move the group's leadership, by whomever. */
+/** An attempt by any agent to move the group's leadership. */
 export interface TransferAttempt {
   readonly from: string
   readonly to: string
   readonly term: number | undefined
   readonly atMillis: number
-  /** Made for the gain, not to evacuate a node. */
+  /** False for an attempt to evacuate a draining node. */
   readonly voluntary: boolean
   /** It cost more than it could win back in time; set once it ended. */
   readonly costly?: boolean | undefined
@@ -62,12 +72,12 @@ export const unguarded: GuardState = {
   forgivenUntilMillis: Number.NEGATIVE_INFINITY
 }
 
-/** For so long an attempt counts, in ms. */
+/** How long an attempt counts, in ms. */
 export const dayMillis = 86_400_000
 const attemptsKept = 32
 const backoffMillis = 60_000
 const backoffMillisMax = 3_600_000
-/** Two accounts of an attempt that differ by less are the same attempt. */
+/** Reports repeat an attempt, with slightly different times on our clock. Closer times than this mean the same attempt. */
 const sameAttemptMillis = 10_000
 
 /** Takes note of who leads; a new leader or term ends every wish and starts the settle time. */
@@ -90,10 +100,7 @@ export const recordWish = (state: GuardState, target: string | undefined, nowMil
     : { ...state, wish: { target, evaluations: 1, sinceMillis: nowMillis } }
 }
 
-/**
- * Takes note of an attempt, made here or heard of; called before the attempt, so that a call that hangs is remembered too. What is known
- * already may turn out costly later.
- */
+/** Records an attempt of this agent or another. Recording a known attempt again can only mark it as costly. */
 export const recordAttempt = (state: GuardState, attempt: TransferAttempt, nowMillis: number): GuardState => {
   const horizonMillis = Math.max(nowMillis - dayMillis, state.forgivenUntilMillis)
   if (attempt.atMillis <= horizonMillis) return state
@@ -117,7 +124,7 @@ const isSame = (one: TransferAttempt, other: TransferAttempt): boolean =>
   one.term === other.term &&
   Math.abs(one.atMillis - other.atMillis) < sameAttemptMillis
 
-/** Takes note of how an attempt of this node ended; a target that was not reached is left alone, longer each time. Undefined is nobody's fault. */
+/** Records how an attempt of this agent ended. `target` is undefined if the engine chose for itself, so no voter is backed off. */
 export const recordEnd = (
   state: GuardState,
   {

@@ -11,9 +11,11 @@ import { type List, listOf } from "../persistent.ts"
 import {
   andThen,
   groupOf,
+  type GroupState,
   nothing,
   type Pass,
   type PlacementEvent,
+  type PlacementLimits,
   type PlacementState,
   type PlacementStep,
   type Wish,
@@ -23,9 +25,9 @@ import { policies, policyLimits } from "../policy/policies.ts"
 import { boundedMillis, type QuorumVerdict } from "../policy/QuorumVerdict.ts"
 import { hear, isNews, publish } from "../reports.ts"
 import { conclude, staying } from "../schedule/evaluations.ts"
+import { pauseMillisMin } from "../schedule/nextEvaluation.ts"
 import { addAttempt, agentCooldownMillis } from "./attempts.ts"
 import { whyNoLonger } from "./ownership.ts"
-import { passOver, successorsFault } from "./passOver.ts"
 import { paybackMillis } from "./payback.ts"
 import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
@@ -126,7 +128,7 @@ export const confirmed = (before: PlacementState, event: Happened<"Confirmed">):
 
 const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): PlacementStep => {
   const verdict = judgeAgain(state, pass, wish, nowMillis)
-  const fault = successorsFault(wish)
+  const fault = whySuccessorIsUnfit(wish)
   const isRedirected = verdict._tag === "Transfer" && verdict.target !== wish.verdict.target
   if (fault !== undefined) {
     if (isRedirected && wish.unfit?.has(verdict.target) !== true)
@@ -135,12 +137,39 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
     return [withGroup(concluded, wish.group, passOver(wish, verdict, state.limits, nowMillis)), effects]
   }
   if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
-  // Another target has not been probed.
+  // The policy now prefers another target, which has not been probed. A later evaluation decides again.
   if (isRedirected) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
   return call(state, pass, { ...wish, verdict }, nowMillis)
 }
 
-/** Remembers the attempt, tells the others, and calls the engine. */
+/** How long a voter is left out, beyond the time that another target needs to persist. */
+const passOverMillis = 60_000
+
+/** Why the next leader may not lead. An engine that chooses for itself may take any voter that responds, which only a drain may risk. */
+const whySuccessorIsUnfit = ({ reachability, unfit, verdict: { evacuation, target, untargeted } }: Wish) =>
+  [...(unfit ?? [])].find(
+    ([id]) =>
+      id === target || (untargeted === true && !evacuation && reachability?.get(id)?.reachable === true)
+  )?.[1]
+
+/** What to remember about a group whose next leader an inspection has ruled out. `instead` is the policy's verdict without the unfit voters. */
+const passOver = (
+  wish: Wish,
+  instead: QuorumVerdict<StayReason>,
+  { persistenceMillis, persistenceRounds }: PlacementLimits,
+  nowMillis: number
+): Partial<GroupState> => {
+  const lookAgainMillis = nowMillis + pauseMillisMin
+  if (wish.verdict.evacuation) return { lookAgainMillis }
+  const untilMillis =
+    nowMillis + Math.max(persistenceMillis, persistenceRounds * pauseMillisMin) + passOverMillis
+  const passedOver = { voters: wish.unfit ?? new Map(), untilMillis }
+  const hasAlternative = instead._tag === "Stay" && ("target" in instead.reason || "links" in instead.reason)
+  if (hasAlternative) return { lookAgainMillis, passedOver }
+  // A lagging voter may have caught up by the next pass.
+  return whySuccessorIsUnfit(wish)?.obstacle === "excluded" ? { passedOver } : {}
+}
+
 const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): PlacementStep => {
   const { group, reading, verdict } = wish
   const { evacuation, gainMillis, target, untargeted = false } = verdict
