@@ -6,7 +6,7 @@ import { MutationRefused } from "../../api/problems.ts"
 import { NamedReplicas } from "../../api/profiles.ts"
 import { serve } from "../../api/Routes.ts"
 import { delegate } from "../../runtime/peers/delegate.ts"
-import { type ReplicaFailure, toSentence } from "../../runtime/replicaFailure.ts"
+import { Refused, type ReplicaFailure, toSentence } from "../../runtime/replicaFailure.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { DisksApi } from "./api.ts"
 
@@ -25,8 +25,9 @@ export const serveDisks = Effect.fnUntraced(function* (
 ) {
   // Without keys anyone could send the call, so it is refused wherever a drain is.
   const overrides = Option.getOrUndefined(yield* Effect.serviceOption(Overrides))
-  const mayAct = overrides?.required ?? Effect.fail("list the feature drain before processHost")
-  const acceptAt = yield* delegate(acceptCall, () => Effect.andThen(mayAct, toSentence(accept)))
+  const mayAct: Effect.Effect<unknown, Refused | string> =
+    overrides?.required ?? Effect.fail(new Refused({ message: "list the feature drain before processHost" }))
+  const acceptAt = yield* delegate(acceptCall, () => toSentence(Effect.andThen(mayAct, accept)))
   yield* serve(DisksApi, {
     accept: ({ params: { id: node } }) =>
       Effect.mapBoth(acceptAt(node, undefined), {

@@ -127,8 +127,11 @@ const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec"
     const { program, restoreProgram = usualName } = profile
     const found = yield* findProgram(restoreProgram, [dirname(program)])
     const key = `replicas.profiles.${profileNameOf(replica)}.restoreProgram`
-    return found?.path ?? (yield* Effect.fail(`cannot find ${restoreProgram}; install it, or set ${key}`))
-  })
+    return (
+      found?.path ??
+      (yield* new Refused({ message: `cannot find ${restoreProgram}; install it, or set ${key}` }))
+    )
+  }, toSentence)
 
 /** Looks in the directories `first`, and then on PATH. */
 const findProgram = (name: string, first: ReadonlyArray<string> = []) =>

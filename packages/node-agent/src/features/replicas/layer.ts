@@ -163,17 +163,18 @@ const serviceOf = (
   }
 }
 
+const cannotAct = (detail: string) => new AgentFailed({ key: "replicas.mode", detail })
+
 /** Acting needs fencing tokens, and a place for drains and pauses. */
 const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
   const { election } = yield* AgentElection
   const { required } = yield* Overrides
-  const canAct = Effect.andThen(required, () =>
-    election?.termsFence === true ? Effect.void : Effect.fail("this needs an election with fencing tokens")
+  const canAct = Effect.andThen(Effect.mapError(required, cannotAct), () =>
+    election?.termsFence === true
+      ? Effect.void
+      : Effect.fail(cannotAct("this needs an election with fencing tokens"))
   )
-  const check = ({ replicas }: ReplicasConfig) =>
-    replicas.mode === "act"
-      ? Effect.mapError(canAct, (detail) => new AgentFailed({ key: "replicas.mode", detail }))
-      : Effect.void
+  const check = ({ replicas }: ReplicasConfig) => (replicas.mode === "act" ? canAct : Effect.void)
   let settings = config.replicas
   yield* check(config)
   yield* onReload((next: ReplicasConfig) =>
