@@ -22,7 +22,7 @@ export const mistakes = {
     // Whether a replica is a stray is judged by the first reading that this agent took of the group, and not by the leader that it follows now.
     wrong: `[nextReplicaStep(
         { ...facts, replicas: facts.replicas.map((replica) => ({ ...replica, follows: undefined })) },
-        ((engine.first ??= {})[group] ??= first.reading)
+        ((node.engine.first ??= {})[group] ??= first.reading)
       )]
       .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, first.reading)`
   },
