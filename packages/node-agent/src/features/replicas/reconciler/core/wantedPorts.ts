@@ -1,0 +1,118 @@
+/** Decides what becomes of this node's ports; `servePorts.ts` explains the rules. Times are in ms of the monotonic clock. */
+import type { GroupPort } from "@coterie/rebalancer"
+
+import { portAction } from "../../health/core/portAction.ts"
+import { type Ends, hasBeenReady } from "../../model/core/groupIds.ts"
+import { isOnlyVoter } from "../../model/core/identity.ts"
+import type { Marks } from "../../model/core/marks.ts"
+import { isSame, keyOf, type Named } from "../../model/core/membershipRecord.ts"
+import { healthOf, isMajorityDamaged, type Observation } from "../../model/core/replicaHealth.ts"
+import type { MembershipRecord } from "../../model/records.ts"
+import type { GroupReport, ReportedReplica } from "../../state/core/ClusterState.ts"
+import { knowledgeOf, mayServe } from "../../state/core/mayServe.ts"
+
+interface OwnReport {
+  readonly groupReports: ReadonlyMap<string, GroupReport>
+  readonly responds: boolean
+  readonly isFailing?: boolean | undefined
+}
+
+interface Serving extends Omit<GroupPort, "action"> {
+  readonly voters: ReadonlyArray<string> | undefined
+}
+
+type ReplicasOf = (group: string) => ReadonlyArray<ReportedReplica>
+
+/** The node's replicas that may serve. Undefined until its host has listed them. */
+export const servingReplicas = (
+  { groupReports, isFailing, responds }: OwnReport,
+  ends: Ends,
+  replicasOf: ReplicasOf
+): ReadonlyArray<Serving> | undefined => {
+  const reports = [...groupReports.values()]
+  return (!responds || isFailing === true) && reports.every(({ replicas }) => replicas.length === 0)
+    ? undefined
+    : reports.flatMap((one) => servingIn(one, ends, replicasOf))
+}
+
+/** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */
+const servingIn = ({ replicas }: GroupReport, ends: Ends, replicasOf: ReplicasOf) => {
+  const peers = replicas.flatMap(({ group, record, spec }) =>
+    record !== undefined && servesAlone(record)
+      ? replicasOf(group).filter((one) => one.spec?.id === spec?.id)
+      : []
+  )
+  const known = knowledgeOf([...replicas, ...peers], ends)
+  return replicas
+    .filter((replica) => mayServe({ ...replica, isRunning: true }, known))
+    .toSorted((one, other) => Number(other.isRunning) - Number(one.isRunning))
+    .flatMap(({ group, name, record }) =>
+      record?.port === undefined ? [] : { group, name, port: record.port, voters: known.identity?.voters }
+    )
+    .slice(0, 1)
+}
+
+export const servesAlone = (record: MembershipRecord): boolean =>
+  hasBeenReady({ record }) && isOnlyVoter(record.name, record.identity?.voters)
+
+/** Until when a port is closed on request, by the key of its replica. */
+export interface Closures {
+  readonly leavingUntil: Map<string, number>
+  readonly busyUntil: Map<string, number>
+}
+
+interface NodeState {
+  /** By the key of the replica. */
+  readonly observed: ReadonlyMap<
+    string,
+    Named & Observation & { readonly requireLeader?: boolean | undefined }
+  >
+  readonly marks: Marks
+  /** The replicas that `mayOpen` has just accepted. */
+  readonly ready: ReadonlyArray<Named>
+  readonly now: number
+}
+
+/** It also drops the removals that have timed out from `leavingUntil`. */
+export const wantedPorts = (
+  serving: ReadonlyArray<Serving>,
+  { busyUntil, leavingUntil }: Closures,
+  { marks, now, observed, ready }: NodeState
+): ReadonlyArray<GroupPort> => {
+  for (const [key, until] of leavingUntil) if (now >= until) leavingUntil.delete(key)
+  return serving.map(({ voters, ...port }) => {
+    const [key, replica] = [keyOf(port), observed.get(keyOf(port))]
+    return Object.assign(
+      port,
+      portAction({
+        health: healthOf(replica ?? { ...port, isRunning: false }, marks),
+        requireLeader: replica?.requireLeader,
+        isMajorityDamaged: isMajorityDamaged(port.group, voters, marks),
+        isLeaving: leavingUntil.has(key),
+        busyMillis: (busyUntil.get(key) ?? now) - now,
+        isReady: ready.some(isSame(port))
+      })
+    )
+  })
+}
+
+const startMillis = 15_000
+
+/** `said` is the replica's response when it was asked for its leader. */
+export const mayOpen = (
+  said: "leader" | "none" | "refused" | undefined,
+  waitedMillis: number,
+  requireLeader: boolean | undefined
+): boolean =>
+  said === "leader" || (waitedMillis > startMillis && !(said === "none" && requireLeader === true))
+
+/** One pass over the ports. Its inputs are immutable values, which are compared by identity. */
+export interface Pass {
+  readonly inputs: ReadonlyArray<unknown>
+  readonly atMillis: number
+}
+
+const steadyMillis = 3000
+
+export const repeats = (last: Pass, { atMillis, inputs }: Pass): boolean =>
+  atMillis - last.atMillis < steadyMillis && inputs.every((input, index) => input === last.inputs[index])
