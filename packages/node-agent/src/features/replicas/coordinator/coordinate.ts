@@ -1,18 +1,35 @@
-/** The agents' leader runs this loop. Each round builds the status of all groups from the nodes' reports, plans moves, and starts the next steps. */
+/**
+ * The coordinator's round. The agents' leader runs this loop to give every group its wanted voters.
+ *
+ * A move takes minutes, and its coordinator may die at any point. So no procedure runs from start to end. Each round builds the status of all groups
+ * from the nodes' reports, plans, and starts at most one step for each group. A round follows each change of a report or a decision, and the end
+ * of each step. At rest, no group takes a step.
+ *
+ * Say n1 coordinates, and n3 dies with a voter of `orders`. The reports no longer show the group as settled, so its steps begin to read it. When
+ * those readings have missed the voter for `replaceAfter`, the plan names n4, which stores the intent of the move. If n1 dies now, its successor n2
+ * finds that intent in n4's report, and continues the same move.
+ *
+ * What must hold:
+ *
+ * - A new coordinator does nothing until it has asked every living member for its report, and has read the drains and pauses. Otherwise n2 would
+ *   overlook the move to n4, or move replicas during a pause.
+ * - A group has one step at a time (`busy`). A move counts against `movesPerNode` from its first step on, before any report shows it (`beginning`).
+ * - Steps run beside the loop, so a group that hangs does not hold up the round.
+ * - Each term starts with an empty memory (`core/TermMemory.ts`), so timers and backoffs start again. Only the times for which voters have been
+ *   unreachable survive a new term of the same coordinator. If n3 was also a voter of the agents, they move its vote to a spare, which begins a new
+ *   term just when the repairs are due. If those clocks started again then, every repair would wait for `replaceAfter` a second time.
+ */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
-import { shortDuration } from "../../../core/shortDuration.ts"
 import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
 import { deletedIdsOf } from "../model/core/groupIds.ts"
-import type { GroupIdentity } from "../model/records.ts"
-import type { EndedIds, RegistryEntry } from "../model/RegistryEntry.ts"
+import type { EndedIds } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import { endedIdsMax } from "../node/EndedGroups.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
@@ -26,28 +43,18 @@ import type { ReclaimAt } from "../reconciler/serveReclaims.ts"
 import type { StepAt } from "../reconciler/stepInGroup.ts"
 import { takeStep } from "../reconciler/takeStep.ts"
 import { openRegistry, type Registry, type RegistryNotes } from "../registry/Registry.ts"
-import type { PlannedMove, Round } from "../scheduler/core/Round.ts"
-import { isDefragmenting } from "../scheduler/core/selectReclaims.ts"
-import { selectTasks, type Task } from "../scheduler/core/selectTasks.ts"
+import type { Round } from "../scheduler/core/Round.ts"
+import type { Task } from "../scheduler/core/selectTasks.ts"
 import { followRoundTrips } from "../scheduler/followRoundTrips.ts"
 import { makePlacer, makePlanner } from "../scheduler/makePlanner.ts"
-import { collectReports, isGone, type Reports } from "../state/collectReports.ts"
-import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"
-import {
-  afterStep,
-  backOff,
-  type Backoff,
-  blamedReplicas,
-  type GroupProgress,
-  isCopying,
-  patienceAfter,
-  type ProgressLimits,
-  type Silences
-} from "../state/core/GroupProgress.ts"
+import { collectReports, isGone } from "../state/collectReports.ts"
+import type { ClusterState } from "../state/core/ClusterState.ts"
+import { backOff, type ProgressLimits, type Silences } from "../state/core/GroupProgress.ts"
 import { groupStatuses } from "../state/core/groupStatus.ts"
 import { withoutDeleted } from "../state/core/tombstones.ts"
 import { nodeStatuses } from "../state/nodeStatuses.ts"
 import { type Decisions, readDecisions } from "../state/readDecisions.ts"
+import { claimTasks, forgetSettled, newMemory, rememberStep, untilDue } from "./core/TermMemory.ts"
 import { followWanted } from "./followWanted.ts"
 import { makeRebuilder } from "./startRebuilds.ts"
 import { makeReclaimer } from "./startReclaims.ts"
@@ -60,26 +67,10 @@ export interface CoordinatorOptions {
   readonly settings: Settings
   /** Undefined unless the host can found groups. */
   readonly notes?: RegistryNotes | undefined
-  /** By group. It outlasts a term, because each move of a vote begins a new one, just when the repairs are due. */
+  /** By group. The caller keeps it from one term to the next. */
   readonly silences: Map<string, Silences>
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: ActiveRound | string) => void
-}
-
-/** What one term of a coordinator keeps in memory. */
-interface Memory {
-  readonly progressByGroup: Map<string, GroupProgress>
-  readonly backoffs: Map<string, Backoff>
-  /** For the groups whose last copy was given up, the multiple of `giveUpAfter` that the next one gets. */
-  readonly patience: Map<string, number>
-  readonly identities: Map<string, GroupIdentity>
-  readonly bootstraps: Map<string, Bootstrap>
-  /** Every node that membership has listed, here or at another agent. */
-  readonly earlier: Set<string>
-  /** The groups whose step is running, and the moves that those steps begin. */
-  readonly busy: Set<string>
-  readonly beginning: Map<string, PlannedMove>
-  readonly refusedRebuilds: Map<string, string>
 }
 
 /** Changes that arrive within this time share a round. */
@@ -89,10 +80,9 @@ const roundGap = Duration.millis(50)
 export const coordinate = Effect.fnUntraced(
   function* (options: CoordinatorOptions) {
     const { self } = yield* Membership
-    const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
-    if (lease?.continues === undefined) options.silences.clear()
     const changed = yield* Queue.sliding<void>(1)
-    const round = yield* makeRound(options, Queue.offer(changed, undefined))
+    const term = yield* beginTerm(options, Queue.offer(changed, undefined))
+    const round = Effect.flatMap(planRound(term), (planned) => startWork(term, planned))
     const waitFor = (missing: string) =>
       Effect.as(
         Effect.sync(() => options.publish(`the coordinator ${self} is waiting for ${missing}`)),
@@ -109,11 +99,14 @@ export const coordinate = Effect.fnUntraced(
   loopMetrics.whileRunning
 )
 
+type Term = Effect.Success<ReturnType<typeof beginTerm>>
+
 /** Starts what runs for the whole of a coordinator's term. */
 const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
   const { host, nodes, settings } = options
   const { self } = yield* Membership
   const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
+  if (lease?.continues === undefined) options.silences.clear()
   const token = lease?.token
   const stored = lease && (yield* Effect.provideService(registryOnceOpen(options, self), LeaderLease, lease))
   const deleted = stored && (() => deletedIn(stored))
@@ -123,66 +116,18 @@ const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(nodes.marks.nextChange, wake)))
-  const memory = noMemory()
+  const memory = newMemory(options.silences)
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
   const forget = (group: string) =>
     Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
     stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
-  return { memory, records, registry, reports, roundTrips, stored, token, wanted }
-})
-
-/** A round returns the ms until the next step is due, or fails with what the coordinator must learn before it may act. */
-const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
-  const { nodes, publish, settings } = options
-  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
-  const parts = yield* beginTerm(options, wake)
-  const { memory, records, registry, reports, roundTrips, stored, token, wanted } = parts
-  const [plan, setGauges] = [makePlanner(), yield* makeGauges]
+  const [plan, placer, setGauges] = [makePlanner(), makePlacer(), yield* makeGauges]
   const rebuild = yield* makeRebuilder(memory.refusedRebuilds)
-  const [placer, reclaim] = [makePlacer(), makeReclaimer(options.reclaimAt, memory.busy, wake)]
-  let hasHeardAll = false
-  return Effect.gen(function* () {
-    hasHeardAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
-    const known = wanted()
-    if (!hasHeardAll || known === undefined)
-      return yield* Effect.fail(hasHeardAll ? "its host's wanted()" : "the nodes' reports")
-    const decisions = yield* Effect.mapError(
-      readDecisions,
-      ({ message }) => `the drains and pauses (${message})`
-    )
-    const retired = yield* (yield* Status).retiredMembers
-    const latest = clusterStateOf(
-      { memory, reports, decisions, settings, retired, all: stored?.entries, calls: nodes },
-      known.groups
-    )
-    const [now, from] = [yield* monotonicMillis, yield* latest]
-    // A copy, so that a move stays visible between the end of its first step and the next round.
-    const beginning = new Map(memory.beginning)
-    const cluster = { ...from, groups: groupStatuses(from), beginning, roundTrips: yield* roundTrips }
-    const round: Round = {
-      coordinator: self,
-      agentVoters: currentAndLostVoters(agents.current().list).filter((id) => !retired.includes(id)),
-      cluster,
-      plan: plan(cluster),
-      policy: { ...settings(), isPaused: decisions.isPaused, unreadable: decisions.unreadable },
-      wantedProblem: known.problem,
-      refusedRebuilds: memory.refusedRebuilds,
-      now
-    }
-    const forgotten = forgetSettled(round, memory)
-    const tasks = claimTasks(round, memory, forgotten)
-    for (const { group, planned } of tasks) if (planned !== undefined) beginning.set(group, planned)
-    const tools = { nodes, reports, records, token, cluster: latest, placer, registry: registry?.keeper }
-    const term = { ...round, tools }
-    publish(term)
-    yield* records.afterRound(cluster)
-    if (registry !== undefined) yield* registry.afterRound(term, memory.busy)
-    for (const task of tasks)
-      yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, options), wake))
-    yield* Effect.all([rebuild(term), reclaim(term), setGauges(round)])
-    return forgotten.size > 0 ? 0 : untilDue(memory, now)
-  })
+  const reclaim = makeReclaimer(options.reclaimAt, memory.busy, wake)
+  const sources = { reports, roundTrips, stored, wanted }
+  const workers = { placer, plan, rebuild, reclaim, records, registry, setGauges }
+  return { ...options, ...sources, ...workers, memory, token, wake }
 })
 
 /** Undefined unless the host can found groups. */
@@ -206,45 +151,59 @@ const deletedIn = ({ entries }: Registry): EndedIds => ({
     .map(([, id]) => id)
 })
 
-const noMemory = (): Memory => ({
-  progressByGroup: new Map(),
-  backoffs: new Map(),
-  patience: new Map(),
-  identities: new Map(),
-  bootstraps: new Map(),
-  earlier: new Set(),
-  busy: new Set(),
-  beginning: new Map(),
-  refusedRebuilds: new Map()
+/** The first half of a round. Fails with what the coordinator must learn before it may act. */
+const planRound = Effect.fnUntraced(function* (term: Term) {
+  const { memory, plan, reports, roundTrips, settings } = term
+  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
+  memory.hasAskedAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
+  if (!memory.hasAskedAll) return yield* Effect.fail("the nodes' reports")
+  const wanted = term.wanted()
+  if (wanted === undefined) return yield* Effect.fail("its host's wanted()")
+  const decisions = yield* Effect.mapError(
+    readDecisions,
+    ({ message }) => `the drains and pauses (${message})`
+  )
+  const retired = yield* (yield* Status).retiredMembers
+  const readCluster = clusterStateOf(term, wanted.groups, decisions, retired)
+  const [now, state] = [yield* monotonicMillis, yield* readCluster]
+  // A copy, so that a move stays visible between the end of its first step and the next round.
+  const beginning = new Map(memory.beginning)
+  const cluster = { ...state, groups: groupStatuses(state), beginning, roundTrips: yield* roundTrips }
+  const round: Round = {
+    coordinator: self,
+    agentVoters: currentAndLostVoters(agents.current().list).filter((id) => !retired.includes(id)),
+    cluster,
+    plan: plan(cluster),
+    policy: { ...settings(), isPaused: decisions.isPaused, unreadable: decisions.unreadable },
+    wantedProblem: wanted.problem,
+    refusedRebuilds: memory.refusedRebuilds,
+    now
+  }
+  const forgotten = forgetSettled(round, memory)
+  const tasks = claimTasks(round, memory, forgotten)
+  for (const { group, planned } of tasks) if (planned !== undefined) beginning.set(group, planned)
+  return { round, tasks, readCluster, hasForgotten: forgotten.size > 0 }
 })
 
-interface Inputs {
-  readonly memory: Memory
-  readonly reports: Reports
-  readonly decisions: Decisions
-  readonly settings: Settings
-  readonly retired: ReadonlyArray<string>
-  readonly calls: NodeCalls
-  /** The registry. */
-  readonly all: ReadonlyMap<string, RegistryEntry> | undefined
-}
-
+/** Each run takes the latest reports, so a step can see what has changed since its round. */
 const clusterStateOf = Effect.fnUntraced(function* (
-  { all, calls: { ends, marks }, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
-  byHost: ClusterState["wanted"]
+  { memory, nodes: { ends, marks }, reports: { contacts }, settings, stored }: Term,
+  byHost: ClusterState["wanted"],
+  decisions: Decisions,
+  retired: ReadonlyArray<string>
 ) {
   const { backoffs, earlier, bootstraps, identities, progressByGroup } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
   for (const { knownNodes = [] } of contacts.values()) for (const id of knownNodes) earlier.add(id)
-  const listed = [...(all ?? [])].filter(([name]) => !byHost.has(name))
+  const listed = [...(stored?.entries ?? [])].filter(([name]) => !byHost.has(name))
   const deleting = listed.flatMap(([name, { deletions }]) => (deletions ? [[name, deletions] as const] : []))
   const counts = listed.flatMap(([name, { group }]) => (group ? [[name, group.replicas] as const] : []))
   const nodes = nodeStatuses({ members, earlier, contacts, backoffs, decisions, now: yield* monotonicMillis })
   return {
     nodes: new Map([...nodes].map(([id, node]) => [id, withoutDeleted(node, deleting)])),
     wanted: counts.length === 0 ? byHost : new Map([...byHost, ...counts]),
-    entries: all && new Map(listed),
+    entries: stored && new Map(listed),
     bootstraps,
     retired,
     ends,
@@ -255,47 +214,24 @@ const clusterStateOf = Effect.fnUntraced(function* (
   } satisfies ClusterState
 })
 
-const claimTasks = (
-  { cluster, now, plan, policy }: Round,
-  { beginning, busy }: Memory,
-  skipped: ReadonlySet<string>
-) => {
-  const tasks = selectTasks(cluster, plan, policy, { busy, now }).filter(
-    ({ group }) => !skipped.has(group) && !isBootstrapping(group, cluster) && !isDefragmenting(group, cluster)
-  )
-  for (const { group, planned } of tasks) {
-    busy.add(group)
-    if (planned !== undefined) beginning.set(group, planned)
-  }
-  return tasks
-}
-
-/** A group is read no more once the reports show what its last reading did. Returns the groups that were forgotten. */
-const forgetSettled = ({ now, cluster }: Round, { busy, progressByGroup }: Memory): ReadonlySet<string> => {
-  const forgotten = new Set<string>()
-  for (const [name, { dueAt, hadPlan, kind }] of progressByGroup) {
-    const group = cluster.groups.get(name)
-    const isAtRest = group?.isSettled === true && kind === "Rest" && (!hadPlan || now >= dueAt)
-    if (!busy.has(name) && (isAtRest || group?.wanted === undefined)) forgotten.add(name)
-  }
-  for (const name of forgotten) progressByGroup.delete(name)
-  return forgotten
-}
-
-/** A step that is overdue waits for a running one, whose end wakes the loop. */
-const untilDue = ({ busy, progressByGroup }: Memory, now: number): number =>
-  [...progressByGroup].reduce(
-    (least, [group, { dueAt }]) => (busy.has(group) || dueAt <= now ? least : Math.min(least, dueAt - now)),
-    Infinity
-  )
-
-const runTask = Effect.fnUntraced(function* (
-  task: Task,
-  tools: GroupTools,
-  { backoffs, beginning, busy, patience, progressByGroup }: Memory,
-  { settings, silences }: CoordinatorOptions
+/** The second half of a round. Returns the ms until the next round is due. */
+const startWork = Effect.fnUntraced(function* (
+  term: Term,
+  { hasForgotten, readCluster, round, tasks }: Effect.Success<ReturnType<typeof planRound>>
 ) {
-  const { group } = task
+  const { memory, nodes, placer, records, registry, reports, token, wake } = term
+  const tools = { nodes, reports, records, token, cluster: readCluster, placer, registry: registry?.keeper }
+  const active = { ...round, tools }
+  term.publish(active)
+  yield* records.afterRound(round.cluster)
+  if (registry !== undefined) yield* registry.afterRound(active, memory.busy)
+  for (const task of tasks) yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, term), wake))
+  yield* Effect.all([term.rebuild(active), term.reclaim(active), term.setGauges(round)])
+  return hasForgotten ? 0 : untilDue(memory, round.now)
+})
+
+const runTask = Effect.fnUntraced(function* (task: Task, tools: GroupTools, { memory, settings }: Term) {
+  const { backoffs, beginning, busy } = memory
   const limits = Effect.map(monotonicMillis, (now) => limitsOf(settings(), now))
   const avoid = (node: string, problem: string) =>
     Effect.flatMap(limits, (at) => {
@@ -303,26 +239,11 @@ const runTask = Effect.fnUntraced(function* (
       return loopMetrics.failed("host")
     })
   const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
-  const before = progressByGroup.get(group)
-  const [factor, usual] = [patience.get(group) ?? 1, yield* limits]
-  const giveUpMillis = factor * usual.giveUpMillis
-  const progress = afterStep(before, result, { ...usual, giveUpMillis }, silences.get(group))
-  const next = patienceAfter(factor, before, progress)
-  if (next > 1) patience.set(group, next)
-  else patience.delete(group)
-  progressByGroup.set(group, progress)
-  if (progress.silentSince.size > 0) silences.set(group, progress)
-  else silences.delete(group)
+  const blamed = rememberStep(memory, task.group, result, yield* limits)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
-  for (const name of blamedReplicas(before, progress)) {
-    const givenUp = `the move of ${group} was given up at "${result.summary}"`
-    const cause = result.replicas.find((replica) => replica.name === name)?.problem
-    const slow = `, after ${shortDuration(giveUpMillis)} without progress; the next attempt gets ${shortDuration(next * usual.giveUpMillis)}, and a slow copy may need a higher replicas.giveUpAfter`
-    const why = cause === undefined ? (isCopying(progress.step) ? slow : "") : `: ${cause}`
-    yield* avoid(nodeOfReplica(name, new Set()) ?? name, `${givenUp}${why}`)
-  }
-  busy.delete(group)
-  beginning.delete(group)
+  for (const { node, problem } of blamed) yield* avoid(node, problem)
+  busy.delete(task.group)
+  beginning.delete(task.group)
 })
 
 /** A voter's silence is measured by readings, so they come several times within `replaceAfter`. */
