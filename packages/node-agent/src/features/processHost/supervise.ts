@@ -128,8 +128,8 @@ const disableAndEnd = Effect.fnUntraced(function* (home: ReplicaHome) {
   yield* Effect.fromResult(disabled)
 })
 
-/** Quotes only what the latest process has written, and hides the values of the flags that it had. */
-const watchExits = (home: ReplicaHome) => {
+/** `describeExit` quotes only what the latest process has written, and hides the values of the flags that it had. */
+const makeLauncher = (home: ReplicaHome) => {
   const log = home.pathOf("log")
   let last: { readonly offset: number; readonly flags: ReadonlyArray<string> } | undefined
   return {
@@ -137,7 +137,7 @@ const watchExits = (home: ReplicaHome) => {
       last = { offset: yield* Effect.orElseSucceed(logSize(log), () => 0), flags: profile.flags }
       return yield* home.launch(profile, reason)
     }),
-    describe: Effect.gen(function* () {
+    describeExit: Effect.gen(function* () {
       const { flags = [], offset } = last ?? {}
       const output = offset === undefined ? "" : yield* Effect.orElseSucceed(logSince(log, offset), () => "")
       const line = errorIn(output, flags)
@@ -208,11 +208,11 @@ const makeRunner = (
 ) => {
   let restarts = noFailures
   const { name } = home.record()
-  const [exits, holds] = [watchExits(home), watchHolds(parts, home)]
+  const [launcher, holds] = [makeLauncher(home), watchHolds(parts, home)]
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home, holds.why)
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
-    const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
+    const result = yield* Effect.result(Effect.flatMap(profile, (one) => launcher.launch(one, reason)))
     const now = yield* monotonicMillis
     if (result._tag === "Success") return void (restarts = afterStart(restarts, now))
     restarts = afterFailure(restarts, now, result.failure.message)
@@ -256,8 +256,8 @@ const makeRunner = (
     isOverLimit: holds.isOverLimit,
     hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
-    lastFailure: Effect.suspend(() => failureOf(restarts, holds.why(), exits.describe)),
-    state: Effect.suspend(() => stateOf(parts, home, restarts, exits.describe))
+    lastFailure: Effect.suspend(() => failureOf(restarts, holds.why(), launcher.describeExit)),
+    state: Effect.suspend(() => stateOf(parts, home, restarts, launcher.describeExit))
   }
 }
 
