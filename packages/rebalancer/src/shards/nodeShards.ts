@@ -23,6 +23,8 @@ export interface LocalShardSet {
 
 /** The node as its own shards use it. */
 export interface NodeShards {
+  /** The first user's timing. The coordinator uses it for all names. */
+  readonly timing: ShardTiming
   /** Brings a renewal to a coordinator; undefined when there is no answer. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
@@ -70,6 +72,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   )
 
   return {
+    timing,
     renew: (to, renewal) => {
       if (to === self) return coordinator.renew(self, renewal)
       return renewCall.call(calls, to, renewal).pipe(

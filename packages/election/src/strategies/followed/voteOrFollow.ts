@@ -7,7 +7,7 @@
  *
  * A voter's handlers are only defaults: a program that calls `answerFollowers` or `makeClusterLeader` itself takes them over.
  */
-import { type Heartbeats, Membership, OptionInvalid, PeerCalls } from "@coterie/membership"
+import { type Heartbeats, Membership, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Scope } from "effect"
 
 import type { Election } from "../../Election.ts"
@@ -24,15 +24,15 @@ interface Strategy {
   readonly failOver?: Duration.Duration
 }
 
-/** Runs `vote` on a voter, and follows the voters on any other node. Following needs the `peers` of the heartbeats. */
+/** Runs `vote` on a voter, and follows the voters on any other node. Following needs the `peers` of the heartbeats: without them, every node votes. */
 export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   heartbeats: Heartbeats["Service"],
   vote: Effect.Effect<Election["Service"], E, R>,
   { config, failOver, termsFence }: Strategy
 ) {
   const { configured: voters, peers, self } = heartbeats
-  const votes = voters.includes(self)
-  if (peers === undefined) return votes ? yield* vote : yield* Effect.die(cannotFollow(self, voters))
+  if (peers === undefined) return yield* vote
+  const votes = voters.length === 0 || voters.includes(self)
   // Opened first, so that followers still hear of the handover when a leader closes.
   const answering = yield* Scope.fork(yield* Effect.scope)
   const follow = makeFollower({
@@ -58,10 +58,3 @@ export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
     )
   return election
 })
-
-const cannotFollow = (self: string, voters: ReadonlyArray<string>): OptionInvalid =>
-  new OptionInvalid({
-    of: "Election",
-    option: "Heartbeats",
-    detail: `${self} is not among the voters ${voters.join(", ")}, and these Heartbeats have no peers to ask. Use FollowedElection.layer on this node, and answerFollowers on the voters`
-  })

@@ -8,7 +8,7 @@ import {
 } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import {
@@ -103,15 +103,16 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
       })
     )
 
-    it.effect("names FollowedElection if its heartbeats cannot reach the voters", () =>
+    it.effect("still starts on custom heartbeats that have no peers to ask", () =>
       watched(function* () {
         const copy = Layer.effect(
           Heartbeats,
           Heartbeats.useSync((heartbeats) => ({ ...heartbeats }))
         )
         const cluster = Layer.provideMerge(copy, (yield* makeMembership)("d", three))
-        const cause = yield* Effect.flip(Effect.sandbox(start(election(cluster))))
-        assert.match(Cause.pretty(cause), /d is not among the voters a, b, c.* FollowedElection\.layer/)
+        const d = yield* start(election(cluster))
+        yield* pass(15)
+        assert.deepStrictEqual(yield* leadersOf([d]), [undefined])
       })
     )
   })

@@ -43,9 +43,12 @@ export const noteRepeats = ({ last, lastRun, period, run }: Repeats, loads: Floa
 /** Rounds that make one piece of evidence about this figure, at least 1. */
 export const periodOf = ({ period }: Repeats, index: number): number => Math.max(1, period[index]!)
 
-/** The same, but longer if a refresh is overdue: a source that hangs must not fill the average with its last figure. */
-export const roundsPerFigure = ({ period, run }: Repeats, index: number): number =>
-  period[index] === 0 ? 1 : Math.max(period[index]!, run[index]!)
+/**
+ * The same, but longer if a refresh is overdue: a source that hangs must not fill the average with its last figure. A repeated zero is no
+ * sign of that, because an idle shard reports it from the best of sources.
+ */
+export const roundsPerFigure = ({ last, period, run }: Repeats, index: number): number =>
+  Math.max(1, period[index]!, period[index] === 0 || last[index] === 0 ? 0 : run[index]!)
 
 /** Rounds that `count` figures can last. */
 export const roundsOf = (count: number): number => count * roundsMax

@@ -37,6 +37,9 @@ const certainty = 3.5
 /** A deviation must last this many refresh periods to be a jump. One period may be a single figure, and a refresh may be a little late. */
 const periodsToJump = 1.25
 
+/** But never longer than this. An exact load that changes in rare steps looks like a slow refresh, and each step would go unnoticed. */
+const roundsToJumpMax = 15
+
 /** What is remembered between snapshots; changed in place. */
 export interface Steadiness {
   /** S x D: averages. */
@@ -253,7 +256,7 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
       if (Math.abs(off) > certainty * noise[d]!) {
         const direction = off > 0 ? 1 : -1
         const rounds = 1 + Math.max(0, direction * (memory.suspects.get(id) ?? 0))
-        if (rounds > periodsToJump * period[index]!) jumped[node] = 1
+        if (rounds > Math.min(roundsToJumpMax, periodsToJump * period[index]!)) jumped[node] = 1
         suspects.set(id, direction * rounds)
       }
       deviation[d]! += Math.min(off ** 2, (certainty * noise[d]!) ** 2)

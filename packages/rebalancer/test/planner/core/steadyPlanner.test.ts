@@ -113,3 +113,32 @@ it("a sudden change in slowly refreshed loads is moved at its second figure", ()
   )
   assert.closeTo(rounds.find((round) => round >= 120) ?? Infinity, 215, 5)
 })
+
+/** Like `roundsWithMoves`, but the figures are exact and fresh in every round. */
+const roundsWithMovesFor = (loadOf) => {
+  const plan = makeSteadyPlanner()
+  const nodes = "abcdef".split("").map((id) => ({ id }))
+  const shards = Array.from({ length: 120 }, (_, shard) => ({ replicas: [nodes[shard % 6].id], load: [0] }))
+  return Array.from({ length: 300 }, (_, round) => round).filter((round) => {
+    for (const [shard, { load }] of shards.entries()) load[0] = loadOf(round, shard)
+    const { moves } = plan(makeSnapshot({ dimensions: ["queries"], nodes, shards }))
+    for (const { shard, to } of moves) shards[shard].replicas = [to]
+    return moves.length > 0
+  })
+}
+
+it("a step in exact loads that change only every 40 rounds is moved before the next step", () => {
+  const rounds = roundsWithMovesFor(
+    (round, shard) => (round >= 200 && shard % 6 === 0 ? 250 : 100) + Math.floor(round / 40)
+  )
+  assert.closeTo(rounds[0] ?? Infinity, 210, 10)
+})
+
+it("the zeros of a shard that is busy in every fifth round count like its other figures", () => {
+  const noise = seededNoise(7)
+  const rounds = roundsWithMovesFor((round, shard) => {
+    const burst = (round + Math.floor(shard / 6)) % 5 === 0 ? 5 : 0
+    return (shard % 6 === 0 ? burst : 1) * Math.exp(0.3 * noise())
+  })
+  assert.isEmpty(rounds.filter((round) => round >= 60))
+})
