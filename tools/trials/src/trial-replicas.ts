@@ -15,10 +15,12 @@ import { applicationsOf, stepNames } from "./replicas/applications/core/judge.ts
 import { describeApplications, runApplications } from "./replicas/applications/runApplications.ts"
 import {
   ailmentKinds,
+  confinedKinds,
   falseAlarmKinds,
   historyKinds,
   machineAccidents,
   planSteps,
+  type Size,
   type StepKind,
   stepKinds,
   tenantKinds
@@ -31,7 +33,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants | --confined]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -60,6 +62,7 @@ const readFlags = () =>
       noise: { type: "string" },
       history: { type: "boolean" },
       tenants: { type: "boolean" },
+      confined: { type: "boolean" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -109,30 +112,40 @@ const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
   if ("minutes" in flags) return machineAccidents
   if ("history" in flags) return [...stepKinds, ...historyKinds, "death"]
   if ("tenants" in flags) return tenantKinds
+  if ("confined" in flags) return confinedKinds
   if ("noise" in flags) return falseAlarmKinds
   return "three-machines" in flags ? ailmentKinds : [...ailmentKinds, ...machineAccidents]
 }
 
-const withBuiltIn = (flags: Flags): Trial => {
+const sizeOf = (flags: Flags): Size => {
+  const possible = possibleSteps(flags)
   const steps =
-    kindsOf("steps", possibleSteps(flags), flags.steps) ?? ("noise" in flags ? falseAlarmKinds : undefined)
-  const size = {
+    kindsOf("steps", possible, flags.steps) ??
+    ("noise" in flags || "confined" in flags ? possible : undefined)
+  return {
     groups: wholeNumber(
       "groups",
-      flags.groups ?? (flags.unattended === true && !("tenants" in flags) ? "1" : "2")
+      flags.groups ?? (flags.unattended === true && !("tenants" in flags || "confined" in flags) ? "1" : "2")
     ),
     megabytes:
       steps?.some((kind) => kind === "move" || kind === "defragment") === true
-        ? wholeNumber("megabytes", flags.megabytes ?? "1000")
+        ? wholeNumber("megabytes", flags.megabytes ?? ("confined" in flags ? "5" : "1000"))
         : 0,
     steps,
     isUnattended: flags.unattended,
     isHistory: flags.history,
     hasTenants: flags.tenants,
+    isConfined: flags.confined,
     hasThreeMachines: ["three-machines", "noise", "tenants"].some((flag) => flag in flags),
     noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
     minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
   }
+}
+
+const withBuiltIn = (flags: Flags): Trial => {
+  const size = sizeOf(flags)
+  if (size.isConfined === true && size.groups < 2)
+    throw new Error(`--confined needs at least 2 groups, not ${size.groups}`)
   // Each minute may take a new machine, and their network has 253 addresses.
   if ((size.minutes ?? 0) > 240) throw new Error(`--minutes is at most 240, not ${size.minutes}`)
   const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
@@ -166,7 +179,7 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants"].filter(
+  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants", "confined"].filter(
     (flag) => flag in flags
   )
   if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)

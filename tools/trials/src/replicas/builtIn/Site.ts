@@ -5,7 +5,7 @@ import { once } from "node:events"
 import fs from "node:fs"
 import { Agent } from "node:https"
 import { join } from "node:path"
-import { connect, createSecureContext, type PeerCertificate } from "node:tls"
+import { connect, createSecureContext, type PeerCertificate, type SecureContext } from "node:tls"
 
 import { keptConnections } from "../../harness/keptConnections.ts"
 import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
@@ -26,6 +26,7 @@ export interface SeedJob {
 export const platformName = "platform.example"
 
 const password = randomBytes(12).toString("hex")
+const basicAuthorization = `Basic ${btoa(`root:${password}`)}`
 const [ca, cert, key] = ["/etc/coterie/ca.pem", "/etc/coterie/node.pem", "/etc/coterie/node.key"]
 
 /** Clients and peers need a certificate. */
@@ -53,9 +54,12 @@ const flags: Record<EngineName, ReadonlyArray<string>> = {
   ]
 }
 
+/** The host points them at its copies of the certificates, and at a file with the group's CA. */
+const rewrittenFlags = /^(-http-ca-cert|--trusted-ca-file)=|\/node\.(pem|key)$/
+
 /** Every request to an engine or an agent needs TLS and credentials. */
 export class Site {
-  /** Of every replica. */
+  /** Every replica must run with them. */
   readonly flags: ReadonlyArray<string>
   readonly askAgent: Ask
   readonly askEngine: Ask
@@ -68,7 +72,7 @@ export class Site {
 
   constructor({ coterie: [program, ...words], folder, plan }: SeedJob) {
     this.#engine = plan.engine
-    this.flags = flags[plan.engine]
+    this.flags = flags[plan.engine].filter((flag) => plan.isConfined !== true || !rewrittenFlags.test(flag))
     this.#plan = plan
     this.#folder = folder
     this.#shared = join(folder, "shared")
@@ -83,20 +87,31 @@ export class Site {
     write("users.json", JSON.stringify([{ username: "root", password, perms: ["all"] }]))
     this.#openssl("-subj /CN=ca -out shared/ca.pem -keyout ca.key")
     this.#issue("judge", addressOf("n254"))
-    const read = (name: string) => fs.readFileSync(join(folder, name))
-    const tls = { ca: read("shared/ca.pem"), cert: read("judge.pem"), key: read("judge.key") }
-    this.#connections = new Agent({ keepAlive: true, secureContext: createSecureContext(tls) })
+    for (let serial = 1; plan.isConfined === true && serial <= plan.groups; serial++) {
+      const name = `t${serial}-ca`
+      this.#openssl(`-subj /CN=${name} -out shared/${name}.pem -keyout ${name}.key`)
+      this.#issue(`t${serial}`, addressOf("n254"), name)
+    }
+    this.#connections = new Agent({ keepAlive: true, secureContext: this.#contextOf("judge") })
     this.askAgent = askThrough(this.#connections, `Bearer ${token}`)
     this.askEngine =
-      plan.engine === "etcd"
-        ? this.#askEtcd()
-        : askThrough(this.#connections, `Basic ${btoa(`root:${password}`)}`)
+      plan.engine === "etcd" ? this.#askEtcd() : askThrough(this.#connections, basicAuthorization)
   }
 
   get engine(): ReturnType<(typeof enginesThrough)[EngineName]> {
     return (this.#plan.hasTenants === true ? tenantEnginesThrough : enginesThrough)[this.#engine](
       this.askEngine
     )
+  }
+
+  createCommand(group: string): string {
+    const settings = ` --client-ca /etc/coterie/${group}-ca.pem --max-size 4GB`
+    return `group create ${group}${this.#plan.isConfined === true ? settings : ""}`
+  }
+
+  /** Opens a new connection with a certificate from this group's own CA. */
+  askAs(group: string): Ask {
+    return askThrough(new Agent({ secureContext: this.#contextOf(group) }), basicAuthorization)
   }
 
   /** In a history, the machines go to three zones in turn. */
@@ -146,7 +161,8 @@ export class Site {
         profiles: {
           default: {
             program: this.#engine === "etcd" ? "etcd" : "rqlited",
-            flags: this.flags,
+            flags: flags[this.#engine],
+            ...(this.#plan.isConfined === true && { confine: true }),
             ...(isUnattended(this.#plan) && {
               requireLeader: true,
               backup: {
@@ -206,9 +222,18 @@ export class Site {
       withToken(new URL(url).origin, ({ token }) => askThrough(this.#connections, token)(url, body, method))
   }
 
+  #contextOf(client: string): SecureContext {
+    const read = (name: string) => fs.readFileSync(join(this.#folder, name))
+    return createSecureContext({
+      ca: read("shared/ca.pem"),
+      cert: read(`${client}.pem`),
+      key: read(`${client}.key`)
+    })
+  }
+
   /** With authentication on, etcd's gateway refuses a CommonName. */
-  #issue(path: string, address: string): void {
-    const signed = "-CA shared/ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
+  #issue(path: string, address: string, issuer: string = "ca"): void {
+    const signed = `-CA shared/${issuer}.pem -CAkey ${issuer}.key -addext basicConstraints=CA:FALSE`
     this.#openssl(
       `-subj /O=trial ${signed} -addext subjectAltName=IP:${address},DNS:${platformName} -out ${path}.pem -keyout ${path}.key`
     )

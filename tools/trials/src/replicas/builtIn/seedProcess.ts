@@ -6,6 +6,7 @@ import { Timeline } from "../../harness/Timeline.ts"
 import { suffer } from "./accidents.ts"
 import { ail } from "./ailments.ts"
 import { auditBackups, readBackups } from "./auditBackups.ts"
+import { auditIsolation } from "./auditIsolation.ts"
 import { auditDrift, auditStatus } from "./auditStatus.ts"
 import type { History } from "./core/judge.ts"
 import { isAccident, isAilment, isFullDisk, isUnattended } from "./core/planSteps.ts"
@@ -34,9 +35,11 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     await fleet.settle()
     await fleet.audit()
     if (!isUnattended(plan)) continue
+    if (plan.isConfined === true) await auditIsolation(fleet, plan)
     await auditBackups(fleet, plan)
     // A dead machine is rightly reported, and so are four voters in three zones.
-    await auditStatus(fleet, plan, plan.isHistory === true && kind !== "death" && kind !== "grow")
+    const mustBeOk = plan.isHistory === true && kind !== "death" && kind !== "grow"
+    await auditStatus(fleet, plan, mustBeOk || plan.isConfined === true)
   }
   if (plan.hasTenants !== true) return
   if (plan.engine === "rqlite") await auditDrift(fleet)

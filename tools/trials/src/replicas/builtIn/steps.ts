@@ -17,7 +17,7 @@ const groupOf = (fleet: Fleet, choice: number): Group => itemOf([...fleet.groups
 
 /** Resolves once the group has a client. */
 export const createGroup = async (fleet: Fleet, name: string, choice: number): Promise<Group> =>
-  fleet.adopt(name, await fleet.command(`group create ${name}`, choice))
+  fleet.adopt(name, await fleet.command(fleet.site.createCommand(name), choice))
 
 /** Gives the command during the step's fault, and records which replicas it ends. */
 const end = async (

@@ -50,7 +50,16 @@ export type FullDiskKind = (typeof fullDiskKinds)[number]
 /** A seed with real tenants has each of them once. */
 export const tenantKinds: ReadonlyArray<StepKind> = [...fullDiskKinds, "discard", "restore"]
 
-/** Only a history and a seed with real tenants have these. `history.ts` describes each. */
+/** A seed with confined replicas takes these steps, in this order. */
+export const confinedKinds: ReadonlyArray<StepKind> = [
+  "restartAgents",
+  "reboot",
+  "move",
+  "restore",
+  "recover"
+]
+
+/** Only a history and a seed with real tenants or confined replicas have these. `history.ts` describes each. */
 export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace", "discard"] as const
 
 /** One of them. */
@@ -70,8 +79,8 @@ export const isAilment = (kind: StepKind): kind is AilmentKind => ailmentKinds.s
 export const isFullDisk = (kind: StepKind): kind is FullDiskKind => fullDiskKinds.some((one) => one === kind)
 
 /** Its machines have disks that can fail, and take backups. */
-export const isUnattended = ({ isHistory = false, steps }: Plan): boolean =>
-  isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
+export const isUnattended = ({ isConfined = false, isHistory = false, steps }: Plan): boolean =>
+  isConfined || isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
 /** No command belongs to such a step. */
 export const isAccident = (kind: StepKind): kind is AccidentKind =>
@@ -112,6 +121,8 @@ export interface Plan {
   readonly isHistory?: boolean | undefined
   /** The clients write what `schemas.ts` describes, and the status must be ok in the end. */
   readonly hasTenants?: boolean | undefined
+  /** The profile confines its replicas, each group has a CA and a size limit, and the status must be ok after each step. */
+  readonly isConfined?: boolean | undefined
   /** How long the step `noise` lasts. */
   readonly noiseMinutes?: number | undefined
 }
@@ -119,7 +130,14 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<
   Plan,
-  "groups" | "hasTenants" | "hasThreeMachines" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
+  | "groups"
+  | "hasTenants"
+  | "hasThreeMachines"
+  | "isConfined"
+  | "isHistory"
+  | "megabytes"
+  | "minutes"
+  | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has ailments and accidents instead. */
