@@ -246,6 +246,15 @@ export const agentCases = [
     "valid only until 2030-01-01"
   ],
   [
+    "replicas.clientCaPending",
+    round({
+      registered: { tenancy: { clientCa: "new" } },
+      voters: [voter],
+      replicas: [{ ...voter, node: "a", isRunning: true, tenancy: { clientCa: "old" } }]
+    }),
+    "the CA of group g has not reached a"
+  ],
+  [
     "replicas.cannotConfine",
     { node: "a", cannotConfine: "install it" },
     "a starts no confined replica: install it"

@@ -27,6 +27,7 @@ import { killProcess } from "./processes.ts"
 import { type Runnable, toolsOf } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import type { Supervised } from "./supervise.ts"
+import { hostedLimitOf } from "./tenancy.ts"
 
 export type Source =
   | Exclude<FoundingSource, { readonly _tag: "survivor" }>
@@ -51,6 +52,12 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
     toolsOf(profiles, profile, home.record())
   )
   const data = yield* dataOf(source, founding.scratch, engine.restoreSpace)
+  const limit = hostedLimitOf(engine, home.record())
+  // The group would be suspended at once, and in a restore after it has given up its live data.
+  if (limit !== undefined && data._tag === "backup" && (yield* sizeOf(data.file)) > limit)
+    return yield* new Refused({
+      message: `the backup is larger than the group's limit of ${formatBytes(limit)}; give a higher --max-size`
+    })
   const warnings = yield* fromSentence(engine.found(founding, data))
   const needsAccount = parts.keys.createAccount === true && source._tag !== "survivor"
   const more = needsAccount && engine.addAccount ? yield* engine.addAccount(founding.replica) : []

@@ -5,7 +5,7 @@ import { whyWaiting } from "./core/fullDisk.ts"
 import { endProcess, isAlive } from "./processes.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
-import { databaseBytesIn, hostedLimitOf, overLimit } from "./tenancy.ts"
+import { exceedsLimit, hostedLimitOf, overLimit } from "./tenancy.ts"
 
 export const watchHolds = ({ engine, fullDisk }: HostParts, home: ReplicaHome) => {
   /** The limit that it has exceeded. A stop empties the WAL, so the size alone would let it start again. */
@@ -21,10 +21,7 @@ export const watchHolds = ({ engine, fullDisk }: HostParts, home: ReplicaHome) =
     enforce: Effect.gen(function* () {
       const [limit, { process }] = [hostedLimitOf(engine, home.record()), home.record()]
       if (!isOverLimit())
-        exceeded =
-          limit !== undefined && (yield* databaseBytesIn(engine, home.pathOf("data"))) > limit
-            ? limit
-            : undefined
+        exceeded = limit !== undefined && (yield* exceedsLimit(engine, home, limit)) ? limit : undefined
       if (isLimited()) return yield* Effect.as(endProcess(process), "stopped" as const)
       return waitsForRoom() !== undefined && !(yield* isAlive(process)) ? ("diskFull" as const) : undefined
     })

@@ -85,3 +85,32 @@ it.skipIf(!rqlite.available)(
     await holds(rqlite, replica, ["a"])
   }
 )
+
+it.skipIf(!rqlite.available)(
+  "a file that a tenant attaches beside its database cannot grow without bounds",
+  async () => {
+    const node = await machine(rqlite)
+    const replica = await node.found("a")
+    await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
+    await rqlite.write(replica, "a")
+    await sql(
+      replica,
+      "execute",
+      "ATTACH 'side.db' AS side",
+      "CREATE TABLE side.big AS SELECT zeroblob(45000000)"
+    )
+    await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
+  }
+)
+
+it.skipIf(!rqlite.available)("a backup that is larger than the limit is refused", async () => {
+  const node = await machine(rqlite)
+  const source = await node.found("a")
+  await rqlite.write(source, "a")
+  await sql(source, "execute", "CREATE TABLE big AS SELECT zeroblob(2000000)")
+  const replica = await node.host.prepare("acme", "b", { id: "id-b", profile: "default" })
+  await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
+  const backup = backupOf(await rqlite.backup(source))
+  const refusal = await node.host.founder.found(replica, backup).catch(String)
+  assert.include(refusal, "larger than the group's limit of 1")
+})

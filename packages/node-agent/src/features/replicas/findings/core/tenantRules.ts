@@ -1,5 +1,5 @@
 /** These rules report a tenant's limit and CA. None of them holds a restart back, because one tenant must not stop the work on all. */
-import { formatBytes, type Rule, rule, shellLine } from "@coterie/election/rules"
+import { fewOf, formatBytes, type Rule, rule, shellLine } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
@@ -77,4 +77,28 @@ const caExpires = rule({
   }
 })
 
-export const tenantRules: ReadonlyArray<Rule<Round>> = [suspended, nearLimit, caExpires]
+const withOtherCa = ({ registered, replicas, voters }: GroupStatus) =>
+  replicas.filter(
+    ({ isRunning, name, tenancy }) =>
+      isRunning &&
+      tenancy?.clientCa !== registered?.tenancy?.clientCa &&
+      voters.some((one) => one.name === name)
+  )
+
+const caPending = rule({
+  code: "replicas.clientCaPending",
+  level: "problem",
+  atStop: "tolerated",
+  detect: eachThat((group) => group.registered !== undefined && withOtherCa(group).length > 0),
+  summary: ({ status, subject }) =>
+    `the CA of ${subject} has not reached ${fewOf(withOtherCa(status).map(({ node }) => node))}`,
+  remedy: () => "if this lasts, see that agent's log; then run coterie restart",
+  page: {
+    meaning: "The replica still trusts the previous CA, and `coterie restart` would skip it.",
+    seen: "A running voter has another `--client-ca` than its group. That is normal for a few seconds after `coterie group set`.",
+    remedy:
+      "The agent's log says why it cannot fetch or store the file. Once the finding is gone, run `coterie restart`."
+  }
+})
+
+export const tenantRules: ReadonlyArray<Rule<Round>> = [suspended, nearLimit, caExpires, caPending]

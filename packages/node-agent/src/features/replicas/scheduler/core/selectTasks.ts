@@ -61,13 +61,13 @@ const isOptional = (move: PlannedMove | undefined, { shed }: ReplicaPlan) =>
 const isRestarting = ({ voters }: CoordinatedGroup, { nodes }: ClusterStatus) =>
   voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)
 
-/** During a pause, only a drain goes on. */
+/** During a pause, only a drain goes on. Nothing goes on in a suspended group, so its unfinished move holds nothing up. */
 export const mayActIn = (
   group: CoordinatedGroup,
   cluster: ClusterStatus,
   { isPaused, mode, unreadable }: Policy
 ): boolean => {
-  if (unreadable !== undefined) return false
+  if (unreadable !== undefined || isSuspended(group.registered)) return false
   if (mode === "advise" || !isPaused) return mode === "act"
   const nodes = [
     ...[...group.members, ...group.replicas].map(({ node }) => node),
@@ -101,11 +101,12 @@ const makeSlots = (cluster: ClusterStatus, limit: number) => {
   for (const {
     group,
     moves: [move],
-    progress
+    progress,
+    registered
   } of cluster.groups.values()) {
     const beginning = cluster.beginning.get(group)
     if (beginning !== undefined) use(beginning)
-    else if (move !== undefined && !isStalled({ progress }))
+    else if (move !== undefined && !isStalled({ progress }) && !isSuspended(registered))
       use({ from: sourceOf(move, cluster), to: move.node, cause: move.cause })
   }
   return {

@@ -40,13 +40,8 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
   const all = [...reports.values()].flatMap(({ groupReports }) =>
     [...groupReports.values()].flatMap(({ replicas }) => replicas)
   )
-  // Nothing can read a group that is stopped on purpose, and no stop can harm it.
-  const suspended = new Set(
-    all.flatMap((one) =>
-      isSuspended(one.record) && !isQuarantined(one.record) && !one.isRunning ? one.group : []
-    )
-  )
-  const groups = [...Map.groupBy(all, ({ group }) => group)].map(([group, listed]): ReportedGroup => {
+  const byGroup = Map.groupBy(all, ({ group }) => group)
+  const groups = [...byGroup].map(([group, listed]): ReportedGroup => {
     const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isQuarantined(record))
     const named = replicas.flatMap(
       (replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? []
@@ -62,8 +57,17 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
     }
   })
   return groups
-    .filter(({ group, holders }) => holders.length > 0 && !suspended.has(group))
+    .filter(({ group, holders }) => holders.length > 0 && !isStoppedOnPurpose(byGroup.get(group) ?? []))
     .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+}
+
+/** Nothing can read a suspended group, and no stop can harm it. A node that has missed the resumption must not hide the group. */
+const isStoppedOnPurpose = (listed: GroupReport["replicas"]): boolean => {
+  const replicas = listed.filter(({ record }) => !isQuarantined(record))
+  const latest = Math.max(...replicas.map(({ record }) => record?.revision ?? 0))
+  return replicas.some(
+    ({ isRunning, record }) => isSuspended(record) && !isRunning && (record?.revision ?? 0) === latest
+  )
 }
 
 const rankOf = ({ follows, name, view }: GroupReport["replicas"][number]): number =>

@@ -36,3 +36,19 @@ it("holds only balancing back while a host is busy", () =>
 
 it("moves a replica off a nearly full disk while a host is busy", () =>
   assert.deepStrictEqual(begins({ balance, full: balance }, 0.9, new Map([["full", "n1"]])), ["full"]))
+
+it("the unfinished move of a suspended group takes no slot from a repair", () => {
+  const base = { wanted: 3, voters: [], members: [], replicas: [{}], moves: [] }
+  const registered = { tenancy: { isSuspended: true } }
+  const groups = new Map([
+    ["full", { ...base, group: "full", registered, moves: [{ node: "n9", cause: "dead" }] }],
+    ["other", { ...base, group: "other" }]
+  ])
+  const plan = { moves: new Map([["other", { group: "other", to: "n9", cause: "dead" }]]), drops: new Map() }
+  const cluster = { groups, nodes: new Map(), beginning: new Map() }
+  const tasks = selectTasks(cluster, plan, { ...policy, movesPerNode: 1 }, { busy: new Set(), now: 0 })
+  assert.deepStrictEqual(
+    tasks.map(({ planned }) => planned?.group),
+    ["other"]
+  )
+})
