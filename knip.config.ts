@@ -41,6 +41,7 @@ export default {
       ignoreDependencies: ["postject"],
       ignoreBinaries: [
         "script",
+        "unshare",
         "fsfreeze",
         "mkfs.ext4",
         "ip",

@@ -7,8 +7,6 @@ import { formatBytes } from "@coterie/election/rules"
 import { Clock, DateTime, Effect } from "effect"
 
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
-import { sizeOf } from "./measure.ts"
-import type { ReplicaHome } from "./replicaHome.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
 
 /** Changes only with a setting that the engine reads at its start. Undefined without one. */
@@ -40,32 +38,6 @@ export const databaseBytesIn = ({ backup }: EngineProcesses, dataDirectory: stri
     )
     return sizes.reduce((sum, size) => sum + size, 0)
   })
-
-/** At its peak, the engine has this many copies of the database: the live one, snapshots, and the drafts of a backup. */
-const copiesMax = 6
-
-/** The logs of the process and the host's own files. */
-const overheadBytes = 32 * 2 ** 20
-
-/**
- * A tenant can also write beside its database, as with `ATTACH 'side.db'`, and under any name that the engine uses itself. So the whole
- * directory has a bound too. Only the Raft log is exempt, because its size depends on the traffic.
- */
-export const exceedsLimit = Effect.fnUntraced(function* (
-  engine: EngineProcesses,
-  home: ReplicaHome,
-  limit: number
-) {
-  const data = home.pathOf("data")
-  if ((yield* databaseBytesIn(engine, data)) > limit) return true
-  // In this order, a Raft log that grows meanwhile cannot count.
-  const bytes = Effect.zipWith(
-    sizeOf(home.directory),
-    sizeOf(join(data, engine.dataMarker)),
-    (all, log) => all - log
-  )
-  return (yield* Effect.orElseSucceed(bytes, () => 0)) > copiesMax * limit + overheadBytes
-})
 
 export const overLimit = (maxBytes = 0): string =>
   `its group has exceeded its limit of ${formatBytes(maxBytes)}`

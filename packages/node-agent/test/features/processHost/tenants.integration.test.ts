@@ -100,6 +100,7 @@ it.skipIf(!rqlite.available)(
       "CREATE TABLE side.big AS SELECT zeroblob(45000000)"
     )
     await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
+    assert.isBelow((await node.stateOf(replica)).databaseBytes, 2 ** 20)
   }
 )
 

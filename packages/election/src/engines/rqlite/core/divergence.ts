@@ -74,7 +74,7 @@ const isComparable = (facts: RqliteFacts, part: "rows" | "values"): boolean =>
   (part === "rows" || new Set(facts.running.map(({ last }) => last.version)).size === 1)
 
 /** The columns that each node fills in by itself. A restart makes them differ, because the node applies its log later than the others. */
-export const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<string> => [
+const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<string> => [
   ...new Set(data.flatMap(({ computed = [] }) => computed))
 ]
 

@@ -53,7 +53,7 @@ export const Programs = Schema.Array(
 export const Exits = Schema.Struct({ count: Schema.Natural, last: Text })
 
 /** What a host says about the tenant of a replica. */
-export const usageFields = {
+const usageFields = {
   /** The settings that the host enforces. */
   tenancy: Schema.optional(Tenancy),
   databaseBytes: Schema.optional(Schema.Finite),

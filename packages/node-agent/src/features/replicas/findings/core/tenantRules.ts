@@ -77,7 +77,7 @@ const caExpires = rule({
   }
 })
 
-const withOtherCa = ({ registered, replicas, voters }: GroupStatus) =>
+const withOtherCa = ({ registered, replicas, voters }: CoordinatedGroup) =>
   replicas.filter(
     ({ isRunning, name, tenancy }) =>
       isRunning &&
