@@ -3,7 +3,7 @@
  *
  * A member's announcement must fit into one packet, or gossip could not spread it, and the member could not refute a suspicion. So if n1 has
  * 4 KB of labels, it announces only their hash, and sets a capability bit. When n2 sees a hash that it does not know, it asks n1 for the
- * labels over a stream, and retries while n1 is alive or suspect. Until they arrive, n2 shows n1 with its earlier labels, or with none.
+ * labels over a stream, and retries a failed call while n1 is alive or suspect. Until they arrive, n2 shows n1's earlier labels, or none.
  *
  * n1 may change its labels again while the call is under way. So n2 accepts a response only if it matches the hash that n1 has announced
  * last, as far as n2 knows. The labels thus follow the order of the announcements, whatever the order of the responses.

@@ -8,7 +8,7 @@
  * So two ticks less than half a period apart count as one, and a tick is recorded before its job runs. A crash between the two loses that
  * run, but no tick runs twice.
  *
- * This is the only place where the wall clocks of different machines are compared. They must differ by less than half a period.
+ * Unlike the election, this compares the wall clocks of different machines. They must differ by less than half a period.
  */
 
 /** One time at which a job is due, as one process saw it. */

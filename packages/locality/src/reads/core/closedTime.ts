@@ -7,8 +7,8 @@
  * The order matters. If the round took the time of the response, 10.2 s, it would vouch for a write that was acknowledged at 10.1 s as 813.
  *
  * What must hold: a time closes only when the replica has applied a position that was requested after it. If rounds fail, the closed time
- * stands still, and reads become strong as they outgrow their bound. If n3 restarts or its position goes back, it may have lost data. Its
- * closed time is then forgotten, and a new `life` begins.
+ * stands still, and reads become strong as they outgrow their bound. If n3 reports a new `run` or its position goes back, it may have lost
+ * data. Its closed time is then forgotten, and a new `life` begins. A restart changes the `run` of rqlite and NATS, but not of etcd.
  *
  * A cached value keeps the closed time from before it was read (`Stamp`). While the replica reports no change, the value is still what a
  * new read would return, so its closed time advances too.

@@ -6,16 +6,18 @@
  * accusation at 4 (`refute.ts`). Each node that hears the suspicion runs a timer of its own, and declares n2 dead when that expires
  * (`verdicts.ts`).
  *
- * The timeout starts at its maximum, 24 s in a small LAN cluster. It falls to its minimum, 4 s, as other members confirm the suspicion with
- * failed probes of their own (Lifeguard, section IV-B). A real death is therefore detected quickly, while a single accuser must wait.
+ * The timeout starts at its maximum, 24 s in a LAN cluster of 5 to 10 members. It falls to its minimum, 4 s, as other members confirm the suspicion
+ * with failed probes of their own (Lifeguard, section IV-B). A real death is therefore detected quickly, while a single accuser must wait. A
+ * smaller cluster has too few members to confirm, so its timeout is always the minimum.
  *
  * Waiting does not help if the accuser is nearly cut off. Suppose that a firewall leaves n1 only its link to n3. Most of n1's gossip is lost,
  * so n2 may never hear the suspicion. n1 declares n2 dead, and this time the packet to n3 gets through. If n3 believed it, the whole cluster
  * would report a healthy member as failed. Confirmations are no proof either, because several members behind one firewall confirm each other.
  *
  * So a node accepts the death of a member only after it has suspected that incarnation itself for long enough to hear a refutation. Until
- * then, a reported death counts as a suspicion (`merge.ts`). If others confirmed the verdict, half of the minimum timeout is long enough.
- * After a real death, nearly all nodes have held the suspicion that long when the first verdict arrives, so detection is not delayed.
+ * then, a reported death counts as a suspicion (`merge.ts`). If others confirmed the verdict, or the cluster is too small for that, half of the
+ * minimum timeout is long enough. After a real death, nearly all nodes have held the suspicion that long when the first verdict arrives, so
+ * detection is not delayed.
  */
 import type { SwimOptions } from "./options.ts"
 

@@ -7,10 +7,11 @@
  * So each shard's load is averaged over its latest figures. The deviation of whole nodes from these averages measures the noise. From the
  * noise and the number of figures follows each node's doubt, the part by which its average may be wrong, and a node is hot only beyond its
  * doubt. Averages alone would follow a real change slowly. So if a node deviates beyond noise in the same direction for two figures in a row,
- * its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a jump: the averages follow it.
+ * or for more than 15 rounds, its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a
+ * jump: the averages follow it.
  *
  * A figure that is read ten times is one piece of evidence. If the loop sweeps every 30 s and the monitoring system refreshes every five
- * minutes, an outlier at n1 is read ten times. Counted as ten figures, it would confirm itself as a jump, fill half of the average, and make
+ * minutes, an outlier at n1 is read ten times. Counted as ten figures, it would confirm itself as a jump, fill a third of the average, and make
  * the noise look small. So `repeats.ts` measures each figure's refresh period, and the window, the doubt and a jump count figures instead of
  * rounds. A load that never changes has no period, and every reading of it counts: otherwise exact loads would stay in doubt forever.
  *

@@ -11,9 +11,9 @@
  * (`letGo.ts`). The shard is then assigned anew, with a higher token. Once b has heard of a newer coordinator, it ignores the earlier one
  * (`newestTerm.ts`). Its running leases continue, and the new coordinator renews them after b has reported the shards.
  *
- * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired, and a token starts
- * work at most once. In a move, the host releases a shard only after its finalizers have ended, or `handOverMillis` has passed. When a
- * lease expires, the coordinator does not wait for finalizers, so only the fencing token can stop their writes.
+ * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired, and a released
+ * or expired shard never starts again under the same token. In a move, the host releases a shard only after its finalizers have ended, or
+ * `handOverMillis` has passed. When a lease expires, the coordinator does not wait for finalizers, so only the fencing token can stop their writes.
  */
 import type { Leases, Listing } from "../../core/messages.ts"
 import { tokensPerList } from "../../core/messageSize.ts"
