@@ -6,11 +6,12 @@
  * response back. If another process responds, both are alive at that moment. A restart, a reboot or a new address cannot look like that,
  * because the earlier process is gone before the later one asks.
  *
- * The one that has asked decides which of them is younger, and tells all agents. Its message names the other's random `run`, which proves to
- * the other that it is no delayed message of a predecessor. The younger one yields: its host ends the replicas, and changes no file.
+ * The one that has asked decides which of them is younger, and tells all agents. Its message names the other's random `run`, which proves to the
+ * other that it is no delayed message of a predecessor. The younger one yields: its host ends the replicas, and leaves their files alone.
  *
- * A restart would make the original the younger one. So the clone stores that it has yielded, and nobody yields to it. For the same reason, an
- * agent counts as old as the oldest replica that it has found running.
+ * A restart would make the original the younger one. So the clone stores that it has yielded, and no verdict favors it. For the same reason, an agent
+ * counts as old as the oldest replica that it has found running. With SWIM, an agent that loses its name yields without a verdict, unless it has
+ * found replicas running (`followName`).
  */
 import { randomUUID } from "node:crypto"
 import { stat } from "node:fs/promises"

@@ -1,10 +1,10 @@
 /**
  * Shows a replica only its own files.
  *
- * All replicas run as the agent's user, and a client of rqlite can name paths: `ATTACH` reads another group's database, and `VACUUM INTO` writes
- * into the agent's state directory. So with `confine: true`, bubblewrap starts the engine in an empty, read-only root. It has the replica's
- * directory at its usual path, and read-only the program, the libraries, the resolver's files, and each file that a flag names. It has no /proc,
- * through which another replica's directory could be reached, and no writable tmpfs, which would be the machine's memory.
+ * All replicas run as the agent's user, and a client of rqlite can name paths: `ATTACH` reads another group's database, and `VACUUM INTO` writes into
+ * the agent's state directory. So with `confine: true`, bubblewrap starts the engine in an empty, read-only root. It can write to the replica's
+ * directory and the profile's `confinePaths`, and read the program, the libraries, a few system files, and each file that a flag names. It has no
+ * /proc, through which another replica's directory could be reached, and no writable tmpfs, which would be the machine's memory.
  *
  * A mounted file stays the same when it is replaced by a rename. That suits the files that the engine reads only at its start. But a certificate is
  * renewed while the replica runs, and its directory holds the agent's secrets too. So the replica gets a copy, which the host keeps up to date.

@@ -13,7 +13,8 @@
  * - A failed voter goes only when a fit spare has responded, the working voters are a majority, and every living agent can follow the change.
  *   Otherwise the vote stays, and `obstacle` says why. A voter that a restart or a decommission is working on is left alone.
  * - A move that has begun is finished first, even during a pause. The list stores the wanted number of voters, so any later leader sees the vacancy.
- * - The timers are the leader's own. They survive the new term that each change begins, but not a time in which this agent did not lead.
+ * - The leader's timers survive the new term that each change begins, but not a time in which this agent did not lead. Only a voter that cannot write
+ *   reports how long it has been failing.
  * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone has been up for
  *   `replaceAfter`. All voters work then, so the new one is added first.
  *

@@ -6,8 +6,9 @@
  * and applies the log again. Once n2 has taken a snapshot with the gap, nothing does. It cannot take one while the disk is full.
  *
  * So the host kills its rqlite replicas as soon as a poll finds the disk full; etcd exits by itself. A replica that has completed a snapshot since
- * the last poll with room is reported as damaged. The stopped replicas then wait here. They start one at a time, the smallest first, each once twice
- * its data is free, because a replay that fills the disk stops them all again. If that happens anyway, the pause before the first start doubles.
+ * the last poll with room is reported as damaged. The stopped replicas then wait here. They start one at a time, the smallest first, because a replay
+ * that fills the disk stops them all again. If that happens anyway, the pause before the first start doubles. An rqlite replica waits until twice its
+ * data is free; after five minutes, a tenth of the disk is enough.
  *
  * Times are in ms of a monotonic clock. `directory/watchSpace.ts` measures the disk, and does the killing.
  */

@@ -11,7 +11,7 @@
  * What must hold:
  *
  * - A file that is suspect or dated in the future does not count (`latestById`). Otherwise a clock that was once a year ahead would stop the backups.
- * - A replica that is unwell or has no leader is skipped, and that is no failure: it has a finding already.
+ * - A replica that is down, hung, damaged or without a leader is skipped, and that is no failure: its health shows the cause.
  * - A failed backup is retried after 2 s, doubling up to a minute. Only the third failure in a row is reported, because an election or a restart
  *   causes fewer.
  * - The node's report stays current while a backup takes long. The coordinator tells from it whether a group is overdue (`core/backupState.ts`).

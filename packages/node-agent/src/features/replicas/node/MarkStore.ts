@@ -6,7 +6,7 @@
  * replica has lost rows. If n2 alone knew that, it would forget it at its next boot, and serve the damaged data again. Nor can a mark wait for a
  * coordinator or a quorum, since clients must stay away at once.
  *
- * So every agent keeps all marks, and any agent may change one:
+ * So every agent keeps all marks, up to 4,000, and any agent may change one:
  *
  * - `change` takes effect in this agent's memory at once. `share` writes the marks to its disk, and sends each living agent those that it has not
  *   confirmed yet. One disk is enough for success, and it need not be n2's. `health/watchDamage.ts` repeats `share` at each interval, which reaches
@@ -15,8 +15,8 @@
  *   mark back.
  * - Each change raises the mark's `revision`. The higher revision wins, and a set mark wins a tie, so the order of the messages does not matter
  *   (`model/core/marks.ts`).
- * - Clearing a mark is a change too, and the cleared mark stays on record. If it were deleted while n3 is down, n3 would return and spread the old
- *   mark again.
+ * - Clearing a mark is a change too, and the cleared mark stays on record while there is room. If it were deleted while n3 is down, n3 would return
+ *   and spread the old mark again.
  */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"

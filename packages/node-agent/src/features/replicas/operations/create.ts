@@ -6,7 +6,7 @@
  * both. These rules prevent that:
  *
  * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator finds every attempt, and a
- *   repeated request finds the group and starts nothing.
+ *   repeated request starts nothing unless the attempt has stalled.
  * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first confirmed. The coordinator then clears
  *   `founding`, and the nodes store the number of replicas, which lets clients in. Until then, giving an attempt up loses no client's write.
  * - Each attempt has its own id. The write that begins the attempt on n2 also leaves a tombstone for n1's id, so n1 removes its replica when it

@@ -3,11 +3,11 @@
  *
  * A step is safe only for the reading from which it was chosen. Say a group moves a replica from n3 to n4. The coordinator sees that n4 votes,
  * decides to remove n3, and stalls for a minute, in which n4 dies. The late removal would leave n1 and n2 without a voter to spare. So the
- * coordinator sends no decision about members. It sends what it knows (`facts`), and this agent reads, chooses and changes in one call:
+ * coordinator sends no change of members. It sends what it knows and plans (`facts`), and this agent reads, chooses and changes in one call:
  *
  * 1. It reads the group, and `nextReplicaStep` of the rebalancer chooses a step. If the voters are not those that the coordinator has confirmed, it
  *    makes no change. `core/guards.ts` may also turn the step into a wait.
- * 2. A step that gives a vote or the leadership, or gives up a working replica, relies on the members' data. An inspection of that data loads the
+ * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data. An inspection loads the
  *    members, so it runs only then, or on request. It takes a while, so the agent reads and chooses again. If the inspection fails, the step waits.
  * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which fails if this node has seen a
  *    later one.

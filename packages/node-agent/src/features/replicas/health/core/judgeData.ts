@@ -7,8 +7,9 @@
  * acknowledged writes in both cases.
  *
  * So a broken page marks its replica, if another replica has passed the same check; `watchDamage.ts` adds what the host has seen of a full disk.
- * Differences and failed writes become lasting findings. They hold back the steps that would spread one side, and an operator chooses the other.
- * Only a comparison that includes every voter ends a finding: while n1 is down, n2 and n3 prove nothing by agreeing. No comparison ends a mark.
+ * Differences and failed writes become lasting findings. They hold back the steps that would spread one side, until an operator chooses a side. A
+ * finding ends when all undamaged voters agree: while n1 is down, n2 and n3 prove nothing by agreeing. But a comparison that outvotes one side ends
+ * the findings of the majority. No comparison ends a mark.
  */
 import type { EngineReading, Finding } from "@coterie/election"
 

@@ -1,9 +1,9 @@
 /**
  * A group's settings are one value with one revision: its number of replicas, its port, and its tenancy.
  *
- * The registry owns the value, and each replica's node keeps a copy, from which a lost registry is restored. So every path must carry all of it.
- * If a recovery copied only the number of replicas, the tenant's CA would be gone as soon as the registry was lost too. The stored fields are those
- * of earlier releases, and only this file knows them.
+ * The registry owns the value, and each replica's node keeps a copy, from which a lost registry is restored. So every path must carry all of it. If a
+ * recovery copied only the number of replicas, the tenant's CA would be gone as soon as the registry was lost too. The stored fields are those of
+ * earlier releases, so a node's record has `wanted` where the registry has `replicas`.
  */
 import type { MembershipRecord, Tenancy } from "../records.ts"
 import type { GroupSpec } from "../RegistryEntry.ts"

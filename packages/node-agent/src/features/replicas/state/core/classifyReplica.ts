@@ -1,9 +1,10 @@
 /**
  * Gives each replica one state, and so decides whether its data may be deleted.
  *
- * A replica that its group does not list is a stray. Most strays are leftovers: n3 was down, n4 replaced it, and n3 has returned. But suppose that
- * n1, n2 and n4 were then emptied, and founded the group again under their old names. n3 looks the same, and now has the only copy of the data. So
- * being a stray is never enough. A stray is `Removed` only if it does not contradict the group's identity (`conflicts.ts`), and all of this holds:
+ * A replica that has no move, and that its group does not list, is a stray. Most strays are leftovers: n3 was down, n4 replaced it, and n3 has
+ * returned. But suppose that n1, n2 and n4 were then emptied, and founded the group again under their old names. n3 looks the same, and now has the
+ * only copy of the data. So being a stray is never enough. A stray is `Removed` only if it does not contradict the group's identity (`conflicts.ts`),
+ * and all of this holds:
  *
  * - Its removal is proven. The chain has recorded it, or its node has recorded that a coordinator retired it or cancelled its move. For a replica
  *   that has joined no id, it is enough that the group still has a majority of the voters that the replica lists.
@@ -11,7 +12,7 @@
  *   the members. In the example, n3's term is later than that of the new cluster.
  * - If it was cancelled before it ever joined, no group lists its address.
  *
- * Any other stray is `Quarantined` or `Orphaned`, and stays on its disk until an operator discards it. A discard overrides every other state.
+ * Once the group has an identity, any other stray is `Quarantined` or `Orphaned`, and stays on its disk. An operator's discard overrides every state.
  *
  * A replica's data is deleted in three cases:
  *
@@ -19,7 +20,7 @@
  *   and deletes the data if the group has the wanted number of sound voters.
  * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here. If it was still joining, any
  *   word of the deletion is enough (`node/fenceEnded.ts`).
- * - It is the first replica of a creation or recovery that has failed, so it has never served (`node/bootstrap.ts`).
+ * - It is the first replica of a creation, recovery or restore that has failed, so it has never served (`node/bootstrap.ts`).
  */
 import { keepsMajority } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
