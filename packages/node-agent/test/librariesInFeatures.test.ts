@@ -41,17 +41,18 @@ import { temporaryFolder } from "./temporaryFolder.ts"
 
 const mine = (layer) => defineFeature({ name: "mine", layer: () => layer })
 
-const start = Effect.fnUntraced(function* (features, keys = {}, parts = {}) {
-  const agent = makeAgent(features)
-  const config = yield* agent.configFrom({
-    cluster: "test",
-    node: { id: "a", stateFolder: yield* temporaryFolder },
-    api: { ops: "127.0.0.1:0" },
-    peer: { listen: "127.0.0.1:0" },
-    ...keys
+const start = (features, keys = {}, parts = {}) =>
+  Effect.gen(function* () {
+    const agent = makeAgent(features)
+    const config = yield* agent.configFrom({
+      cluster: "test",
+      node: { id: "a", stateFolder: yield* temporaryFolder },
+      api: { ops: "127.0.0.1:0" },
+      peer: { listen: "127.0.0.1:0" },
+      ...keys
+    })
+    return yield* Layer.build(agent.layer(config, parts))
   })
-  return yield* Layer.build(agent.layer(config, parts))
-})
 
 /** Runs a test, which gets the log so far. */
 const test = (name, body) =>

@@ -1,7 +1,7 @@
 /** Becomes user 5000, and prints what the agent's code makes of root's files and of a process of root. */
 import { readFile } from "node:fs/promises"
 
-import { Console, Effect, Layer, Logger } from "effect"
+import { Console, Effect, Layer, Logger, type Scope } from "effect"
 
 import { configFrom } from "../../src/AgentConfig.ts"
 import { AgentFailed } from "../../src/AgentFailed.ts"
@@ -10,7 +10,7 @@ import { tryTo } from "../../src/runtime/replicaFailure.ts"
 import { checkingOwner } from "../../src/runtime/stateFolder.ts"
 
 const [stateFolder, file, id] = [process.argv[2], process.argv[3], JSON.parse(process.argv[4])]
-const print = (work) =>
+const print = (work: Effect.Effect<unknown, { message: string }, Scope.Scope>) =>
   Effect.matchEffect(work, { onSuccess: Console.log, onFailure: ({ message }) => Console.log(message) })
 
 const program = Effect.gen(function* () {

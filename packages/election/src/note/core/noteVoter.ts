@@ -2,7 +2,7 @@
  * The voter's side of the note protocol: which texts it accepts, and which leaders it rejects.
  *
  * Terms are the election's epochs, and each belongs to one leader. A voter that has responded to a leader accepts nothing more from earlier
- * ones. So a text that a majority did not report to that leader can never reappear.
+ * ones. So a text that a majority did not report to that leader cannot reappear once a majority has stored that leader's text.
  */
 
 /** A text, when it was written: under which term, and as which of that term's texts from 1 on. Term 0 stands for no text. */

@@ -56,11 +56,15 @@ const withVotes = {
 
 const pass = (seconds) => Effect.repeat(TestClock.adjust("250 millis"), { times: seconds * 4 })
 
-const start = Effect.fnUntraced(function* (layer) {
-  const scope = yield* Scope.fork(yield* Effect.scope)
-  const services = yield* Layer.buildWithScope(Layer.fresh<Election | PeerCalls, never, never>(layer), scope)
-  return { ...Context.get(services, Election), services, stop: Scope.close(scope, Exit.void) }
-})
+const start = (layer) =>
+  Effect.gen(function* () {
+    const scope = yield* Scope.fork(yield* Effect.scope)
+    const services = yield* Layer.buildWithScope(
+      Layer.fresh<Election | PeerCalls, never, never>(layer),
+      scope
+    )
+    return { ...Context.get(services, Election), services, stop: Scope.close(scope, Exit.void) }
+  })
 const leadersOf = (nodes) =>
   Effect.forEach(nodes, (node: Election["Service"]) => Effect.map(node.leadership, ({ leader }) => leader))
 

@@ -112,8 +112,8 @@ export interface FindingChange extends Named {
 /** The reason of a finding that a comparison has ended, and not an operator. */
 export const agreed = "a later comparison agreed"
 
-/** A summary names a tenant's tables, and every agent stores it. */
-const reasonLengthMax = 400
+/** A summary names a tenant's tables, and every agent stores it, so its length is bounded. */
+const asReason = (text: string): string => text.slice(0, 400)
 
 /** The lasting findings that an inspection of one group begins or ends. */
 export const findingChanges = (
@@ -125,7 +125,7 @@ export const findingChanges = (
   const openOf = (name: string, kind: MarkKind) => markOf(marks, { group, name }, kind)
   const begin = (names: ReadonlyArray<string>, kind: MarkKind, { summary }: Finding) =>
     names.flatMap((name) =>
-      openOf(name, kind) ? [] : { group, name, kind, isSet: true, reason: summary.slice(0, reasonLengthMax) }
+      openOf(name, kind) ? [] : { group, name, kind, isSet: true, reason: asReason(summary) }
     )
   const end = (names: ReadonlyArray<string>, kinds: ReadonlyArray<MarkKind>) =>
     names.flatMap((name) =>
