@@ -8,10 +8,14 @@ const printed = (page: string, pattern: RegExp): string => {
   return found
 }
 
+/** Both the guard and the fence call the wrapper `transaction`, which the manual prints once. */
+const withTransaction = (recipe: string): string =>
+  `${printed("reference/stores.md", /^(pool\.on\([^]*?^const transaction = [^]*?^\})$/m)}\n${recipe}`
+
 export const readRecipes = () => ({
   pgBouncer: printed("reference/stores.md", /^```ini\n([^]*?)^```/m),
-  guard: printed("reference/stores.md", /^(pool\.on\([^]*?^const guarded = [^]*?^\})$/m),
-  fence: printed("developers/shards.md", /^(pool\.on\([^]*?^const fenced = [^]*?^\})$/m),
+  guard: withTransaction(printed("reference/stores.md", /^(const guarded = [^]*?^\})$/m)),
+  fence: withTransaction(printed("developers/shards.md", /^(const fenced = [^]*?^\})$/m)),
   owners: printed("developers/shards.md", /(CREATE TABLE owners\(.*\))/),
   update: printed("developers/leader.md", /^(UPDATE reports .*)$/m)
 })
