@@ -52,7 +52,6 @@ const inspect = (): Findings => ({
   ),
   ip: inspectProgram("ip"),
   ethtool: inspectProgram("ethtool"),
-  bubblewrap: inspectProgram("bwrap"),
   psycopg: inspectProgram("psycopg"),
   redisPy: inspectProgram("redis-py"),
   pyrqlite: inspectProgram("pyrqlite"),

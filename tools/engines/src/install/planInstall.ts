@@ -21,7 +21,6 @@ export interface Findings {
   readonly others: Readonly<Record<string, Found>>
   readonly ip: Found
   readonly ethtool: Found
-  readonly bubblewrap: Found
   /** Python with psycopg, a client in the tests of the SQL console. */
   readonly psycopg: Found
   /** Python with redis-py, a client in the trial of handovers under Sentinel. */
@@ -65,7 +64,6 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
     ...steps,
     planProgram({ item: "ip", found: findings.ip, packages: ["iproute2"] }, machine),
     planProgram({ item: "ethtool", found: findings.ethtool, packages: ["ethtool"] }, machine),
-    planProgram({ item: "bubblewrap", found: findings.bubblewrap, packages: ["bubblewrap"] }, machine),
     planProgram({ item: "psycopg", found: findings.psycopg, packages: ["python3-psycopg"] }, machine),
     planProgram({ item: "redis-py", found: findings.redisPy, packages: ["python3-redis"] }, machine),
     ...planPyrqlite(findings, machine),

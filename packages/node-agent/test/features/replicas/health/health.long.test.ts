@@ -95,9 +95,11 @@ it.effect("a difference is a finding until all voters agree, and never starts a 
 it.effect("a leader that differs from the other survivor is copied only once an operator has chosen it", () =>
   Effect.gen(function* () {
     const { on, request, run, says, start, state, steps, stop } = yield* platform
-    const [leader, other, dead] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
+    const [leader, ...followers] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
       ({ node }) => node
     )
+    // The commands go to n1, so it must stay up.
+    const [other, dead] = followers.toSorted()
     state.down.add(dead)
     yield* stop(dead)
     state.findings.acme = differing([on(other)], [on(leader)])

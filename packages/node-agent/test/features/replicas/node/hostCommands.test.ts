@@ -23,7 +23,7 @@ const makeNode = Effect.gen(function* () {
   const host = checkedHost(platform.hostOf("n4"), settings)
   /** Starts the agent. Returns a function that sends it an order, and gives the failure or "ok". */
   const boot = Effect.gen(function* () {
-    const node = { host, settings, store: yield* openReplicaStore(path) }
+    const node = { host, settings, marks: { current: () => new Map() }, store: yield* openReplicaStore(path) }
     const handle = yield* makeCommandHandler(node, {
       list: host.list,
       noteStart: () => Effect.void,
