@@ -202,9 +202,10 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
           Effect.repeat(reading("rqlite.diverged problem 3"), { times: 2 })
         )
 
+        // Two tables now share a page.
         behindItsBack(
           "3",
-          "pragma writable_schema = on; delete from sqlite_master where name = 'lost'; pragma schema_version = 99"
+          "pragma writable_schema = on; update sqlite_master set rootpage = 2 where name = 'lost'; pragma schema_version = 99"
         )
         yield* reading("rqlite.corrupt problem 3")
       })
