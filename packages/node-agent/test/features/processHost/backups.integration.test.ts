@@ -7,7 +7,7 @@ import { assert, it, onTestFinished } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { checkPages } from "../../../src/engines/etcd/hosting/checkPages.ts"
-import { restoreProgramOf } from "../../../src/features/processHost/profiles.ts"
+import { toolsOf } from "../../../src/features/processHost/profiles.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { etcd, etcdVersions, failureOf, forTest, machine, rqlite, until } from "./machine.ts"
 
@@ -148,6 +148,6 @@ for (const engine of etcdVersions)
     const file = `${directory}/${name}`
     writeFileSync(file, readFileSync(file).fill(0, 2 * 4096))
     const engineVersion = (await node.host.list())[0].version
-    const tools = { engineVersion, restoreProgram: restoreProgramOf(engine, {}) }
+    const tools = toolsOf({ sandboxOf: () => Effect.undefined }, { ...engine, engineVersion }, {})
     assert.include(await Effect.runPromise(checkPages(file, tools)), "corrupt page")
   })

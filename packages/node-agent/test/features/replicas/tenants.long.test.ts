@@ -115,3 +115,15 @@ it.effect(
       )
     }).pipe(quickly)
 )
+
+it.effect("a change of one setting keeps the other, whichever agent receives it", () =>
+  Effect.gen(function* () {
+    const { folder, request, run } = yield* platform()
+    yield* run(`group create acme --client-ca ${folder}/ca.pem --max-size 16MiB`)
+    for (const at of three) {
+      assert.notInclude(yield* run(`group set acme --client-ca ${folder}/ca.pem --detach`, at), "no limit")
+      assert.strictEqual((yield* request("/v1/groups/acme")).maxBytes, 2 ** 24)
+      assert.match(yield* run("group set acme --max-size 16MiB --detach", at), /should have a limit/)
+    }
+  }).pipe(quickly)
+)

@@ -151,8 +151,8 @@ export const GroupListApi = HttpApiGroup.make("groupList")
       payload: Schema.Struct({
         replicas: Schema.optional(Schema.Int),
         port,
-        clientCa: Schema.optional(Schema.NullOr(clientCa)),
-        maxBytes: Schema.optional(Schema.NullOr(maxBytes))
+        clientCa: Schema.optionalKey(Schema.NullOr(clientCa)),
+        maxBytes: Schema.optionalKey(Schema.NullOr(maxBytes))
       }).check(
         Schema.makeFilter((wanted) =>
           Object.values(wanted).every((one) => one === undefined)

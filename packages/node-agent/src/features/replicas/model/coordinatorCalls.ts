@@ -49,9 +49,9 @@ const SetRequest = Schema.Struct({
   group,
   replicas: Schema.optional(Schema.Finite),
   port: Schema.optional(Schema.Natural),
-  /** Null removes a setting. */
-  clientCa: Schema.optional(Schema.NullOr(Schema.String)),
-  maxBytes: Schema.optional(Schema.NullOr(Schema.Finite)),
+  /** Null removes a setting. These must not be `optional`, because JSON would turn an undefined into null. */
+  clientCa: Schema.optionalKey(Schema.NullOr(Schema.String)),
+  maxBytes: Schema.optionalKey(Schema.NullOr(Schema.Finite)),
   by: Schema.String
 })
 export type SetRequest = typeof SetRequest.Type

@@ -11,7 +11,6 @@ import { Effect } from "effect"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import { toSentence } from "../../../runtime/replicaFailure.ts"
-import type { SetRequest } from "../model/coordinatorCalls.ts"
 import { isGroupName } from "../model/core/groupIds.ts"
 import { refuse } from "../model/errors.ts"
 import type { GroupRecord } from "../model/responses.ts"
@@ -20,7 +19,12 @@ import type { LocalNode } from "../node/localReplicas.ts"
 import { checkClientCa, hashOfCa } from "./clientCaFile.ts"
 
 /** `clientCa` is the file's text here, and its hash from here on. */
-type Wanted = Pick<SetRequest, "clientCa" | "maxBytes"> & { readonly dryRun?: boolean | undefined }
+/** Null removes a setting. */
+interface Wanted {
+  readonly clientCa?: string | null | undefined
+  readonly maxBytes?: number | null | undefined
+  readonly dryRun?: boolean | undefined
+}
 
 /** An empty group of either engine fits. */
 const limitMin = 2 ** 20
@@ -64,7 +68,10 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
       const files = [...new Set(facts.flatMap((one) => one.profile?.namedFiles ?? []))]
       const named = `the profile gives it ${listed(files)}; if an earlier group had this name, check that nothing there lets its tenant in`
       return {
-        settings: { clientCa: typeof pem === "string" ? hashOfCa(pem) : pem, maxBytes },
+        settings: {
+          ...(pem !== undefined && { clientCa: pem === null ? null : hashOfCa(pem) }),
+          ...(maxBytes !== undefined && { maxBytes })
+        },
         sentences: [...describeAccess(group, facts, pem ?? undefined), ...(files.length === 0 ? [] : [named])]
       }
     }),

@@ -98,8 +98,8 @@ it.effect("a leader that differs from the other survivor is copied only once an 
     const [leader, ...followers] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
       ({ node }) => node
     )
-    // The commands go to n1, so it must stay up.
-    const [other, dead] = followers.toSorted()
+    // The commands go to n2, so it must stay up.
+    const [other, dead] = followers[1] === "n2" ? followers.toReversed() : followers
     state.down.add(dead)
     yield* stop(dead)
     state.findings.acme = differing([on(other)], [on(leader)])
