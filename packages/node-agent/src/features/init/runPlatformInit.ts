@@ -96,7 +96,7 @@ const noTls =
   "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
 
 const confineNote = (hasUnit: boolean) =>
-  `install bubblewrap on each machine${hasUnit ? "" : "; in coterie.service, set RestrictNamespaces=user mnt, and add @mount to SystemCallFilter"}`
+  `install bubblewrap on each machine${hasUnit ? "" : "; in coterie.service, set RestrictNamespaces=user mnt, add @mount to SystemCallFilter, and remove RestrictSUIDSGID"}`
 
 const authFileNotes = ({ authFile, tls }: InitFlags): ReadonlyArray<string> =>
   Option.toArray(authFile)

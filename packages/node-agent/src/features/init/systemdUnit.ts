@@ -73,4 +73,6 @@ export const confiningUnit: string = systemdUnit
     "RestrictNamespaces=yes",
     "# For bubblewrap, which confines the replicas.\nRestrictNamespaces=user mnt"
   )
+  // This setting also blocks openat2, with which bubblewrap opens what it mounts.
+  .replace("RestrictSUIDSGID=yes\n", "")
   .replace("@system-service @pkey", "$& @mount")

@@ -80,7 +80,7 @@ const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | u
     try: () => promisify(execFile)(path, args, { timeout: 10_000, cwd: "/" }).then(() => path),
     catch: (cause) =>
       new Refused({
-        message: `this node cannot confine a replica (${lastLineOf(cause)}); allow user namespaces for bwrap, and in the agent's unit set RestrictNamespaces=user mnt and add @mount to SystemCallFilter`
+        message: `this node cannot confine a replica (${lastLineOf(cause)}); allow user namespaces for bwrap, and in the agent's unit set RestrictNamespaces=user mnt, add @mount to SystemCallFilter, and remove RestrictSUIDSGID`
       })
   })
 })
