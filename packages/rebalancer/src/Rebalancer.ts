@@ -158,7 +158,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, { action, decided, isPremature, isRepairing, plan }] = yield* decide(
+    const [took, { action, decided, isPremature, isRepairing, plan, steps }] = yield* decide(
       dispatches.beginSweep()
     ).pipe(
       Effect.flatMap((outcome) => stillWanted(outcome, options)),
@@ -168,7 +168,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
     )
     if (action._tag === "Dispatched")
       yield* dispatches.start(
-        [...(action.changes ?? []), ...action.moves],
+        steps ?? action.moves,
         isRepairing === true ? Effect.delay(kicked.open, followUpAfter) : Effect.void
       )
     yield* repeatKick(trigger, isPremature === true)

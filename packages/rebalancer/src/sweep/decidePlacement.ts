@@ -144,7 +144,7 @@ const limit = (
   const isCut = "remaining" in plan && plan.remaining !== 0
   // With `maxMovesTotal`, the user has chosen a pace.
   const isRepairing = maxMovesTotal === Infinity && repairs > (isCut ? 0 : steps.length)
-  return { action: dispatching(steps), isRepairing }
+  return { ...dispatching(steps), isRepairing }
 }
 
 const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {

@@ -49,13 +49,13 @@ export const stillWanted = Effect.fnUntraced(function* (
   const { drained, paused } = overrides
   const snapshot = withDrains(decided.snapshot, drained)
   const hasNewDrain = snapshot.nodes.some((node, index) => node !== decided.snapshot.nodes[index])
-  const allowed = [...(action.changes ?? []), ...action.moves].filter((step) => {
+  const allowed = (outcome.steps ?? action.moves).filter((step) => {
     const target = targetOf(step)
     // A drop was chosen by the condition of the shard's other nodes.
     return target === undefined ? !hasNewDrain : !drained.includes(target)
   })
   const steps = paused === null ? allowed : onlyEmptying(allowed, snapshot)
-  if (steps.length > 0) return { ...outcome, action: dispatching(steps) }
+  if (steps.length > 0) return { ...outcome, ...dispatching(steps) }
   const detail = paused === null ? "operators drained the targets of all moves" : "operators paused the moves"
   return { ...outcome, ...skip({ _tag: "nothingToMove", detail }) }
 })

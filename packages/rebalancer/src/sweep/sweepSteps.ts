@@ -16,6 +16,8 @@ import type { SkipReason, SweepAction } from "./SweepDecision.ts"
 /** What a sweep decided, with its plan if it got as far as planning. */
 export interface SweepOutcome {
   readonly action: SweepAction
+  /** The action's steps in the order of their turns. The action lists moves and changes apart, so a limit would always cut off the same kind. */
+  readonly steps?: ReadonlyArray<Step>
   /** Only for a sweep over the control store. */
   readonly plan?: LoadPlan
   readonly decided?: DecidedPlan
@@ -54,9 +56,12 @@ export const unplannable: SweepOutcome = {
 export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Skipped", reason } })
 
 /** The action that starts these steps. */
-export const dispatching = (steps: ReadonlyArray<Step>): SweepAction => {
+export const dispatching = (steps: ReadonlyArray<Step>): SweepOutcome => {
   const changes = steps.filter(isChange)
-  return { _tag: "Dispatched", moves: steps.filter(isMove), ...(changes.length > 0 && { changes }) }
+  return {
+    action: { _tag: "Dispatched", moves: steps.filter(isMove), ...(changes.length > 0 && { changes }) },
+    steps
+  }
 }
 
 /** Counts and logs what kept a sweep from planning. */
