@@ -1,6 +1,6 @@
 /** Whole agents that move replicas, on virtual time. */
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Logger, References } from "effect"
 
 import { locality } from "../../../src/features/locality/feature.ts"
 import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/model/nodeCalls.ts"
@@ -34,6 +34,25 @@ it.effect("a drain moves a leading replica through a learner, and ends when its 
     assert.strictEqual(state.readings, readings, "at rest, no group's members are read")
   }).pipe(quickly)
 )
+
+it.effect("a move goes on after a step has thrown in the coordinator", () => {
+  let hasThrown = false
+  const throwsOnce = Logger.make(({ message }) => {
+    if (hasThrown || !String(message).includes("a step of a group's replicas")) return
+    hasThrown = true
+    throw new Error("a faulty logger")
+  })
+  return Effect.gen(function* () {
+    const { layout, run } = yield* oneGroup("learner")
+    assert.match(yield* run("drain n3"), /^0: /)
+    yield* until(Effect.sync(layout), ({ t1 }) => t1 === "n1 n2 n4")
+    assert.isTrue(hasThrown)
+  }).pipe(
+    Effect.provide(Logger.layer([throwsOnce])),
+    Effect.provideService(References.MinimumLogLevel, "Info"),
+    quickly
+  )
+})
 
 it.effect(
   "a drain's dry run names the replicas, and asks for a transfer only if the leader's replica stays",

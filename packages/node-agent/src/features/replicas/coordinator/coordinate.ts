@@ -21,7 +21,8 @@
  */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
+import { reportDefect } from "@coterie/membership/keepRunning"
+import { Cause, Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
 import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
@@ -41,7 +42,7 @@ import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
 import { loopMetrics, makeGauges } from "../reconciler/recordStep.ts"
 import type { ReclaimAt } from "../reconciler/serveReclaims.ts"
 import type { StepAt } from "../reconciler/stepInGroup.ts"
-import { takeStep } from "../reconciler/takeStep.ts"
+import { crashedStep, takeStep } from "../reconciler/takeStep.ts"
 import { openRegistry, type Registry, type RegistryNotes } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
@@ -238,7 +239,12 @@ const runTask = Effect.fnUntraced(function* (task: Task, tools: GroupTools, { me
       backoffs.set(node, backOff(backoffs.get(node), problem, at))
       return loopMetrics.failed("host")
     })
-  const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
+  const result = yield* takeStep(task, { ...tools, onHostFailure: avoid }).pipe(
+    // Otherwise the group would stay busy until the next term.
+    Effect.catchDefect((defect) =>
+      Effect.as(reportDefect("replicas", Cause.die(defect)), crashedStep(task, defect))
+    )
+  )
   const blamed = rememberStep(memory, task.group, result, yield* limits)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
   for (const { node, problem } of blamed) yield* avoid(node, problem)

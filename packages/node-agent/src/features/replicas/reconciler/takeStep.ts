@@ -52,6 +52,18 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   } satisfies StepResult
 })
 
+/** Stands in for the result of a step that has thrown. */
+export const crashedStep = ({ mayAct }: Task, defect: unknown): StepResult => ({
+  ...notDone,
+  kind: "Unreadable",
+  reading: undefined,
+  summary: `the coordinator's step has failed unexpectedly: ${messageOf(defect)}`,
+  mayAct,
+  hadPlan: false,
+  moving: [],
+  replicas: []
+})
+
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
 const stopVoided = (
   { conflicts, group, identity, registered, replicas }: CoordinatedGroup,
