@@ -38,7 +38,7 @@ const namesIn = (directory: string) =>
 const shortShare = 0.85
 
 /** Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest first. */
-export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys) {
+export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys, now: number) {
   const directory = removedIn(keys)
   const oldestFirst = (yield* namesIn(directory))
     .flatMap((name) => {
@@ -47,7 +47,7 @@ export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys) {
     })
     .toSorted((one, other) => one.since - other.since)
   const isShort = Effect.map(diskOf(directory), (disk) => disk.freeBytes < (1 - shortShare) * disk.totalBytes)
-  const expiredSince = (yield* Clock.currentTimeMillis) - Duration.toMillis(keys.keepRemoved)
+  const expiredSince = now - Duration.toMillis(keys.keepRemoved)
   for (const { cause, name, since } of oldestFirst)
     if (cause === "empty" || since <= expiredSince || (cause === "replaced" && (yield* isShort)))
       yield* remove(join(directory, name))

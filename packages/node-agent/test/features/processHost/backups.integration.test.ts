@@ -105,6 +105,27 @@ for (const engine of [etcd, rqlite])
     }
   )
 
+it.skipIf(!etcd.available || !isRoot)(
+  "writes no backup below a share that is no longer mounted, also after a restart",
+  async () => {
+    const { directory, node, take } = await withBackups(etcd)
+    const whileMounted = async (work) => {
+      execFileSync("mount", ["-t", "tmpfs", "-o", "size=40m", "tmpfs", directory])
+      return work().finally(() => execFileSync("umount", ["--lazy", directory]))
+    }
+    await whileMounted(take)
+    await node.halt()
+    await node.boot()
+    assert.include(await failureOf(take()), `${directory} held the last backup, and is no longer mounted`)
+    assert.deepStrictEqual(readdirSync(directory), [])
+    const { name } = await whileMounted(take)
+
+    // An operator who has moved the files to the local disk wants it so.
+    writeFileSync(`${directory}/${name}`, "x")
+    await take()
+  }
+)
+
 it.skipIf(!rqlite.available)(
   "refuses the stale file that rqlite sends just after a change of members",
   async () => {

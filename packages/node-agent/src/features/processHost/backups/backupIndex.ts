@@ -16,6 +16,8 @@ const Entry = Schema.Struct({
   replica: Schema.optional(Schema.String),
   isVerified: Schema.optional(Schema.Boolean),
   unchecked: Schema.optional(Schema.String),
+  /** Of the file system to which it was written. */
+  mountPoint: Schema.optional(Schema.String),
   /** The clock has been behind its date. */
   isMisdated: Schema.optional(Schema.Boolean),
   /** When this node learned that the id was deleted or voided, in ms since the epoch. */

@@ -19,6 +19,7 @@ import {
 } from "../../../runtime/replicaFailure.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
+import { makeExpiryClock } from "../expiryClock.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { toolsOf } from "../profiles.ts"
 import type { HostParts } from "../replicaHome.ts"
@@ -26,6 +27,7 @@ import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
 import { copyBackups } from "./copyBackups.ts"
 import { expiredAmong } from "./core/retention.ts"
+import { requireMounted } from "./requireMounted.ts"
 import { removeDraft, requireRoom, writeDraft } from "./writeDraft.ts"
 
 interface BackupParts extends HostParts {
@@ -56,11 +58,12 @@ export const localBackups = Effect.fnUntraced(function* (
   )
   const copier = yield* copyBackups(index, (profile) => keysOf(parts, profile))
   const turn = yield* Semaphore.make(1)
+  const expiryTime = yield* makeExpiryClock
   yield* Effect.forEach(index.directories(), (directory) =>
     removeDraft(draftIn(directory, parts.owner))
   ).pipe(turn.withPermits(1), Effect.forkScoped)
   const listed = ({ isCopied, profile, takenAt, ...file }: BackupFile) => ({
-    ...Struct.omit(file, ["endedAt", "path"]),
+    ...Struct.omit(file, ["endedAt", "mountPoint", "path"]),
     takenAt,
     isOwn: profile !== undefined,
     expiresAt: takenAt + keepMillisOf(parts, profile),
@@ -83,7 +86,8 @@ export const localBackups = Effect.fnUntraced(function* (
     take: async (...request) =>
       listed(await run(Effect.tap(turn.withPermit(take(parts, index, ...request)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
-    prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
+    prune: (known) =>
+      run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, expiryTime, known)))),
     describe: async (name) => describeContent(await pathOf(name)),
     async *read(name) {
       yield* createReadStream(await pathOf(name))
@@ -130,6 +134,7 @@ const take = Effect.fnUntraced(function* (
     return yield* new Refused({ message: `backups are off; set replicas.profiles.${spec.profile}.backup` })
   // The directory may be on the replicas' disk, and nothing must be created in its place.
   yield* parts.disk.requireOpen
+  const mountPoint = yield* requireMounted(index, keys.directory)
   let expectedBytes = 0
   for (const file of engine.backup.files)
     expectedBytes += yield* Effect.promise(() => sizeOfFile(join(home.pathOf("data"), file)))
@@ -147,7 +152,7 @@ const take = Effect.fnUntraced(function* (
   )
   const verdict = yield* verify(parts, home.record(), draft, approve)
   // The entry comes first, because a file without one would never be copied or deleted.
-  const entry = { profile: spec.profile, sizeBytes, replica: replica.name, ...verdict }
+  const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
   yield* tryTo(`write a backup to ${keys.directory}`, () =>
@@ -162,6 +167,7 @@ const missingMillisMax = Duration.toMillis("7 days")
 const prune = Effect.fnUntraced(function* (
   parts: BackupParts,
   index: BackupIndex,
+  expiryTime: Effect.Effect<number>,
   { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
 ) {
   // A clone may share its original's directory.
@@ -185,17 +191,17 @@ const prune = Effect.fnUntraced(function* (
         isSuspect: suspect.includes(file.name)
       })
     )
-  const [now, ended] = [yield* Clock.currentTimeMillis, new Set(endedIds)]
+  const [now, trustedNow, ended] = [yield* Clock.currentTimeMillis, yield* expiryTime, new Set(endedIds)]
   const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
   for (const { path } of justEnded) index.update(path, { endedAt: now })
   const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)
   for (const { path } of misdated) index.update(path, { isMisdated: true })
   const present = new Set(own.map(({ path }) => path))
   const gone = [...index.entries].flatMap(([path, { profile }]) => {
-    const age = now - (parseName(basename(path))?.takenAt ?? 0)
+    const age = trustedNow - (parseName(basename(path))?.takenAt ?? 0)
     return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
-  for (const { path } of expiredAmong(own, new Set(superseded), now))
+  for (const { path } of expiredAmong(own, new Set(superseded), trustedNow))
     yield* tryTo(`delete ${path}`, () => rm(path, { force: true })).pipe(
       Effect.map(() => gone.push(path)),
       Effect.catch(warnOf("an expired backup is still there"))

@@ -4,6 +4,7 @@ import { join } from "node:path"
 import { Effect, Option, Schedule } from "effect"
 
 import { warnOf } from "../../../runtime/replicaFailure.ts"
+import { makeExpiryClock } from "../expiryClock.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
 import { deleteExpired } from "../removedReplicas.ts"
@@ -11,16 +12,16 @@ import type { HostParts, ReplicaHome } from "../replicaHome.ts"
 import { replicaFiles } from "../replicaRecord.ts"
 
 /** Runs until the scope closes. A deletion can hang with its disk, so it has its own loop. */
-export const tendDisk = (parts: HostParts, replicas: HostedReplicas) =>
-  Effect.forEach(
-    [endFailed(parts, replicas), cleanUp(parts)],
-    (work) => Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds"))),
-    { discard: true }
-  )
+export const tendDisk = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
+  for (const work of [endFailed(parts, replicas), cleanUp(parts, yield* makeExpiryClock)])
+    yield* Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds")))
+})
 
-const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts) {
+const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts, expiryTime: Effect.Effect<number>) {
   if (yield* Effect.isSuccess(disk.requireWritable))
-    yield* deleteExpired(keys).pipe(Effect.catch(warnOf("the data of a removed replica is still there")))
+    yield* deleteExpired(keys, yield* expiryTime).pipe(
+      Effect.catch(warnOf("the data of a removed replica is still there"))
+    )
 })
 
 /** A follower that can store nothing may keep responding, and would then never be rebuilt. */

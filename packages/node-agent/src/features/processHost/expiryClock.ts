@@ -1,0 +1,27 @@
+/**
+ * The time by which old data is deleted. It follows a jump of the wall clock only after a day.
+ *
+ * If a faulty time server sets the clock a year ahead for five minutes, every backup looks expired, and no correction brings it back. Keeping
+ * files for a day too long costs only space. A clock that is already wrong when the agent starts goes unnoticed.
+ */
+import { monotonicMillis } from "@coterie/membership"
+import { Clock, Duration, Effect } from "effect"
+
+const jumpMillisMin = Duration.toMillis("10 minutes")
+
+const doubtMillis = Duration.toMillis("1 day")
+
+/** Returns an effect that gives the time in ms since the epoch. It is never ahead of the wall clock. */
+export const makeExpiryClock: Effect.Effect<Effect.Effect<number>> = Effect.gen(function* () {
+  let offset = (yield* Clock.currentTimeMillis) - (yield* monotonicMillis)
+  let jumpedAt: number | undefined
+  return Effect.gen(function* () {
+    const [wall, elapsed] = [yield* Clock.currentTimeMillis, yield* monotonicMillis]
+    if (wall - elapsed - offset < jumpMillisMin || elapsed - (jumpedAt ?? elapsed) >= doubtMillis) {
+      ;[offset, jumpedAt] = [wall - elapsed, undefined]
+      return wall
+    }
+    jumpedAt ??= elapsed
+    return elapsed + offset
+  })
+})

@@ -1,0 +1,33 @@
+import { assert, it } from "@effect/vitest"
+import { Clock, Effect } from "effect"
+
+import { makeExpiryClock } from "../../../src/features/processHost/expiryClock.ts"
+
+const [hour, year] = [3_600_000, 365 * 24 * 3_600_000]
+
+/** The expiry times in hours, for readings of the hours that have passed and the wall clock's error. */
+const timesAt = Effect.fnUntraced(function* (...readings) {
+  let [elapsed, error] = [0, 0]
+  const clock = {
+    ...(yield* Clock.Clock),
+    currentTimeMillis: Effect.sync(() => elapsed * hour + error),
+    monotonicTimeNanos: Effect.sync(() => BigInt(elapsed * hour) * 1_000_000n)
+  }
+  const withClock = Effect.provideService(Clock.Clock, clock)
+  const time = withClock(yield* withClock(makeExpiryClock))
+  const times = []
+  for ([elapsed, error] of readings) times.push((yield* time) / hour)
+  return times
+})
+
+it.effect("ignores a jump forward that is corrected within a day, each time", () =>
+  Effect.map(timesAt([1, year], [20, year], [21, 0], [40, year]), (times) =>
+    assert.deepStrictEqual(times, [1, 20, 21, 40])
+  )
+)
+
+it.effect("follows a jump forward after a day, and a jump back at once", () =>
+  Effect.map(timesAt([1, 100 * hour], [25, 100 * hour], [26, -6 * hour]), (times) =>
+    assert.deepStrictEqual(times, [1, 125, 20])
+  )
+)
