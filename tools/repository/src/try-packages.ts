@@ -10,9 +10,21 @@
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
+ *
+ * An argument runs only one of the parts `pack`, `alone` and `together`. Packing rewrites the bundle, but the other two can run at once.
  */
 import { execFile, spawnSync } from "node:child_process"
-import { copyFileSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import {
+  copyFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync
+} from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { promisify } from "node:util"
@@ -46,19 +58,29 @@ interface Manifest {
 const manifest = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")) as Manifest
 
-/** Packs all packages, and the repository as npm packs it from git; the files by package name. */
-const pack = (): ReadonlyMap<string, string> => {
+const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
+
+const packed = join(root, ".cache/packed")
+
+/** Packs all packages, and the repository as npm packs it from git. */
+const pack = (): void => {
+  rmSync(packed, { recursive: true, force: true })
+  mkdirSync(packed, { recursive: true })
   const workspaces = names.flatMap((name) => ["-w", `packages/${name}`])
-  const packed = JSON.parse(
-    run(
-      "npm",
-      ["pack", "--json", "--pack-destination", home, "--include-workspace-root", ...workspaces],
-      root
-    ).stdout
-  ) as
+  const { stdout } = run(
+    "npm",
+    ["pack", "--json", "--pack-destination", packed, "--include-workspace-root", ...workspaces],
+    root
+  )
+  writeFileSync(join(packed, "list.json"), stdout)
+}
+
+/** By package name. */
+const packedFiles = (): ReadonlyMap<string, string> => {
+  const list = JSON.parse(readFileSync(join(packed, "list.json"), "utf8")) as
     | ReadonlyArray<{ name: string; filename: string }>
     | Readonly<Record<string, { name: string; filename: string }>>
-  return new Map(Object.values(packed).map(({ filename, name }) => [name, join(home, filename)]))
+  return new Map(Object.values(list).map(({ filename, name }) => [name, join(packed, filename)]))
 }
 
 /** The packages and those of ours that they depend on, as no registry has them yet. */
@@ -119,8 +141,10 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
   }
 }
 
+type Tools = ReturnType<typeof installTools>
+
 /** Other versions of Node, Bun, esbuild and pnpm, each from its makers' package and all in one install. */
-const installTools = (oldestNode: string) => {
+const installTools = () => {
   const node = Object.keys(manifest("tools/repository").optionalDependencies ?? {}).find((name) =>
     existsSync(join(root, "node_modules", name))
   )
@@ -179,16 +203,8 @@ const tryEachAlone = (files: ReadonlyMap<string, string>): void => {
   }
 }
 
-const tryPackages = async (): Promise<void> => {
-  const files = pack()
+const tryAlone = (files: ReadonlyMap<string, string>, tools: Tools): void => {
   tryEachAlone(files)
-  const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
-  const tools = installTools(oldestNode)
-  const { supported } = tools
-  const folder = install(names, effectRange("node-agent"), files)
-  console.log(
-    `all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`
-  )
   tryBundles(install(["rebalancer"], effectRange("rebalancer"), files), home, tools)
   console.log(
     "lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun"
@@ -196,6 +212,19 @@ const tryPackages = async (): Promise<void> => {
   tryApplications(dependenciesOf(["rebalancer"], effectRange("rebalancer"), files), home)
   console.log(
     "CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit"
+  )
+  for (const [range, packages] of Map.groupBy(names, effectRange)) {
+    const oldest = range.replace("^", "")
+    runExamples(packages, install(packages, oldest, files), tools.supported)
+    console.log(`${packages.join(", ")}: the same with effect ${oldest} on Node ${oldestNode}`)
+  }
+}
+
+const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Promise<void> => {
+  const { supported } = tools
+  const folder = install(names, effectRange("node-agent"), files)
+  console.log(
+    `all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`
   )
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
@@ -227,12 +256,7 @@ const tryPackages = async (): Promise<void> => {
   console.log("a custom agent: runs from one file of esbuild, without node_modules")
   await tryDockerfile(home)
   console.log("deploy/Dockerfile: the agent and the tenants' example install, answer and stop")
-  for (const [range, packages] of Map.groupBy(names, effectRange)) {
-    const oldest = range.replace("^", "")
-    runExamples(packages, install(packages, oldest, files), supported)
-    console.log(`${packages.join(", ")}: the same with effect ${oldest} on Node ${oldestNode}`)
-  }
-  await tryProgram(files.get("coterie") ?? "", tools, oldestNode)
+  await tryProgram(files.get("coterie") ?? "", tools)
 }
 
 const tryKv = async (node: string, program: string): Promise<void> => {
@@ -275,11 +299,7 @@ const trySql = (node: string, program: string): void => {
 const parseFiles = `for (const file of process.argv.slice(1))
   new vm.SourceTextModule(fs.readFileSync(file, "utf8"), { identifier: file })`
 
-const tryProgram = async (
-  file: string,
-  { supported, unsupported }: ReturnType<typeof installTools>,
-  oldestNode: string
-): Promise<void> => {
+const tryProgram = async (file: string, { supported, unsupported }: Tools): Promise<void> => {
   const folder = installInto(join(home, "program"), { coterie: `file:${file}` })
   const bin = join(folder, "node_modules/coterie/packages/node-agent/dist/bin.js")
   const demo: Written = run("npx", ["coterie", "dev", "--once", "--deadline-seconds", "120"], folder)
@@ -304,7 +324,15 @@ const tryProgram = async (
 }
 
 try {
-  await tryPackages()
+  const part = process.argv[2]
+  if (part !== undefined && !["pack", "alone", "together"].includes(part))
+    throw new Error(`the argument must be pack, alone or together, not ${part}`)
+  if (part === undefined || part === "pack") pack()
+  if (part !== "pack") {
+    const [files, tools] = [packedFiles(), installTools()]
+    if (part !== "together") tryAlone(files, tools)
+    if (part !== "alone") await tryTogether(files, tools)
+  }
 } finally {
   rmSync(home, { recursive: true, force: true })
 }
