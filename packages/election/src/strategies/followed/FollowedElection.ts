@@ -9,7 +9,14 @@ import { explainCall } from "../../leadership/clusterLeader.ts"
 import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import type { LeadershipExplanation } from "../../leadership/LeadershipExplanation.ts"
 import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
-import { bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
+import {
+  answerAfterReset,
+  bestAnswer,
+  calmMillis,
+  isSure,
+  restMillis,
+  type VoterAnswer
+} from "./core/following.ts"
 
 /** What is followed. */
 export interface FollowOptions {
@@ -18,7 +25,7 @@ export interface FollowOptions {
   readonly interval: Duration.Duration
   /** How long all voters may be unreachable before this node knows no leader. */
   readonly deadAfter: Duration.Duration
-  /** Terms are fencing tokens, so a response with a smaller term is out of date. */
+  /** Terms are fencing tokens, so a response with a smaller term is out of date, unless a majority has given only such for `deadAfter`. */
   readonly termsFence: boolean
 }
 
@@ -110,7 +117,7 @@ const follow = Effect.fnUntraced(function* (
     const nowMillis = yield* monotonicMillis
     if (calm.lasts(nowMillis)) return
     const noteAnswer = calm.ask(nowMillis)
-    silentSinceMillis ??= nowMillis
+    const sinceMillis = (silentSinceMillis ??= nowMillis)
     const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
     const isCurrent = (said: VoterAnswer) => !termsFence || said.term >= term
     const answers = yield* askVoters(leadershipCall, {
@@ -120,11 +127,16 @@ const follow = Effect.fnUntraced(function* (
     })
     const known = answers.filter((said) => said !== noVote)
     yield* warnNoVoters(answers.length - known.length)
-    const now = bestAnswer(known.filter(isCurrent), termsFence)
+    const current = bestAnswer(known.filter(isCurrent), termsFence)
+    const isOverdue = nowMillis - sinceMillis >= Duration.toMillis(deadAfter)
+    const now = current ?? (isOverdue ? answerAfterReset(known, options.voters) : undefined)
     if (now === undefined) return
     silentSinceMillis = undefined
     noteAnswer(calmMillis(now, options.voters, yield* members))
-    const leadership = { leader: now.leader ?? undefined, term: Math.max(term, now.term) }
+    const leadership = {
+      leader: now.leader ?? undefined,
+      term: now === current ? Math.max(term, now.term) : now.term
+    }
     yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
   })
   const pause = Effect.map(members, (all) => restMillis(Duration.toMillis(interval), all))

@@ -102,3 +102,14 @@ it.effect("a follower that is cut off forgets the leader once it suspects a memb
     assert.isUndefined((yield* after("6 seconds")).leader)
   })
 )
+
+it.effect("a follower ignores an older term at first, and follows it if the voters have started again", () =>
+  Effect.gen(function* () {
+    const { after, elect } = yield* start
+    yield* elect(7)
+    yield* after("2 seconds")
+    yield* elect(1)
+    assert.strictEqual((yield* after("3 seconds")).term, 7)
+    assert.deepStrictEqual(yield* after("5 seconds"), { leader: "n0", term: 1 })
+  })
+)

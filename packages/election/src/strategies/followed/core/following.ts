@@ -38,6 +38,15 @@ export const bestAnswer = (
     )
     .at(-1)
 
+/**
+ * Chooses among answers whose terms are all older than the follower's. If a majority says so, the voters have lost their state and count
+ * from the start again. A follower that waited for its old term would know no leader for good.
+ */
+export const answerAfterReset = (
+  answers: ReadonlyArray<VoterAnswer>,
+  voters: ReadonlyArray<string>
+): VoterAnswer | undefined => (2 * answers.length > voters.length ? answers.find(isSure) : undefined)
+
 /** The rest between two rounds of questions. It grows with the number of members that may be asking too. */
 export const restMillis = (intervalMillis: number, members: Members): number => {
   const asking = members.filter(({ state }) => state === "alive" || state === "suspect")
