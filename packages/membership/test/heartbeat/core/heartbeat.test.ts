@@ -219,6 +219,16 @@ describe("addresses", () => {
     assert.strictEqual(contact(fail(moved), "b"), "http://b2")
     assert.strictEqual(contact(fail(fail(moved)), "b"), "http://b")
   })
+
+  it("a peer that is heard at its listed address keeps it against a copy, also after a lost beat", () => {
+    const { state } = play([
+      heard("b", 100, { advertise: "http://b" }),
+      { _tag: "Unanswered", nowMillis: 200, peer: "b", address: "http://b" },
+      heard("b", 300, { advertise: "http://b" }),
+      heard("b", 400, { advertise: "http://copy", instance: "copy" })
+    ])
+    assert.strictEqual(contact(state, "b"), "http://b")
+  })
 })
 
 describe("any history", () => {
