@@ -72,6 +72,6 @@ const checkLimit = Effect.fnUntraced(function* (group: string, maxBytes: number,
   const { sizeBytes = 0 } = usageOf((yield* snapshotOf(group, tools)).status)
   if (maxBytes < sizeBytes)
     return yield* refuse(
-      `group ${group} has about ${formatBytes(sizeBytes)}, which is more than ${formatBytes(maxBytes)}; choose a higher limit, or have its tenant delete data first`
+      `group ${group} has about ${formatBytes(sizeBytes)}, which is more than ${formatBytes(maxBytes)}; choose a higher limit`
     )
 })

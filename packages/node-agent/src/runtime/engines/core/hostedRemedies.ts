@@ -31,7 +31,7 @@ const remedies: ReadonlyArray<
   [
     /^group\.no(Quorum|Copy)$|\.isolated$/,
     ({ recover }) =>
-      `start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run ${recover}`
+      `start the machines and agents of the missing voters, and check their disks and the network to them; only if they are gone for good, run ${recover}`
   ],
   [
     /\.(notStarted|learner|reaped)$/,

@@ -53,7 +53,7 @@ const nearLimit = rule({
     meaning: "At its limit, a group of etcd refuses writes, and one of rqlite is suspended.",
     seen: "The host measures each replica's database file, and for rqlite also its WAL.",
     remedy:
-      "Raise the limit with `coterie group set`. Deleted rows free no space before a `VACUUM`, and deleted keys none before a defragmentation."
+      "Raise the limit with `coterie group set`. Deleted keys free no space before a defragmentation. Deleted rows free none before a `VACUUM` and the replica's next snapshot, which empties its WAL. A backup takes one, and so does rqlite at 4 MiB of WAL, so leave that much room under a small limit."
   }
 })
 
