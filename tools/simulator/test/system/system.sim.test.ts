@@ -25,7 +25,8 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a drain of all nodes": { workload: "agents", seed: 606_892_472 },
   "a tick before its election is set up": { workload: "starved", seed: 4 },
   "a catch-up that stalls": { workload: "shards", seed: 420_686_614 },
-  "a move back to a process whose work never ends": { workload: "shards", seed: 20_674_455 }
+  "a move back to a process whose work never ends": { workload: "shards", seed: 20_674_455 },
+  "a backup before the poll that marks its replica": { workload: "tenants", seed: 273_577_431, stopAt: 1459 }
 }
 
 const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)

@@ -5,6 +5,7 @@ import { Effect, Result } from "effect"
 import { DataDamaged, Refused } from "../../../runtime/replicaFailure.ts"
 import { isClean, isCorruptEverywhere, isOutvoted } from "../health/core/judgeData.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
+import { markReported } from "../health/watchDamage.ts"
 import { markOf } from "../model/core/marks.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
@@ -23,11 +24,10 @@ const isOwnFault = Effect.fnUntraced(function* (
 
 const votersOf = ({ record }: ReportedReplica) => record?.identity?.voters ?? []
 
-export const timesFullOf = ({ host }: LocalNode) =>
-  Effect.map(
-    Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined),
-    (disk) => disk?.timesFull
-  )
+const faultsOf = ({ host }: LocalNode) =>
+  Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
+
+export const timesFullOf = (node: LocalNode) => Effect.map(faultsOf(node), (disk) => disk?.timesFull)
 
 /** Fails if the file must go. A check that cannot run never stops all backups of a group. `timesFull` is from before the backup. */
 export const approveBackup = Effect.fnUntraced(function* (
@@ -41,6 +41,8 @@ export const approveBackup = Effect.fnUntraced(function* (
   const reading = Result.getOrUndefined(result)
   if (damage !== undefined && (yield* isOwnFault(replica, reading, backupsOf)))
     yield* inspector.mark({ ...replica, reason: damage }, reading)
+  // The host may know of damage that the agent's next poll has yet to mark.
+  yield* markReported(node, (yield* faultsOf(node))?.damaged)
   const reason = damage ?? markOf(marks.current(), replica)?.reason
   if (reason !== undefined) return yield* new DataDamaged({ message: `the replica is damaged: ${reason}` })
   if (engine.session().inspect === undefined) return { unchecked }

@@ -11,6 +11,16 @@ import type { InspectingNode } from "./Inspector.ts"
 /** A comparison needs all voters and a pause between two writes, so it is repeated, at growing intervals. These attempts take about an hour. */
 const [attemptsMax, pauseMillisMax] = [28, 300_000]
 
+/** The host keeps reporting its evidence after an operator has cleared the mark, so each piece counts once. */
+export const markReported = Effect.fnUntraced(function* (
+  { inspector, marks }: InspectingNode,
+  damaged: ReadonlyArray<Named & { readonly reason: string }> = []
+) {
+  for (const one of damaged)
+    if (marks.current().get(markKey(one, "damaged"))?.reason !== one.reason)
+      yield* inspector.mark(one, undefined)
+})
+
 /** Runs until the scope closes. Returns the function that must see the agent's other readings. */
 export const watchDamage = Effect.fnUntraced(function* (
   node: InspectingNode,
@@ -40,11 +50,8 @@ export const watchDamage = Effect.fnUntraced(function* (
     })
   let timesFull = 0
   const followDisk = Effect.gen(function* () {
-    const { damaged = [], timesFull: now } = symptoms.disk()
-    // The host keeps reporting its evidence after an operator has cleared the mark.
-    for (const one of damaged)
-      if (marks.current().get(markKey(one, "damaged"))?.reason !== one.reason)
-        yield* inspector.mark(one, undefined)
+    const { damaged, timesFull: now } = symptoms.disk()
+    yield* markReported(node, damaged)
     if (now !== timesFull) yield* open(own(), false)
     timesFull = now
   })
