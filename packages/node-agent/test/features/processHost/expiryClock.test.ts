@@ -6,10 +6,9 @@ import { makeExpiryClock } from "../../../src/features/processHost/expiryClock.t
 const [hour, year] = [3_600_000, 365 * 24 * 3_600_000]
 
 /** The expiry times in hours, for readings of the hours that have passed and the wall clock's error. */
-const timesAt = Effect.fnUntraced(function* (...readings) {
+const timesAt = Effect.fnUntraced(function* (...readings: Array<[number, number]>) {
   let [elapsed, error] = [0, 0]
   const clock = {
-    ...(yield* Clock.Clock),
     currentTimeMillis: Effect.sync(() => elapsed * hour + error),
     monotonicTimeNanos: Effect.sync(() => BigInt(elapsed * hour) * 1_000_000n)
   }
