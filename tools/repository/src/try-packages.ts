@@ -16,6 +16,7 @@
 import { execFile, spawnSync } from "node:child_process"
 import {
   copyFileSync,
+  cpSync,
   existsSync,
   globSync,
   mkdirSync,
@@ -75,12 +76,13 @@ const pack = (): void => {
   writeFileSync(join(packed, "list.json"), stdout)
 }
 
-/** By package name. */
-const packedFiles = (): ReadonlyMap<string, string> => {
+/** Copies the files out of the checkout, because the Dockerfile's trial installs beside them. Returns them by package name. */
+const fetchPacked = (): ReadonlyMap<string, string> => {
+  cpSync(packed, home, { recursive: true })
   const list = JSON.parse(readFileSync(join(packed, "list.json"), "utf8")) as
     | ReadonlyArray<{ name: string; filename: string }>
     | Readonly<Record<string, { name: string; filename: string }>>
-  return new Map(Object.values(list).map(({ filename, name }) => [name, join(packed, filename)]))
+  return new Map(Object.values(list).map(({ filename, name }) => [name, join(home, filename)]))
 }
 
 /** The packages and those of ours that they depend on, as no registry has them yet. */
@@ -329,7 +331,7 @@ try {
     throw new Error(`the argument must be pack, alone or together, not ${part}`)
   if (part === undefined || part === "pack") pack()
   if (part !== "pack") {
-    const [files, tools] = [packedFiles(), installTools()]
+    const [files, tools] = [fetchPacked(), installTools()]
     if (part !== "together") tryAlone(files, tools)
     if (part !== "alone") await tryTogether(files, tools)
   }
