@@ -98,16 +98,16 @@ it.effect("a leader that differs from the other survivor is copied only once an 
     const [leader, ...followers] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
       ({ node }) => node
     )
-    // The commands go to n2, so it must stay up.
-    const [other, dead] = followers[1] === "n2" ? followers.toReversed() : followers
+    // Any node may have founded the group. Only n1 votes among the agents, so it must stay up, and gets the commands.
+    const [other, dead] = followers[1] === "n1" ? followers.toReversed() : followers
     state.down.add(dead)
     yield* stop(dead)
     state.findings.acme = differing([on(other)], [on(leader)])
     state.log.length = 0
     yield* start("n4")
-    yield* says("why replicas acme", /because the leader \S+ differs from other voters/)
+    yield* says("why replicas acme", /because the leader \S+ differs from other voters/, "n1")
     assert.notInclude(steps().join(), "Promote")
-    assert.match(yield* run(`group clear-mark acme ${leader}`), /^0/)
+    assert.match(yield* run(`group clear-mark acme ${leader}`, "n1"), /^0/)
     yield* soon(() => steps().join().includes("Promote n4"))
   }).pipe(quickly)
 )
