@@ -21,7 +21,13 @@ export const makeExpiryClock: Effect.Effect<Effect.Effect<number>> = Effect.gen(
       ;[offset, jumpedAt] = [wall - elapsed, undefined]
       return wall
     }
-    jumpedAt ??= elapsed
+    if (jumpedAt === undefined) {
+      jumpedAt = elapsed
+      yield* Effect.logWarning(
+        "the clock has jumped forward; backups and removed replicas expire by the earlier time for a day",
+        { seconds: Math.round((wall - elapsed - offset) / 1000) }
+      )
+    }
     return elapsed + offset
   })
 })

@@ -28,6 +28,7 @@ import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
 import { warnOfMachine } from "./directory/warnOfMachine.ts"
 import { watchSpace } from "./directory/watchSpace.ts"
+import { makeExpiryClock } from "./expiryClock.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
@@ -106,6 +107,7 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     profiles: yield* makeProfiles(() => profilesOf(current), engine),
     reserved: yield* reservedPorts(yield* openStateFolder(config)),
     fullDisk: { current: neverFull },
+    expiryTime: yield* makeExpiryClock,
     gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }

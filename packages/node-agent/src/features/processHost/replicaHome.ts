@@ -34,6 +34,8 @@ export interface HostParts {
   /** Only `watchSpace` changes it. */
   readonly fullDisk: { current: FullDisk }
   readonly reserved: ReservedPorts
+  /** See `expiryClock.ts`. */
+  readonly expiryTime: Effect.Effect<number>
 }
 
 export type ReplicaHome = ReturnType<typeof replicaHome>

@@ -1,6 +1,15 @@
 /** The host's backups of real replicas. */
 import { execFileSync } from "node:child_process"
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from "node:fs"
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
@@ -106,7 +115,7 @@ for (const engine of [etcd, rqlite])
   )
 
 it.skipIf(!etcd.available || !isRoot)(
-  "writes no backup below a share that is no longer mounted, also after a restart",
+  "writes no backup below a share that is no longer mounted, however long that lasts",
   async () => {
     const { directory, node, take } = await withBackups(etcd)
     const whileMounted = async (work) => {
@@ -115,7 +124,11 @@ it.skipIf(!etcd.available || !isRoot)(
     }
     await whileMounted(take)
     await node.halt()
+    // The share has been missing for years.
+    const [index] = globSync(`${node.folder}/**/backups.json`)
+    writeFileSync(index, readFileSync(index, "utf8").replace(/_\d{8}T/, "_20200101T"))
     await node.boot()
+    await node.host.backups.prune({ endedIds: [], superseded: [] })
     assert.include(await failureOf(take()), `${directory} held the last backup, and is no longer mounted`)
     assert.deepStrictEqual(readdirSync(directory), [])
     const { name } = await whileMounted(take)

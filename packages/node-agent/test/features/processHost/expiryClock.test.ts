@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, Logger } from "effect"
 
 import { makeExpiryClock } from "../../../src/features/processHost/expiryClock.ts"
 
@@ -10,6 +10,7 @@ const timesAt = Effect.fnUntraced(function* (...readings: Array<[number, number]
   let [elapsed, error] = [0, 0]
   const clock = {
     currentTimeMillis: Effect.sync(() => elapsed * hour + error),
+    currentTimeMillisUnsafe: () => elapsed * hour + error,
     monotonicTimeNanos: Effect.sync(() => BigInt(elapsed * hour) * 1_000_000n)
   }
   const withClock = Effect.provideService(Clock.Clock, clock)
@@ -29,4 +30,13 @@ it.effect("follows a jump forward after a day, and a jump back at once", () =>
   Effect.map(timesAt([1, 100 * hour], [25, 100 * hour], [26, -6 * hour]), (times) =>
     assert.deepStrictEqual(times, [1, 125, 20])
   )
+)
+
+it.effect("warns once of each jump forward", () =>
+  Effect.gen(function* () {
+    const jumps = []
+    const logger = Logger.make(({ message: [, { seconds }] }) => jumps.push(seconds))
+    yield* Effect.provide(timesAt([1, hour], [2, hour], [3, 0], [4, 2 * hour]), Logger.layer([logger]))
+    assert.deepStrictEqual(jumps, [3600, 7200])
+  })
 )

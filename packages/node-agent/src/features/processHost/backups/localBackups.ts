@@ -19,7 +19,6 @@ import {
 } from "../../../runtime/replicaFailure.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
-import { makeExpiryClock } from "../expiryClock.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { toolsOf } from "../profiles.ts"
 import type { HostParts } from "../replicaHome.ts"
@@ -27,7 +26,7 @@ import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
 import { copyBackups } from "./copyBackups.ts"
 import { expiredAmong } from "./core/retention.ts"
-import { requireMounted } from "./requireMounted.ts"
+import { lastBackupIn, requireMounted } from "./requireMounted.ts"
 import { removeDraft, requireRoom, writeDraft } from "./writeDraft.ts"
 
 interface BackupParts extends HostParts {
@@ -37,6 +36,12 @@ interface BackupParts extends HostParts {
 
 const keysOf = ({ profiles }: HostParts, profile = ""): BackupKeys | undefined =>
   profiles.current().get(profile)?.backup
+
+const profilesWithBackups = ({ profiles }: HostParts) =>
+  [...profiles.current()].flatMap(([profile, { backup }]) => (backup ? { profile, backup } : []))
+
+const directoriesOf = (parts: HostParts): ReadonlyArray<string> =>
+  profilesWithBackups(parts).map(({ backup }) => resolve(backup.directory))
 
 /** Files stay while their profile has no `backup`. */
 const keepMillisOf = (parts: HostParts, profile: string | undefined): number =>
@@ -51,14 +56,9 @@ export const localBackups = Effect.fnUntraced(function* (
   stateDirectory: string,
   run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
 ) {
-  const configured = () =>
-    [...parts.profiles.current()].flatMap(([profile, { backup }]) => (backup ? { profile, backup } : []))
-  const index = yield* openBackupIndex(join(stateDirectory, "backups.json"), () =>
-    configured().map(({ backup }) => resolve(backup.directory))
-  )
+  const index = yield* openBackupIndex(join(stateDirectory, "backups.json"), () => directoriesOf(parts))
   const copier = yield* copyBackups(index, (profile) => keysOf(parts, profile))
   const turn = yield* Semaphore.make(1)
-  const expiryTime = yield* makeExpiryClock
   yield* Effect.forEach(index.directories(), (directory) =>
     removeDraft(draftIn(directory, parts.owner))
   ).pipe(turn.withPermits(1), Effect.forkScoped)
@@ -76,7 +76,7 @@ export const localBackups = Effect.fnUntraced(function* (
   }
   const store: BackupStore = {
     status: async () => ({
-      schedules: configured().map(({ backup, profile }) => ({
+      schedules: profilesWithBackups(parts).map(({ backup, profile }) => ({
         profile,
         everyMs: Duration.toMillis(backup.every)
       })),
@@ -86,8 +86,7 @@ export const localBackups = Effect.fnUntraced(function* (
     take: async (...request) =>
       listed(await run(Effect.tap(turn.withPermit(take(parts, index, ...request)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
-    prune: (known) =>
-      run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, expiryTime, known)))),
+    prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
     describe: async (name) => describeContent(await pathOf(name)),
     async *read(name) {
       yield* createReadStream(await pathOf(name))
@@ -167,7 +166,6 @@ const missingMillisMax = Duration.toMillis("7 days")
 const prune = Effect.fnUntraced(function* (
   parts: BackupParts,
   index: BackupIndex,
-  expiryTime: Effect.Effect<number>,
   { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
 ) {
   // A clone may share its original's directory.
@@ -191,15 +189,20 @@ const prune = Effect.fnUntraced(function* (
         isSuspect: suspect.includes(file.name)
       })
     )
-  const [now, trustedNow, ended] = [yield* Clock.currentTimeMillis, yield* expiryTime, new Set(endedIds)]
+  const [now, trustedNow, ended] = [
+    yield* Clock.currentTimeMillis,
+    yield* parts.expiryTime,
+    new Set(endedIds)
+  ]
   const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
   for (const { path } of justEnded) index.update(path, { endedAt: now })
   const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)
   for (const { path } of misdated) index.update(path, { isMisdated: true })
-  const present = new Set(own.map(({ path }) => path))
+  const lastBackups = directoriesOf(parts).map((directory) => lastBackupIn(index, directory))
+  const needed = new Set([...own.map(({ path }) => path), ...lastBackups])
   const gone = [...index.entries].flatMap(([path, { profile }]) => {
     const age = trustedNow - (parseName(basename(path))?.takenAt ?? 0)
-    return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
+    return needed.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
   for (const { path } of expiredAmong(own, new Set(superseded), trustedNow))
     yield* tryTo(`delete ${path}`, () => rm(path, { force: true })).pipe(

@@ -17,18 +17,23 @@ import { DiskUnavailable, tryTo } from "../../../runtime/replicaFailure.ts"
 import { type BackupIndex, sizeOfFile } from "./backupIndex.ts"
 
 /** Returns the directory's mount point. */
-export const requireMounted = Effect.fnUntraced(function* ({ entries }: BackupIndex, configured: string) {
+export const requireMounted = Effect.fnUntraced(function* (index: BackupIndex, configured: string) {
   const directory = resolve(configured)
   const current = yield* tryTo(`write a backup to ${directory}`, () => mountPointOf(directory))
-  const [path = "", { mountPoint } = { mountPoint: undefined }] =
-    [...entries].findLast(([one]) => dirname(one) === directory) ?? []
-  const isUnmounted = mountPoint !== undefined && mountPoint !== current && isWithin(mountPoint, current)
-  if (isUnmounted && (yield* Effect.promise(() => sizeOfFile(path))) === 0)
+  const last = lastBackupIn(index, directory)
+  if (last === undefined) return current
+  const earlier = index.entries.get(last)?.mountPoint ?? current
+  const isUnmounted = earlier !== current && isWithin(earlier, current)
+  if (isUnmounted && (yield* Effect.promise(() => sizeOfFile(last))) === 0)
     return yield* new DiskUnavailable({
-      message: `${mountPoint} held the last backup, and is no longer mounted; mount it, or set another backup.directory`
+      message: `${earlier} held the last backup, and is no longer mounted; mount it, or set another backup.directory`
     })
   return current
 })
+
+/** Returns its path. The index must keep that entry while the file is missing, however long that lasts. */
+export const lastBackupIn = ({ entries }: BackupIndex, directory: string): string | undefined =>
+  [...entries.keys()].findLast((path) => dirname(path) === directory)
 
 const isWithin = (path: string, ancestor: string): boolean =>
   path === ancestor || (path !== dirname(path) && isWithin(dirname(path), ancestor))

@@ -4,7 +4,6 @@ import { join } from "node:path"
 import { Effect, Option, Schedule } from "effect"
 
 import { warnOf } from "../../../runtime/replicaFailure.ts"
-import { makeExpiryClock } from "../expiryClock.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
 import { deleteExpired } from "../removedReplicas.ts"
@@ -13,11 +12,11 @@ import { replicaFiles } from "../replicaRecord.ts"
 
 /** Runs until the scope closes. A deletion can hang with its disk, so it has its own loop. */
 export const tendDisk = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
-  for (const work of [endFailed(parts, replicas), cleanUp(parts, yield* makeExpiryClock)])
+  for (const work of [endFailed(parts, replicas), cleanUp(parts)])
     yield* Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds")))
 })
 
-const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts, expiryTime: Effect.Effect<number>) {
+const cleanUp = Effect.fnUntraced(function* ({ disk, expiryTime, keys }: HostParts) {
   if (yield* Effect.isSuccess(disk.requireWritable))
     yield* deleteExpired(keys, yield* expiryTime).pipe(
       Effect.catch(warnOf("the data of a removed replica is still there"))
