@@ -112,12 +112,13 @@ const follow = Effect.fnUntraced(function* (
   /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
   let silentSinceMillis: number | undefined
   const calm = yield* makeCalm
+  const onceItLasts = makeOnceItLasts(deadAfter)
 
   const look = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
     if (calm.lasts(nowMillis)) return
     const noteAnswer = calm.ask(nowMillis)
-    const sinceMillis = (silentSinceMillis ??= nowMillis)
+    silentSinceMillis ??= nowMillis
     const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
     const isCurrent = (said: VoterAnswer) => !termsFence || said.term >= term
     const answers = yield* askVoters(leadershipCall, {
@@ -128,8 +129,9 @@ const follow = Effect.fnUntraced(function* (
     const known = answers.filter((said) => said !== noVote)
     yield* warnNoVoters(answers.length - known.length)
     const current = bestAnswer(known.filter(isCurrent), termsFence)
-    const isOverdue = nowMillis - sinceMillis >= Duration.toMillis(deadAfter)
-    const now = current ?? (isOverdue ? answerAfterReset(known, options.voters) : undefined)
+    const older = current === undefined ? answerAfterReset(known, options.voters) : undefined
+    const afterReset = onceItLasts(older, nowMillis)
+    const now = current ?? afterReset
     if (now === undefined) return
     silentSinceMillis = undefined
     noteAnswer(calmMillis(now, options.voters, yield* members))
@@ -157,6 +159,15 @@ const follow = Effect.fnUntraced(function* (
   })
   yield* Effect.forkScoped(Effect.repeat(forgetWhenSilent, Schedule.spaced(interval)))
 })
+
+/** Passes a round's answer on only if every round has had one for this long. */
+const makeOnceItLasts = (duration: Duration.Duration) => {
+  let sinceMillis: number | undefined
+  return (answer: VoterAnswer | undefined, nowMillis: number): VoterAnswer | undefined => {
+    sinceMillis = answer === undefined ? undefined : (sinceMillis ?? nowMillis)
+    return nowMillis - (sinceMillis ?? nowMillis) >= Duration.toMillis(duration) ? answer : undefined
+  }
+}
 
 /**
  * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So does any change of

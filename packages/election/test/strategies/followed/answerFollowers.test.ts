@@ -5,6 +5,7 @@ import { Context, Duration, Effect, Layer, PubSub, Stream, SubscriptionRef } fro
 import { TestClock } from "effect/testing"
 
 import { answerFollowers, Election, FollowedElection, type Leadership } from "../../../src/index.ts"
+import { answerAfterReset } from "../../../src/strategies/followed/core/following.ts"
 
 const start = Effect.gen(function* () {
   const net = { questions: 0, hintsToLose: 0, isCut: false }
@@ -113,3 +114,23 @@ it.effect("a follower ignores an older term at first, and follows it if the vote
     assert.deepStrictEqual(yield* after("5 seconds"), { leader: "n0", term: 1 })
   })
 )
+
+it.effect("the time for which a follower was cut off does not count towards following an older term", () =>
+  Effect.gen(function* () {
+    const { after, elect, net, suspect } = yield* start
+    yield* elect(7)
+    yield* after("2 seconds")
+    net.isCut = true
+    yield* Effect.all([suspect, elect(1), after("20 seconds")])
+    net.isCut = false
+    assert.strictEqual((yield* after("3 seconds")).term, 7)
+    assert.deepStrictEqual(yield* after("5 seconds"), { leader: "n0", term: 1 })
+  })
+)
+
+it("only older answers from a majority of the voters show that they have started again", () => {
+  const answer = { leader: "n0", term: 1, quorum: { alive: 3, needed: 3, present: true } }
+  const voters = ["n0", "n1", "n2", "n3"]
+  assert.isUndefined(answerAfterReset([answer, answer], voters))
+  assert.strictEqual(answerAfterReset([answer, answer, answer], voters), answer)
+})

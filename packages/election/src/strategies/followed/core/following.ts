@@ -1,4 +1,5 @@
 /** The rules for a non-voting node: which voter's response it trusts, and how long it may wait before it asks again. */
+import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 
 /** What a voter says about leadership. */
 export interface VoterAnswer {
@@ -45,7 +46,7 @@ export const bestAnswer = (
 export const answerAfterReset = (
   answers: ReadonlyArray<VoterAnswer>,
   voters: ReadonlyArray<string>
-): VoterAnswer | undefined => (2 * answers.length > voters.length ? answers.find(isSure) : undefined)
+): VoterAnswer | undefined => (answers.length >= quorumSize(voters.length) ? answers.find(isSure) : undefined)
 
 /** The rest between two rounds of questions. It grows with the number of members that may be asking too. */
 export const restMillis = (intervalMillis: number, members: Members): number => {
