@@ -37,7 +37,7 @@ import type { MeasureAt } from "../node/measureRoundTrips.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { makePortClaims } from "../operations/assignPorts.ts"
 import { makeRegistryKeeper } from "../operations/keepRegistry.ts"
-import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"
+import type { ActiveRound } from "../reconciler/GroupTools.ts"
 import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
 import { loopMetrics, makeGauges } from "../reconciler/recordStep.ts"
 import type { ReclaimAt } from "../reconciler/serveReclaims.ts"
@@ -226,12 +226,16 @@ const startWork = Effect.fnUntraced(function* (
   term.publish(active)
   yield* records.afterRound(round.cluster)
   if (registry !== undefined) yield* registry.afterRound(active, memory.busy)
-  for (const task of tasks) yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, term), wake))
+  for (const task of tasks) yield* Effect.forkScoped(Effect.andThen(runTask(task, active, term), wake))
   yield* Effect.all([term.rebuild(active), term.reclaim(active), term.setGauges(round)])
   return hasForgotten ? 0 : untilDue(memory, round.now)
 })
 
-const runTask = Effect.fnUntraced(function* (task: Task, tools: GroupTools, { memory, settings }: Term) {
+const runTask = Effect.fnUntraced(function* (
+  task: Task,
+  { cluster, tools }: ActiveRound,
+  { memory, settings }: Term
+) {
   const { backoffs, beginning, busy } = memory
   const limits = Effect.map(monotonicMillis, (now) => limitsOf(settings(), now))
   const avoid = (node: string, problem: string) =>
@@ -242,7 +246,7 @@ const runTask = Effect.fnUntraced(function* (task: Task, tools: GroupTools, { me
   const result = yield* takeStep(task, { ...tools, onHostFailure: avoid }).pipe(
     // Otherwise the group would stay busy until the next term.
     Effect.catchDefect((defect) =>
-      Effect.as(reportDefect("replicas", Cause.die(defect)), crashedStep(task, defect))
+      Effect.as(reportDefect("replicas", Cause.die(defect)), crashedStep(task, cluster, defect))
     )
   )
   const blamed = rememberStep(memory, task.group, result, yield* limits)

@@ -5,6 +5,7 @@ import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { movingReplica } from "../model/core/describeMove.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
+import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
 import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
@@ -52,15 +53,19 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   } satisfies StepResult
 })
 
-/** Stands in for the result of a step that has thrown. */
-export const crashedStep = ({ mayAct }: Task, defect: unknown): StepResult => ({
+/** Stands in for the result of a step that has thrown. The group's moves stay open, so the time until they are given up keeps running. */
+export const crashedStep = (
+  { group, mayAct }: Task,
+  { groups }: ClusterStatus,
+  defect: unknown
+): StepResult => ({
   ...notDone,
   kind: "Unreadable",
   reading: undefined,
   summary: `the coordinator's step has failed unexpectedly: ${messageOf(defect)}`,
   mayAct,
   hadPlan: false,
-  moving: [],
+  moving: groups.get(group)?.intents.map(({ name }) => name) ?? [],
   replicas: []
 })
 

@@ -1,5 +1,6 @@
 import { assert, it } from "vitest"
 
+import { crashedStep } from "../../../../../src/features/replicas/reconciler/takeStep.ts"
 import {
   afterStep,
   backOff,
@@ -40,6 +41,12 @@ it("gives a move up only when it has made no progress for long", () => {
 it("gives a move up whose replica crashes after each start", () => {
   const start = { kind: "Host", summary: "start", isDone: true }
   assert.deepStrictEqual(after(9, (index) => (index % 2 === 0 ? start : {})).givenUp, ["new"])
+})
+
+it("gives a move up although some of its steps throw", () => {
+  const groups = new Map([["acme", { intents: [{ name: "new" }] }]])
+  const crashed = crashedStep({ group: "acme", mayAct: true }, { groups }, new Error("a bug"))
+  assert.deepStrictEqual(after(13, (index) => (index % 2 === 0 ? {} : crashed)).givenUp, ["new"])
 })
 
 const reworded = (index) => ({ kind: "Blocked", summary: `the disk has ${index} errors` })
