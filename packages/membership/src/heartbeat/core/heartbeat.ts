@@ -277,7 +277,7 @@ const heard = (state: HeartbeatState, event: Heard): Step => {
     lastSeenMillis: event.nowMillis,
     instance: event.instance,
     learnedAddress: event.advertise ?? before.learnedAddress,
-    // Otherwise one lost beat would hand this peer's calls to a copy of it that advertises another address.
+    // Otherwise one lost beat would leave this peer's calls for good with a copy of it that advertises another address.
     useLearned: before.useLearned && event.advertise !== before.configuredAddress,
     metadata: event.metadata
   }

@@ -48,12 +48,12 @@ const nearLimit = rule({
     return sizeBytes >= 0.8 * maxBytes && !isSuspended(group.registered)
   }),
   summary: ({ status, subject }) => `${subject} has used more than 80 % of its limit of ${limitOf(status)}`,
-  remedy: ({ status }) => `have its tenant delete data, or raise the limit with ${raise(status)}`,
+  remedy: ({ status }) => `raise the limit with ${raise(status)}`,
   page: {
     meaning: "At its limit, a group of etcd refuses writes, and one of rqlite is suspended.",
     seen: "The host measures each replica's database file, and for rqlite also its WAL.",
     remedy:
-      "Raise the limit with `coterie group set`. Deleted keys free no space before a defragmentation. Deleted rows free none before a `VACUUM` and the replica's next snapshot, which empties its WAL. A backup takes one, and so does rqlite at 4 MiB of WAL, so leave that much room under a small limit."
+      "Raise the limit with `coterie group set`. Deleting data does not free space at once. etcd needs a compaction and a defragmentation. rqlite needs a `VACUUM`, and then a snapshot to empty its WAL. It takes a snapshot for each backup, and when the WAL reaches 4 MiB, so leave that much room under a small limit."
   }
 })
 
