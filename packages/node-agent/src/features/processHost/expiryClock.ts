@@ -13,21 +13,25 @@ const doubtMillis = Duration.toMillis("1 day")
 
 /** Returns an effect that gives the time in ms since the epoch. It is never ahead of the wall clock. */
 export const makeExpiryClock: Effect.Effect<Effect.Effect<number>> = Effect.gen(function* () {
-  let offset = (yield* Clock.currentTimeMillis) - (yield* monotonicMillis)
-  let jumpedAt: number | undefined
+  // An offset is the wall clock minus the monotonic clock, so only a jump changes it.
+  let trustedOffset = (yield* Clock.currentTimeMillis) - (yield* monotonicMillis)
+  let lastOffset = trustedOffset
+  let jumpedAt = -Infinity
   return Effect.gen(function* () {
     const [wall, elapsed] = [yield* Clock.currentTimeMillis, yield* monotonicMillis]
-    if (wall - elapsed - offset < jumpMillisMin || elapsed - (jumpedAt ?? elapsed) >= doubtMillis) {
-      ;[offset, jumpedAt] = [wall - elapsed, undefined]
-      return wall
-    }
-    if (jumpedAt === undefined) {
+    const offset = wall - elapsed
+    const jumpMillis = offset - lastOffset
+    lastOffset = offset
+    if (jumpMillis >= jumpMillisMin) {
       jumpedAt = elapsed
       yield* Effect.logWarning(
         "the clock has jumped forward; backups and removed replicas expire by the earlier time for a day",
-        { seconds: Math.round((wall - elapsed - offset) / 1000) }
+        { seconds: Math.round(jumpMillis / 1000) }
       )
     }
-    return elapsed + offset
+    if (offset - trustedOffset >= jumpMillisMin && elapsed - jumpedAt < doubtMillis)
+      return elapsed + trustedOffset
+    trustedOffset = offset
+    return wall
   })
 })

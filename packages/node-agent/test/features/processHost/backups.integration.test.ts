@@ -139,6 +139,19 @@ it.skipIf(!etcd.available || !isRoot)(
   }
 )
 
+it.skipIf(!etcd.available || !isRoot)("remembers a share after its last backup has expired", async () => {
+  const { directory, node, take } = await withBackups(etcd, { every: "1s", keep: "1s" })
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=40m", "tmpfs", directory])
+  const expiry = async () => {
+    await node.host.backups.prune({ endedIds: ["id-a"], superseded: [] })
+    return readdirSync(directory).length === 0
+  }
+  await take()
+    .then(() => until("the expiry", expiry))
+    .finally(() => execFileSync("umount", ["--lazy", directory]))
+  assert.include(await failureOf(take()), "is no longer mounted")
+})
+
 it.skipIf(!rqlite.available)(
   "refuses the stale file that rqlite sends just after a change of members",
   async () => {

@@ -32,6 +32,12 @@ it.effect("follows a jump forward after a day, and a jump back at once", () =>
   )
 )
 
+it.effect("gives a second jump a day of its own", () =>
+  Effect.map(timesAt([1, hour], [24, year], [26, year], [27, hour]), (times) =>
+    assert.deepStrictEqual(times, [1, 24, 26, 27])
+  )
+)
+
 it.effect("warns once of each jump forward", () =>
   Effect.gen(function* () {
     const jumps = []

@@ -198,17 +198,18 @@ const prune = Effect.fnUntraced(function* (
   for (const { path } of justEnded) index.update(path, { endedAt: now })
   const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)
   for (const { path } of misdated) index.update(path, { isMisdated: true })
-  const lastBackups = directoriesOf(parts).map((directory) => lastBackupIn(index, directory))
-  const needed = new Set([...own.map(({ path }) => path), ...lastBackups])
+  const present = new Set(own.map(({ path }) => path))
   const gone = [...index.entries].flatMap(([path, { profile }]) => {
     const age = trustedNow - (parseName(basename(path))?.takenAt ?? 0)
-    return needed.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
+    return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
   for (const { path } of expiredAmong(own, new Set(superseded), trustedNow))
     yield* tryTo(`delete ${path}`, () => rm(path, { force: true })).pipe(
       Effect.map(() => gone.push(path)),
       Effect.catch(warnOf("an expired backup is still there"))
     )
-  for (const path of gone) index.entries.delete(path)
-  if (justEnded.length + misdated.length + gone.length > 0) yield* index.save
+  const lastBackups = new Set(directoriesOf(parts).map((directory) => lastBackupIn(index, directory)))
+  const forgotten = gone.filter((path) => !lastBackups.has(path))
+  for (const path of forgotten) index.entries.delete(path)
+  if (justEnded.length + misdated.length + forgotten.length > 0) yield* index.save
 })

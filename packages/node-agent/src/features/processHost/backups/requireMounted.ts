@@ -31,7 +31,7 @@ export const requireMounted = Effect.fnUntraced(function* (index: BackupIndex, c
   return current
 })
 
-/** Returns its path. The index must keep that entry while the file is missing, however long that lasts. */
+/** Returns its path. The index keeps that entry for its mount point, even if the file is missing or has expired. */
 export const lastBackupIn = ({ entries }: BackupIndex, directory: string): string | undefined =>
   [...entries.keys()].findLast((path) => dirname(path) === directory)
 
