@@ -291,7 +291,10 @@ export const followLoop = (input, settings, scenario) =>
     }
     cluster.pending.forEach(world.finish)
     cluster.pending = []
+    // Only a backoff makes the loop plan around a step. One that is deferred for good merely goes to the end of the line, which is not always enough.
+    const mayBeHeldUp = scenario.deferral && world.failingShards.length > 0 && !scenario.turnsSuffice
     for (let stalled = 0, sweeps = 0; findPlaceable(world, scenario) >= 0; sweeps++) {
+      if (mayBeHeldUp && stalled >= quietSweeps) break
       demand(
         stalled < stalledSweepsMax && sweeps < sweepsMax,
         () => `shard ${findPlaceable(world, scenario)} could be placed, but is not`
