@@ -245,6 +245,23 @@ const findPlaceable = ({ cluster, failingNodes, failingShards }, { methods }) =>
   })
 }
 
+/** Sweeps until the loop has placed all that the failing nodes and shards allow. */
+const awaitPlaceable = (world, scenario, wait) =>
+  Effect.gen(function* () {
+    // Only a backoff makes the loop plan around a step. One that is deferred for good merely goes to the end of the line, which is not always enough.
+    const mayBeHeldUp = scenario.deferral && world.failingShards.length > 0 && !scenario.turnsSuffice
+    for (let stalled = 0, sweeps = 0; findPlaceable(world, scenario) >= 0; sweeps++) {
+      if (mayBeHeldUp && stalled >= quietSweeps) break
+      demand(
+        stalled < stalledSweepsMax && sweeps < sweepsMax,
+        () => `shard ${findPlaceable(world, scenario)} could be placed, but is not`
+      )
+      const { successes } = world
+      yield* wait
+      stalled = world.successes === successes && world.steps > scenario.fates.length ? stalled + 1 : 0
+    }
+  })
+
 /** Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it runs until it rests. */
 export const followLoop = (input, settings, scenario) =>
   Effect.gen(function* () {
@@ -291,18 +308,7 @@ export const followLoop = (input, settings, scenario) =>
     }
     cluster.pending.forEach(world.finish)
     cluster.pending = []
-    // Only a backoff makes the loop plan around a step. One that is deferred for good merely goes to the end of the line, which is not always enough.
-    const mayBeHeldUp = scenario.deferral && world.failingShards.length > 0 && !scenario.turnsSuffice
-    for (let stalled = 0, sweeps = 0; findPlaceable(world, scenario) >= 0; sweeps++) {
-      if (mayBeHeldUp && stalled >= quietSweeps) break
-      demand(
-        stalled < stalledSweepsMax && sweeps < sweepsMax,
-        () => `shard ${findPlaceable(world, scenario)} could be placed, but is not`
-      )
-      const { successes } = world
-      yield* wait
-      stalled = world.successes === successes && world.steps > scenario.fates.length ? stalled + 1 : 0
-    }
+    yield* awaitPlaceable(world, scenario, wait)
     world.failingNodes = world.failingShards = []
     for (let quiet = 0, sweeps = 0; quiet < quietSweeps; sweeps++) {
       demand(sweeps < sweepsMax, () => `${sweepsMax} sweeps have not come to an end`)
