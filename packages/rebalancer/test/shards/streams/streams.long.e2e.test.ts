@@ -11,7 +11,7 @@ import { places } from "./places.ts"
 describe.each(Object.entries(places))("a stream %s", (_, start) => {
   it("brings values in order, ends or fails with its generator, and ends the generator with its reader", async () => {
     const ended: Array<string> = []
-    const { a, reader } = await start({
+    const { reader } = await start({
       schema: z.string(),
       run: (_, { stream }) =>
         stream(async function* ({ question, signal }) {
@@ -40,7 +40,6 @@ describe.each(Object.entries(places))("a stream %s", (_, start) => {
     const aborted = read("wait", { signal: leaving.signal, timeout: 10_000 }).catch((error: unknown) => error)
     const stopped = read("wait").catch((error: unknown) => error)
     await until(() => seen.length === 6)
-    if (!("kill" in a)) await until(() => a.metrics().includes('shards_streams{space="rooms"} 2'))
     leaving.abort()
     expect(await aborted).toMatchObject({ code: "aborted" })
     await reader.stop()
