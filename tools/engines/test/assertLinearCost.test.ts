@@ -1,17 +1,23 @@
 import { assert, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
+import { onTestFinished, vi } from "vitest"
 
 import { assertLinearCost } from "../src/index.ts"
 
-const copying = (size: number) =>
-  Effect.sync(() => {
-    let map = new Map<number, number>()
-    for (let key = 0; key < size; key++) map = new Map(map).set(key, key)
-  })
+/** Work that costs exactly `microsOf(size)`. Real work would have to run for seconds to outweigh one garbage collection of the shared worker. */
+const costing = (microsOf) => {
+  let user = 0
+  const usage = vi
+    .spyOn(process, "threadCpuUsage")
+    .mockImplementation((before) => ({ user: user - (before?.user ?? 0), system: 0 }))
+  onTestFinished(() => usage.mockRestore())
+  return (size) => Effect.sync(() => (user += microsOf(size)))
+}
 
-it.effect("work that copies a map at each change is found out", () =>
+it.effect("work whose cost grows with the square of its size is found out", () =>
   Effect.gen(function* () {
-    const cause = yield* Effect.flip(Effect.sandbox(assertLinearCost(150, copying)))
-    assert.match(Cause.pretty(cause), /grows with their number: \d+ µs at 150, and \d+ µs at 2400/)
+    const quadratic = costing((size) => size ** 2)
+    const cause = yield* Effect.flip(Effect.sandbox(assertLinearCost(150, quadratic)))
+    assert.include(Cause.pretty(cause), "grows with their number: 150 µs at 150, and 2400 µs at 2400")
   })
 )
