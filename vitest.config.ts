@@ -137,6 +137,8 @@ export default defineConfig({
           name: "unit",
           include: [files("")],
           exclude: [integration, endToEnd, simulations, ...leftOut],
+          // CI runs them while it installs the engines, so one that asks for an engine would fail only on a slow day.
+          env: { COTERIE_REQUIRE_ENGINES: "never" },
           // Concurrent cases mostly wait for deadlines, which are long enough for a busy machine.
           maxConcurrency: 20,
           // Files share the modules of their worker: loading them anew took longer than most tests.

@@ -1,7 +1,7 @@
 /**
  * Gates for suites that need something the machine may lack. Missing: one loud line and
  * `available: false`, for `describe.skipIf`. With `COTERIE_REQUIRE_ENGINES=1` a missing thing throws, so
- * that the suite's file fails.
+ * that the suite's file fails. Unit tests have `COTERIE_REQUIRE_ENGINES=never`, with which every gate throws.
  */
 import { spawnSync } from "node:child_process"
 
@@ -99,6 +99,9 @@ const missingForNamespaces = (): string | undefined => {
 }
 
 const gate = (missing: string | undefined, suite: string): Gate => {
+  if (process.env["COTERIE_REQUIRE_ENGINES"] === "never") {
+    throw new Error(`a unit test imports the suite "${suite}", which belongs in an integration test`)
+  }
   if (missing === undefined) return { available: true }
   const line = `${missing}: suite "${suite}"`
   if (process.env["COTERIE_REQUIRE_ENGINES"] === "1") {

@@ -26,10 +26,16 @@ describe("requireEngine", () => {
 
   it("says nothing when the engine is there", () => {
     vi.stubEnv("ETCD", process.execPath)
+    vi.stubEnv("COTERIE_REQUIRE_ENGINES", "")
     const said = vi.spyOn(console, "error").mockImplementation(() => {})
     assert.strictEqual(locate("etcd"), process.execPath)
     assert.isTrue(requireEngine("etcd", "driver").available)
     assert.strictEqual(said.mock.calls.length, 0)
+  })
+
+  it("refuses a unit test, even when the engine is there", () => {
+    vi.stubEnv("ETCD", process.execPath)
+    assert.throws(() => requireEngine("etcd", "driver"), /a unit test imports the suite "driver"/)
   })
 })
 
@@ -38,6 +44,7 @@ describe("requireVersions", () => {
 
   it("gives the one program that the variable names, with its version", () => {
     vi.stubEnv("NATS_SERVER", process.execPath)
+    vi.stubEnv("COTERIE_REQUIRE_ENGINES", "")
     assert.deepStrictEqual(requireVersions("nats", "driver"), [
       { available: true, name: `nats ${process.versions.node}`, program: process.execPath }
     ])

@@ -6,7 +6,8 @@ import { gzipSync } from "node:zlib"
 import { assert, it } from "@effect/vitest"
 
 import { countKeys } from "../../../src/runtime/backups/countKeys.ts"
-import { backupOf, etcd as engine, failureOf, machine } from "./machine.ts"
+import { etcd as engine } from "./engines.ts"
+import { backupOf, failureOf, machine } from "./machine.ts"
 
 const flags = ["--heartbeat-interval=40", "--election-timeout=200", "--bcrypt-cost=4"]
 

@@ -18,7 +18,8 @@ import { Effect } from "effect"
 import { checkPages } from "../../../src/engines/etcd/hosting/checkPages.ts"
 import { toolsOf } from "../../../src/features/processHost/profiles.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
-import { etcd, etcdVersions, failureOf, forTest, machine, rqlite, until } from "./machine.ts"
+import { etcd, etcdVersions, rqlite } from "./engines.ts"
+import { failureOf, forTest, machine, until } from "./machine.ts"
 
 const quickElections = {
   etcd: ["--heartbeat-interval=20", "--election-timeout=100"],

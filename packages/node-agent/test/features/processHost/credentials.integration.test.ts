@@ -8,7 +8,8 @@ import { selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
 import { makeCa } from "../../support/certificates.ts"
-import { backupOf, etcd, failureOf, forTest, holds, machine, rqlite, until } from "./machine.ts"
+import { etcd, holds, rqlite } from "./engines.ts"
+import { backupOf, failureOf, forTest, machine, until } from "./machine.ts"
 
 it.skipIf(!etcd.available)("founds, grows and recovers etcd with client certificates", async () => {
   const { certificate, key } = (await forTest(selfSigned)).files

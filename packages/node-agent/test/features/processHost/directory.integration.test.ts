@@ -4,7 +4,8 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, utimesSync } fr
 
 import { assert, describe, it } from "@effect/vitest"
 
-import { etcd, failureOf, holds, isAlive, machine, powerCut, until } from "./machine.ts"
+import { etcd, holds } from "./engines.ts"
+import { failureOf, isAlive, machine, powerCut, until } from "./machine.ts"
 
 const withReplica = async () => {
   const node = await machine(etcd, { flags: ["--heartbeat-interval=10", "--election-timeout=100"] })

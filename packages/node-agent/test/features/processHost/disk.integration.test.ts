@@ -7,7 +7,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { temporaryFolder } from "../../temporaryFolder.ts"
-import { backupOf, failureOf, forTest, holds, isAlive, machine, rqlite, until } from "./machine.ts"
+import { holds, rqlite } from "./engines.ts"
+import { backupOf, failureOf, forTest, isAlive, machine, until } from "./machine.ts"
 
 const mebibytes = (count) => Buffer.alloc(count * 2 ** 20)
 

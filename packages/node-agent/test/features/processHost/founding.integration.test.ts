@@ -4,7 +4,8 @@ import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "
 
 import { assert, describe, it } from "@effect/vitest"
 
-import { backupOf, etcd, etcdVersions, failureOf, holds, isAlive, machine, rqlite, until } from "./machine.ts"
+import { etcd, etcdVersions, holds, rqlite } from "./engines.ts"
+import { backupOf, failureOf, isAlive, machine, until } from "./machine.ts"
 
 /** rqlite waits for this long before it elects itself. */
 const flagsOf = ({ kind }) =>

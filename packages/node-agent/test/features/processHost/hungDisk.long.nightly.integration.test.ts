@@ -6,7 +6,8 @@ import { requireCapability } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
 
 import { temporaryFolder } from "../../temporaryFolder.ts"
-import { failureOf, forTest, holds, machine, rqlite, until } from "./machine.ts"
+import { holds, rqlite } from "./engines.ts"
+import { failureOf, forTest, machine, until } from "./machine.ts"
 
 it.skipIf(!rqlite.available || !requireCapability("root", "the host's disk").available)(
   "ends the replicas on a disk that hangs, keeps responding, and starts them when the disk is back",

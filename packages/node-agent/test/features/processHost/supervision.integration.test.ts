@@ -5,7 +5,8 @@ import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSy
 import { assert, describe, it } from "@effect/vitest"
 import { onTestFinished } from "vitest"
 
-import { etcd, failureOf, holds, isAlive, machine, powerCut, rqlite, until } from "./machine.ts"
+import { etcd, holds, rqlite } from "./engines.ts"
+import { failureOf, isAlive, machine, powerCut, until } from "./machine.ts"
 
 const asBefore = { role: "voter", command: [] }
 const commandOf = (pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0")

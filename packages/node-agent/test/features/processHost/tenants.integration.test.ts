@@ -4,7 +4,8 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { httpAnswer, requireEngine, selfSigned } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 
-import { backupOf, etcd, forTest, holds, isAlive, machine, rqlite, until } from "./machine.ts"
+import { etcd, holds, rqlite } from "./engines.ts"
+import { backupOf, forTest, isAlive, machine, until } from "./machine.ts"
 
 const canConfine = requireEngine("bubblewrap", "confined replicas").available
 

@@ -3,7 +3,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs"
 
 import { assert, describe, it } from "@effect/vitest"
 
-import { etcd, etcdVersions, failureOf, machine, powerCut, rqlite, until } from "./machine.ts"
+import { etcd, etcdVersions, rqlite } from "./engines.ts"
+import { failureOf, machine, powerCut, until } from "./machine.ts"
 
 /** The profiles of a node whose program prints another version, and otherwise runs `body`. */
 const claiming = (node, version, body, more = {}) => {
