@@ -53,8 +53,9 @@ const doubles = report === undefined ? [] : ["**/pagePrograms.*", "**/kvExample.
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))
 
 /**
- * Suites with real processes that keep about one core busy; the others mostly wait for elections and timeouts. When more of these run at once than
- * there are cores, leases expire and tests fail. CI's list of the slowest files shows each file's processor time.
+ * Suites with real processes that keep about one core busy; the others mostly wait for elections and timeouts. When
+ * more of these run at once than there are cores, leases expire and tests fail. CI's list of the slowest files shows
+ * each file's processor time.
  */
 const busy =
   hasEngines && !isQuick
@@ -67,7 +68,10 @@ const busy =
       ]
     : []
 
-/** Small files that run for minutes. Without durations from an earlier run, Vitest goes by size, and they would end long after the others. */
+/**
+ * Small files that run for minutes. Without durations from an earlier run, Vitest goes by size, and they would end long
+ * after the others.
+ */
 const isSlow = ({ moduleId }: TestSpecification) => /\/(chaosTrial|storeFaults)\./.test(moduleId)
 
 class SlowFirst extends BaseSequencer {

@@ -43,11 +43,7 @@ podTemplate:
           - { name: coterie-secrets, mountPath: /etc/coterie/secrets, readOnly: true }
           - { name: coterie-state, mountPath: /var/lib/coterie }
     - { op: add, path: /spec/volumes/-, value: { name: coterie-config, configMap: { name: coterie-nats } } }
-    - {
-        op: add,
-        path: /spec/volumes/-,
-        value: { name: coterie-secrets, secret: { secretName: coterie-nats } }
-      }
+    - { op: add, path: /spec/volumes/-, value: { name: coterie-secrets, secret: { secretName: coterie-nats } } }
     - { op: add, path: /spec/volumes/-, value: { name: coterie-state, emptyDir: {} } }
 extraResources:
   - apiVersion: v1

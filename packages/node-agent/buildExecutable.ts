@@ -63,7 +63,10 @@ const pack = (dir: string): string => {
   return join(dir, config.output)
 }
 
-/** Writes a copy of Node that contains the blob. The file is replaced as a whole, because an earlier build may be running. */
+/**
+ * Writes a copy of Node that contains the blob. The file is replaced as a whole, because an earlier build may be
+ * running.
+ */
 const inject = (blob: string, file: string): void => {
   const draft = `${file}.${process.pid}`
   const postject = createRequire(import.meta.url).resolve("postject/dist/cli.js")

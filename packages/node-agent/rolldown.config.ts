@@ -30,8 +30,8 @@ export const output = {
 } satisfies OutputOptions
 
 /**
- * Takes Node's own modules as `require` gives them. An import reads all their members, also those that Node loads when they are first read:
- * `http.WebSocket` alone costs 100 ms and 13 MB.
+ * Takes Node's own modules as `require` gives them. An import reads all their members, also those that Node loads when
+ * they are first read: `http.WebSocket` alone costs 100 ms and 13 MB.
  */
 const builtins: Plugin = {
   name: "take Node's modules without their lazy members",
@@ -98,7 +98,10 @@ const sqlEngine: Plugin = {
   }
 }
 
-/** Puts the watchdog of `coterie lead` and the forwarder beside the chunks, where the modules that start them look for them. */
+/**
+ * Puts the watchdog of `coterie lead` and the forwarder beside the chunks, where the modules that start them look for
+ * them.
+ */
 const scripts: Plugin = {
   name: "add the watchdog and the forwarder",
   async writeBundle({ dir = "dist" }) {

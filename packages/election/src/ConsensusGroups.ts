@@ -9,7 +9,10 @@ import type { EngineReading } from "./EngineReading.ts"
 
 /** Describes a replica as the engine's configuration of its group lists it. */
 export interface Replica {
-  /** The name that operators use for the node: its id, or the member's name in etcd. It is unique in the group, and never parsed. */
+  /**
+   * The name that operators use for the node: its id, or the member's name in etcd. It is unique in the group, and
+   * never parsed.
+   */
   readonly id: string
   /** The engine's replication address, host:port, as the engine reports it. */
   readonly address: string
@@ -34,7 +37,10 @@ export interface GroupStatus {
   readonly version?: string | undefined
   /** The index of the last log entry that the local engine node has applied, if it reports one. */
   readonly applied?: number | undefined
-  /** The group's active alarms, such as etcd's `NOSPACE`, if the status shows any. A change makes an agent inspect the group. */
+  /**
+   * The group's active alarms, such as etcd's `NOSPACE`, if the status shows any. A change makes an agent inspect the
+   * group.
+   */
   readonly alarms?: ReadonlyArray<string> | undefined
 }
 
@@ -160,7 +166,10 @@ export class ProtocolViolation extends Schema.TaggedError<ProtocolViolation>()("
   }
 }
 
-/** A call to an engine failed, and `reason` says why. Match one reason with `Effect.catchReason("ConsensusError", "NotLeader", ...)`. */
+/**
+ * A call to an engine failed, and `reason` says why. Match one reason with `Effect.catchReason("ConsensusError",
+ * "NotLeader", ...)`.
+ */
 export class ConsensusError extends Schema.TaggedError<ConsensusError>()("ConsensusError", {
   group: Schema.String,
   operation: Schema.Literals([
@@ -212,10 +221,7 @@ export interface StepDownOptions {
 }
 
 /** Makes a group's leader step down. */
-export type StepDown = (
-  group: string,
-  options?: StepDownOptions
-) => Effect.Effect<TransferOutcome, ConsensusError>
+export type StepDown = (group: string, options?: StepDownOptions) => Effect.Effect<TransferOutcome, ConsensusError>
 
 /** What a read at the local replica would see. */
 export interface ReadableState {
@@ -254,16 +260,25 @@ export interface EngineAbilities {
 /** How an engine is inspected. */
 export interface InspectOptions {
   readonly timeout: Duration.Duration
-  /** Inspects only these groups, if each is a cluster of its own, as with etcd and rqlite. An unknown name is an error. Default: all. */
+  /**
+   * Inspects only these groups, if each is a cluster of its own, as with etcd and rqlite. An unknown name is an error.
+   * Default: all.
+   */
   readonly groups?: ReadonlyArray<string> | undefined
   /**
-   * How old the result for a group may be, if each group is a cluster of its own. Only a group that was healthy is not asked again, and never with
-   * `readsData`. A driver may ignore this. Default: every group is asked.
+   * How old the result for a group may be, if each group is a cluster of its own. Only a group that was healthy is not
+   * asked again, and never with `readsData`. A driver may ignore this. Default: every group is asked.
    */
   readonly maxAge?: ((group: string) => Duration.Duration) | undefined
-  /** Also reads the members' data, to find damage and differences. That puts load on them, so don't repeat it often. Default false. */
+  /**
+   * Also reads the members' data, to find damage and differences. That puts load on them, so don't repeat it often.
+   * Default false.
+   */
   readonly readsData?: boolean | undefined
-  /** Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the reading from them. */
+  /**
+   * Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the
+   * reading from them.
+   */
   readonly onAnswers?: ((answers: unknown) => void) | undefined
 }
 
@@ -281,19 +296,18 @@ export class ConsensusGroups extends Context.Service<
     /** Reads the group from the local engine node. */
     status(group: string): Effect.Effect<GroupStatus, ConsensusError>
     /**
-     * The groups of `list` with their `status`, for an engine that reports many groups in one response. A group without a value must be
-     * read with `status`. Our drivers define it as not enumerable, so a copy that replaces `list` or `status` does not inherit it.
+     * The groups of `list` with their `status`, for an engine that reports many groups in one response. A group without
+     * a value must be read with `status`. Our drivers define it as not enumerable, so a copy that replaces `list` or
+     * `status` does not inherit it.
      */
-    readonly statuses?:
-      | Effect.Effect<ReadonlyMap<string, GroupStatus | undefined>, ConsensusError>
-      | undefined
+    readonly statuses?: Effect.Effect<ReadonlyMap<string, GroupStatus | undefined>, ConsensusError> | undefined
     /** Asks the engine which replicas respond at the application level, including the local one. */
     reachability(group: string): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, ConsensusError>
     /** Application-level round trip to a replica's process; a hung process fails with `TimedOut`. */
     probe(group: string, replica: string): Effect.Effect<Duration.Duration, ConsensusError>
     /**
-     * Hands leadership to a voter, and reads back who leads. Rejects a target that is not a voter or does not respond, before sending
-     * anything. With `term`, fails with `StaleTerm` if the group is in a different term.
+     * Hands leadership to a voter, and reads back who leads. Rejects a target that is not a voter or does not respond,
+     * before sending anything. With `term`, fails with `StaleTerm` if the group is in a different term.
      */
     transferLeadership(
       group: string,
@@ -301,35 +315,36 @@ export class ConsensusGroups extends Context.Service<
       options?: { readonly term?: number | undefined }
     ): Effect.Effect<TransferOutcome, ConsensusError>
     /**
-     * Makes the leader step down and lets the engine choose the next one. Then reads back who leads: `MovedElsewhere`, `Unchanged` or
-     * `Unknown`. Undefined if the engine cannot do that; prefer `transferLeadership` if the engine can name a target.
+     * Makes the leader step down and lets the engine choose the next one. Then reads back who leads: `MovedElsewhere`,
+     * `Unchanged` or `Unknown`. Undefined if the engine cannot do that; prefer `transferLeadership` if the engine can
+     * name a target.
      *
-     * With `term`, fails with `StaleTerm` if the group is in a different term. Fails with `Unavailable`, before sending anything, if no
-     * other voter responds. Fails with `TimedOut` if `deadline` passes.
+     * With `term`, fails with `StaleTerm` if the group is in a different term. Fails with `Unavailable`, before sending
+     * anything, if no other voter responds. Fails with `TimedOut` if `deadline` passes.
      */
     readonly stepDown?: StepDown | undefined
     /**
-     * The round trips that the engine last measured, from the local node or from all nodes: see `capabilities.ownRtt`. Links without a
-     * usable value are left out. Fails with `Unsupported` on versions that have no meaningful measurements.
+     * The round trips that the engine last measured, from the local node or from all nodes: see `capabilities.ownRtt`.
+     * Links without a usable value are left out. Fails with `Unsupported` on versions that have no meaningful
+     * measurements.
      */
     readonly rttRows?: ReadRttRows | undefined
     /**
-     * A log position that a majority confirms: every write that was acknowledged before the call began is at or below it. It takes a round
-     * trip, even on the leader, and needs permission to read data.
+     * A log position that a majority confirms: every write that was acknowledged before the call began is at or below
+     * it. It takes a round trip, even on the leader, and needs permission to read data.
      */
     readonly confirmed?: ((group: string) => Effect.Effect<number, ConsensusError>) | undefined
     /** How much of the log the local replica has applied, in the positions of `confirmed`. It contacts no other replica. */
     readonly readable?: ((group: string) => Effect.Effect<ReadableState, ConsensusError>) | undefined
     /**
-     * The client URL of each node, by replica id. etcd lists every member that has started. rqlite lists the nodes that respond to the
-     * local node. NATS lists all servers of the cluster that respond to this process, whatever the group.
+     * The client URL of each node, by replica id. etcd lists every member that has started. rqlite lists the nodes that
+     * respond to the local node. NATS lists all servers of the cluster that respond to this process, whatever the
+     * group.
      */
-    readonly clientUrls?:
-      | ((group: string) => Effect.Effect<ReadonlyMap<string, string>, ConsensusError>)
-      | undefined
+    readonly clientUrls?: ((group: string) => Effect.Effect<ReadonlyMap<string, string>, ConsensusError>) | undefined
     /**
-     * Queries all members of the cluster concurrently, and returns within `timeout`. A member that does not respond is reported in the
-     * reading. Fails only if no member is known, because the local node has never been readable.
+     * Queries all members of the cluster concurrently, and returns within `timeout`. A member that does not respond is
+     * reported in the reading. Fails only if no member is known, because the local node has never been readable.
      */
     readonly inspect?: ((options: InspectOptions) => Effect.Effect<EngineReading, ConsensusError>) | undefined
     /** The engine chooses the replica that serves a read, so the local replica's age says nothing about the result. */

@@ -1,7 +1,8 @@
 /**
  * The election port: which node of our own cluster leads, and how long work may rely on that.
  *
- * Run a leader's work with `whileLeader`. The work starts when this node becomes the leader, and is interrupted when it loses leadership.
+ * Run a leader's work with `whileLeader`. The work starts when this node becomes the leader, and is interrupted when it
+ * loses leadership.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
@@ -40,8 +41,8 @@ export class TransferRefused extends Schema.TaggedError<TransferRefused>()("Tran
   /** The member that should have become the leader. */
   to: Schema.String,
   /**
-   * `handingOver`: a handover to another member is in progress. `otherConfig`: the member has a different list of voters or lease.
-   * `unsupported`: the strategy cannot choose its next leader.
+   * `handingOver`: a handover to another member is in progress. `otherConfig`: the member has a different list of
+   * voters or lease. `unsupported`: the strategy cannot choose its next leader.
    */
   reason: Schema.Literals([
     "unknownMember",
@@ -75,50 +76,59 @@ export class Election extends Context.Service<
     /** The current leadership, then every change; a slow reader sees the latest only. */
     readonly changes: Stream.Stream<Leadership>
     /**
-     * Like `changes`, but another node counts as the leader only once this node has seen it take or renew the lease in this node's own
-     * store. A copied store would name the leader of another cluster. Undefined if the strategy has no store.
+     * Like `changes`, but another node counts as the leader only once this node has seen it take or renew the lease in
+     * this node's own store. A copied store would name the leader of another cluster. Undefined if the strategy has no
+     * store.
      */
     readonly confirmedChanges?: Stream.Stream<Leadership> | undefined
     /**
      * Waits until this node leads, runs the effect in its own scope with a `LeaderLease`, and returns its result.
      *
-     * If the node loses leadership or resigns first, the effect is interrupted, its finalizers run, and the call fails with
-     * `LeadershipLost`. Call it again to campaign again. If the effect fails, the call fails with that error and the node remains the
-     * leader; `campaign` would resign and retry later.
+     * If the node loses leadership or resigns first, the effect is interrupted, its finalizers run, and the call fails
+     * with `LeadershipLost`. Call it again to campaign again. If the effect fails, the call fails with that error and
+     * the node remains the leader; `campaign` would resign and retry later.
      */
     whileLeader<A, E, R>(
       effect: Effect.Effect<A, E, R>
     ): Effect.Effect<A, E | LeadershipLost, Exclude<Exclude<R, LeaderLease>, Scope.Scope>>
     /**
-     * Gives up leadership, and does not take it back while another member can lead. Running `whileLeader` effects are interrupted first,
-     * and leadership is released only after their finalizers have finished. Fails with `NotLeading` if this node is not the leader.
+     * Gives up leadership, and does not take it back while another member can lead. Running `whileLeader` effects are
+     * interrupted first, and leadership is released only after their finalizers have finished. Fails with `NotLeading`
+     * if this node is not the leader.
      */
     readonly resign: Effect.Effect<void, NotLeading>
     /**
-     * Resigns in favour of one member, and returns once this node has stepped down. If that member does not take over, another may: watch
-     * `changes`. Fails with `TransferRefused`, and keeps leading, if the member cannot lead or the strategy cannot choose its next leader.
-     * Fails with `NotLeading` if this node is not the leader.
+     * Resigns in favour of one member, and returns once this node has stepped down. If that member does not take over,
+     * another may: watch `changes`. Fails with `TransferRefused`, and keeps leading, if the member cannot lead or the
+     * strategy cannot choose its next leader. Fails with `NotLeading` if this node is not the leader.
      */
     transfer(to: NodeId): Effect.Effect<void, NotLeading | TransferRefused>
-    /** Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`. Undefined where that is not known. */
+    /**
+     * Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`. Undefined where
+     * that is not known.
+     */
     readonly termsFence?: boolean | undefined
-    /** The longest time without a leader after the leader dies, provided that a majority is in contact. Undefined if the strategy cannot tell. */
+    /**
+     * The longest time without a leader after the leader dies, provided that a majority is in contact. Undefined if the
+     * strategy cannot tell.
+     */
     readonly failOver?: Duration.Duration | undefined
     /**
-     * Whether terms keep increasing after all nodes were stopped. If so, no node led before term 1. Undefined counts as false. A strategy
-     * checks this node's own storage, so all nodes must use the same kind.
+     * Whether terms keep increasing after all nodes were stopped. If so, no node led before term 1. Undefined counts as
+     * false. A strategy checks this node's own storage, so all nodes must use the same kind.
      */
     readonly survivesRestarts?: boolean | undefined
     /**
-     * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A leader first hands
-     * over, as it would to a smaller id. Without this method, the strategy decides how long a node stays out after `resign`.
+     * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A
+     * leader first hands over, as it would to a smaller id. Without this method, the strategy decides how long a node
+     * stays out after `resign`.
      */
     standAside?(aside: boolean): Effect.Effect<void>
     /** Who leads and why, and why every other member does not, as this node sees it now. */
     readonly explain: Effect.Effect<LeadershipExplanation>
     /**
-     * While this node is waiting for a lease to expire, a sentence that says whose lease it is and when it expires. Undefined if the
-     * strategy has no store.
+     * While this node is waiting for a lease to expire, a sentence that says whose lease it is and when it expires.
+     * Undefined if the strategy has no store.
      */
     readonly explainWait?: Effect.Effect<string | undefined> | undefined
   }

@@ -1,6 +1,7 @@
 /**
- * A reading is a snapshot of a whole engine: its members, its replicas, and the findings that are specific to that engine. It has the same
- * form for every engine, so they all share one diagnosis. Agents send it to each other, so a later version may only add optional fields.
+ * A reading is a snapshot of a whole engine: its members, its replicas, and the findings that are specific to that
+ * engine. It has the same form for every engine, so they all share one diagnosis. Agents send it to each other, so a
+ * later version may only add optional fields.
  */
 import { Schema } from "effect"
 
@@ -39,7 +40,10 @@ export const EngineMember = Schema.Struct({
   address: Schema.optional(Schema.String),
   /** Default: the host of `address`. */
   host: Schema.optional(Schema.String),
-  /** The IP addresses of its host, if that is a name; empty if the name does not resolve. Coterie fills this in, so a driver need not. */
+  /**
+   * The IP addresses of its host, if that is a name; empty if the name does not resolve. Coterie fills this in, so a
+   * driver need not.
+   */
   hostAddresses: Schema.optional(Schema.Array(Schema.String)),
   /** If members spell one host in several ways, the spelling that stands for all of them. Coterie fills this in too. */
   canonicalHost: Schema.optional(Schema.String),
@@ -50,24 +54,23 @@ export const EngineMember = Schema.Struct({
   /** The engine's own term for the member, such as "primary" or "Sentinel". Set only if it does not depend on the group. */
   role: Schema.optional(Schema.String),
   /** For a replica: the address that it replicates from, and how many bytes it is behind its primary. */
-  replication: Schema.optional(
-    Schema.Struct({ source: Schema.String, lagBytes: Schema.optional(Schema.Finite) })
-  ),
+  replication: Schema.optional(Schema.Struct({ source: Schema.String, lagBytes: Schema.optional(Schema.Finite) })),
   /** Changes with each start of its process. Absent while it is not responding, or if the engine does not report it. */
   runId: Schema.optional(Schema.String),
   /** Absent if the member responds. */
   silence: Schema.optional(MemberSilence),
-  /** For a member that is not responding: whether the other members can still reach it. Absent if the engine does not report that. */
+  /**
+   * For a member that is not responding: whether the other members can still reach it. Absent if the engine does not
+   * report that.
+   */
   isReachedByPeers: Schema.optional(Schema.Boolean),
   /**
-   * For a member that is not responding: the fault is on the path from here. Only the given address responds, and the others report this
-   * member as up.
+   * For a member that is not responding: the fault is on the path from here. Only the given address responds, and the
+   * others report this member as up.
    */
   isOutOfReach: Schema.optional(Schema.Boolean),
   /** The size of its data, and the size at which it refuses writes or evicts, if it has such a limit. */
-  storage: Schema.optional(
-    Schema.Struct({ usedBytes: Schema.Finite, limitBytes: Schema.optional(Schema.Finite) })
-  ),
+  storage: Schema.optional(Schema.Struct({ usedBytes: Schema.Finite, limitBytes: Schema.optional(Schema.Finite) })),
   /** The shell command that removes it if it is gone for good, for cases that Coterie's `decommission` does not cover. */
   removeCommand: Schema.optional(Schema.String),
   /** For a member that is not responding: what to do, if the usual advice to start or remove it would do harm. */
@@ -95,7 +98,10 @@ export const ReplicaCopy = Schema.Struct({
   source: Schema.optional(Schema.String),
   /** If the engine chooses the next leader, it prefers the lowest rank. Absent for a replica that it would never choose. */
   rank: Schema.optional(Schema.Finite),
-  /** Why it would fail to take over, or would fail as the leader. `reason` continues a sentence that begins with its member's name. */
+  /**
+   * Why it would fail to take over, or would fail as the leader. `reason` continues a sentence that begins with its
+   * member's name.
+   */
   unfit: Schema.optional(
     Schema.Struct({
       reason: Schema.String,
@@ -103,15 +109,24 @@ export const ReplicaCopy = Schema.Struct({
       isTemporary: Schema.optional(Schema.Boolean)
     })
   ),
-  /** Why it should get a handover only if no other replica can. It continues a sentence that begins with its member's name. */
+  /**
+   * Why it should get a handover only if no other replica can. It continues a sentence that begins with its member's
+   * name.
+   */
   lastResort: Schema.optional(Schema.String),
-  /** For a learner: the names of the settings that matter, in which it differs from every voter. Absent if the reader found none. */
+  /**
+   * For a learner: the names of the settings that matter, in which it differs from every voter. Absent if the reader
+   * found none.
+   */
   differsIn: Schema.optional(Schema.Array(Schema.String)),
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The reader could not find out whether it is saved; `unchecked` says why. */
   mayBeVolatile: Schema.optional(Schema.Boolean),
-  /** The number of keys, for a key-value store that has no `position`. A restart compares the counts before and after it stops a leader. */
+  /**
+   * The number of keys, for a key-value store that has no `position`. A restart compares the counts before and after it
+   * stops a leader.
+   */
   keys: Schema.optional(
     Schema.Struct({
       total: Schema.Finite,
@@ -196,7 +211,9 @@ export const Finding = Schema.Struct({
   cause: Schema.optional(SilenceCause),
   /**
    * What `ok-to-stop` must not rely on while the finding lasts.
-   * - `copy`: the replicas on `members` cannot stand in for others: they differ, are damaged, or would fail as the leader.
+   *
+   * - `copy`: the replicas on `members` cannot stand in for others: they differ, are damaged, or would fail as the
+   *   leader.
    * - `link`: the first of `members` has no connection to the rest of them, or if it stands alone, to some other member.
    * - `view`: the reading shows only part of the cluster. Unreachable `members` may well be running, and have a quorum.
    */
@@ -211,7 +228,9 @@ export const Finding = Schema.Struct({
   /** Its `members` work now, but would not follow a leader after a restart or a failover. */
   blocksRejoin: Schema.optional(Schema.Boolean),
   /**
-   * How it bears on a stop. Default: an outage blocks every stop, and other findings count only by `impairs` and `blocksRejoin`.
+   * How it bears on a stop. Default: an outage blocks every stop, and other findings count only by `impairs` and
+   * `blocksRejoin`.
+   *
    * - `unsafe`: its `members` must not stop, because their stop or their next start would do harm.
    * - `unsafeAsLeader`: the same, but only while they lead a group.
    * - `safe`: a stop cannot worsen it, so it blocks none.
@@ -219,13 +238,13 @@ export const Finding = Schema.Struct({
    */
   atStop: Schema.optional(Schema.Literals(["unsafe", "unsafeAsLeader", "safe", "tolerated"])),
   /**
-   * `--ignore` lets a stop go ahead in spite of it. Set it only if that risks neither a majority nor data, or if the finding rests on the
-   * flags of a running process, which the operator may have changed since.
+   * `--ignore` lets a stop go ahead in spite of it. Set it only if that risks neither a majority nor data, or if the
+   * finding rests on the flags of a running process, which the operator may have changed since.
    */
   isWaivable: Schema.optional(Schema.Boolean),
   /**
-   * The codes of its consequences for the same members and subject, which the diagnosis leaves out. By default, a problem explains why its
-   * members' replicas lag. With a `cause`, it always explains why they are not responding.
+   * The codes of its consequences for the same members and subject, which the diagnosis leaves out. By default, a
+   * problem explains why its members' replicas lag. With a `cause`, it always explains why they are not responding.
    */
   explains: Schema.optional(Schema.Array(Schema.String)),
   /** The codes of its consequences at any member. */
@@ -271,7 +290,10 @@ export type Unchecked = typeof Unchecked.Type
 export const EngineReading = Schema.Struct({
   members: Schema.Array(EngineMember),
   groups: Schema.Array(ReplicaGroup),
-  /** What the engine's own rules found. Unreachable members, lost quorums, lagging replicas and shared hosts are derived from the fields above. */
+  /**
+   * What the engine's own rules found. Unreachable members, lost quorums, lagging replicas and shared hosts are derived
+   * from the fields above.
+   */
   findings: Schema.Array(Finding),
   unchecked: Schema.Array(Unchecked)
 })

@@ -1,19 +1,12 @@
 /**
  * The port that changes the members of an engine's groups. It is separate from `ConsensusGroups`, which never does.
  *
- * A driver sends whatever it is given, safe or not, so let `nextRemovalStep` choose the change. No engine can make a change conditional on
- * its current members, so a change can only be sent through the reading that it was chosen from.
+ * A driver sends whatever it is given, safe or not, so let `nextRemovalStep` choose the change. No engine can make a
+ * change conditional on its current members, so a change can only be sent through the reading that it was chosen from.
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
-import {
-  ProtocolViolation,
-  TimedOut,
-  Unauthorized,
-  Unavailable,
-  UnknownGroup,
-  Unsupported
-} from "./ConsensusGroups.ts"
+import { ProtocolViolation, TimedOut, Unauthorized, Unavailable, UnknownGroup, Unsupported } from "./ConsensusGroups.ts"
 import type { MemberChange, MembersReading, Newcomer } from "./engines/members/core/MembersReading.ts"
 
 /** A group's members cannot be read. `Unavailable` also stands for a group without a leader that a majority confirms. */
@@ -48,7 +41,10 @@ export interface CopiedFlag {
   readonly name: string
   /** The name with its value, as one argument. It may hold a secret. */
   readonly argument: string
-  /** `basic`: `startCommand` has it too. `vital`: without it, the group loses something, such as its backups, once this replica leads. */
+  /**
+   * `basic`: `startCommand` has it too. `vital`: without it, the group loses something, such as its backups, once this
+   * replica leads.
+   */
   readonly kind: "basic" | "vital" | "other"
   /** The engine refuses it on a learner. */
   readonly isForVoters: boolean
@@ -56,7 +52,10 @@ export interface CopiedFlag {
 
 /** How to start a replica that runs as its group's voters do. */
 export interface ReplicaCommand {
-  /** The program and the replica's own arguments. It listens only at the replica's two addresses. The `flags` go right after the program. */
+  /**
+   * The program and the replica's own arguments. It listens only at the replica's two addresses. The `flags` go right
+   * after the program.
+   */
   readonly command: ReadonlyArray<string>
   /** Absent if no voter shows its command line. */
   readonly flags?: ReadonlyArray<CopiedFlag> | undefined
@@ -69,7 +68,10 @@ export interface MembersView {
   readonly reading: MembersReading
   /** Sends one change to the leader of the reading, once. */
   send(change: MemberChange): Effect.Effect<ChangeOutcome>
-  /** The command that starts a new member of the group as it was read. `role` counts only where members join by themselves; default `voter`. */
+  /**
+   * The command that starts a new member of the group as it was read. `role` counts only where members join by
+   * themselves; default `voter`.
+   */
   startCommand(newcomer: Newcomer, role?: "learner" | "voter"): StartCommand
   /** Reads the voters' command lines. Unlike `startCommand`, the result has all their flags, so it must not be printed. */
   replicaCommand?(newcomer: Newcomer, role: "learner" | "voter"): Effect.Effect<ReplicaCommand>
@@ -98,9 +100,15 @@ export class GroupMembers extends Context.Service<
     readonly engine: string
     /** The groups whose members are the engine's nodes, named as in `ConsensusGroups`; in NATS only `meta`. */
     readonly list: Effect.Effect<ReadonlyArray<string>, MembersUnreadable>
-    /** Finds the leader through the local engine node, and queries every member directly. An unreachable member costs up to twice `probeTimeout`. */
+    /**
+     * Finds the leader through the local engine node, and queries every member directly. An unreachable member costs up
+     * to twice `probeTimeout`.
+     */
     read(group: string): Effect.Effect<MembersView, MembersUnreadable>
-    /** The names of the flags and further listeners that the group's local node runs with, as in `ReplicaCommand`. Empty if it shows none. */
+    /**
+     * The names of the flags and further listeners that the group's local node runs with, as in `ReplicaCommand`. Empty
+     * if it shows none.
+     */
     localFlags?(group: string): Effect.Effect<ReadonlyArray<string>>
     /** For an engine whose database does not shrink by itself. Each method concerns the group's local member. */
     readonly storage?: {

@@ -90,19 +90,9 @@ export {
 } from "./stores/LeaseStore.ts"
 export { type LeaseHandlers, LeaseTransport } from "./strategies/leasedQuorum/LeaseTransport.ts"
 export { PromiseStore, PromiseStoreFailed } from "./strategies/leasedQuorum/PromiseStore.ts"
-export {
-  mayServeRead,
-  type ReadDemand,
-  replicaAgeMillis,
-  type ReplicaProgress
-} from "./engines/reads/core/readGate.ts"
+export { mayServeRead, type ReadDemand, replicaAgeMillis, type ReplicaProgress } from "./engines/reads/core/readGate.ts"
 export { type ReadLevel, stalenessMillisOf } from "./engines/reads/core/readLevel.ts"
-export {
-  layerSuspendClock,
-  leaseNowMillis,
-  leaseTimeReader,
-  SuspendClock
-} from "./leadership/SuspendClock.ts"
+export { layerSuspendClock, leaseNowMillis, leaseTimeReader, SuspendClock } from "./leadership/SuspendClock.ts"
 export { SqlitePromiseStore } from "./strategies/leasedQuorum/SqlitePromiseStore.ts"
 export { ChangingVoters, type ListedVoters } from "./strategies/leasedQuorum/ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"

@@ -1,4 +1,7 @@
-/** Scheduled jobs for programs that do not use Effect: every replica calls `runOnce` at each tick of its scheduler, and one of them runs the job. */
+/**
+ * Scheduled jobs for programs that do not use Effect: every replica calls `runOnce` at each tick of its scheduler, and
+ * one of them runs the job.
+ */
 import { setImmediate } from "node:timers/promises"
 
 import { OptionInvalid } from "@coterie/membership/options"
@@ -30,29 +33,32 @@ export { type Leading } from "./lead/promiseWork.ts"
 /** `openJobs` returns this handle, through which one replica runs the application's scheduled jobs. */
 export interface Jobs {
   /**
-   * Call it in every replica at each tick. One call runs `job` with `{ signal, token, check }`, and then resolves with `"here"` or rejects
-   * with the job's error. The others resolve with `"elsewhere"` as soon as the tick is recorded. `"skipped"` comes with a warning.
+   * Call it in every replica at each tick. One call runs `job` with `{ signal, token, check }`, and then resolves with
+   * `"here"` or rejects with the job's error. The others resolve with `"elsewhere"` as soon as the tick is recorded.
+   * `"skipped"` comes with a warning.
    */
   readonly runOnce: (options: RunOnceOptions, job: (leading: Leading) => unknown) => Promise<RunResult>
-  /** Reads how the last run of the job with this name went, in whichever replica. For a run without an outcome, that takes up to 10 s. */
+  /**
+   * Reads how the last run of the job with this name went, in whichever replica. For a run without an outcome, that
+   * takes up to 10 s.
+   */
   readonly status: (name: string) => Promise<JobStatus>
   /** Starts no more jobs, waits for the running ones, and closes the connections to the store. */
   readonly stop: () => Promise<void>
 }
 
 /**
- * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is invalid. Without
- * `options.signal`, SIGTERM and SIGINT call `stop()`, and then end the process unless it has listeners of its own for them.
+ * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is
+ * invalid. Without `options.signal`, SIGTERM and SIGINT call `stop()`, and then end the process unless it has listeners
+ * of its own for them.
  *
  * @example
- * ```ts
- * import { openJobs } from "@coterie/election/jobs"
+ *   import { openJobs } from "@coterie/election/jobs"
  *
- * const jobs = await openJobs({ store: "sqlite:coterie.db", name: "shop" })
- * // Call this from your scheduler, in every process.
- * await jobs.runOnce({ name: "report", period: "1h" }, () => console.log("reporting"))
- * await jobs.stop()
- * ```
+ *   const jobs = await openJobs({ store: "sqlite:coterie.db", name: "shop" })
+ *   // Call this from your scheduler, in every process.
+ *   await jobs.runOnce({ name: "report", period: "1h" }, () => console.log("reporting"))
+ *   await jobs.stop()
  */
 export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   if (!Predicate.isObject(options)) throw refusal("openJobs", "", "the argument must be { store, name }")
@@ -108,8 +114,7 @@ const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
     const runner = yield* Effect.provide(makeJobRunner(settings), store)
     const context = Context.merge(base, store)
-    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) =>
-      Effect.runPromiseWith(context)(effect, { scheduler })
+    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) => Effect.runPromiseWith(context)(effect, { scheduler })
     return { run, runner, settings }
   }).pipe(Effect.provide(base))
 })

@@ -1,7 +1,8 @@
 /**
  * Leader election for programs that do not use Effect: an async function that runs on one process at a time.
  *
- * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
+ * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as
+ * that of the layers.
  */
 import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
@@ -25,33 +26,32 @@ export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 
 /**
- * Runs `work` while this process leads. When `work` returns, leadership is handed over and the promise resolves with its result.
+ * Runs `work` while this process leads. When `work` returns, leadership is handed over and the promise resolves with
+ * its result.
  *
- * - If leadership is lost, `signal` is aborted and the result of `work` is ignored. Once `work` has ended, this process campaigns again,
- *   and `work` restarts with a new token. Until then, other processes lead.
+ * - If leadership is lost, `signal` is aborted and the result of `work` is ignored. Once `work` has ended, this process
+ *   campaigns again, and `work` restarts with a new token. Until then, other processes lead.
  * - If `work` throws, leadership is handed over, and the promise rejects with that error.
- * - On a stop, `signal` is aborted, leadership is handed over, and the promise resolves with `undefined`, within twice `handOver`. Without
- *   `options.signal`, SIGTERM and SIGINT cause a stop and then end the process as usual, unless it has its own listeners for them.
- * - If the store does not respond, `lead` logs a warning and waits. The promise rejects if an option is invalid, a file cannot be opened,
- *   or `runShards` uses the same name in the same store.
+ * - On a stop, `signal` is aborted, leadership is handed over, and the promise resolves with `undefined`, within twice
+ *   `handOver`. Without `options.signal`, SIGTERM and SIGINT cause a stop and then end the process as usual, unless it
+ *   has its own listeners for them.
+ * - If the store does not respond, `lead` logs a warning and waits. The promise rejects if an option is invalid, a file
+ *   cannot be opened, or `runShards` uses the same name in the same store.
  *
  * @example
- * ```ts
- * import { lead } from "@coterie/election/lead"
+ *   import { lead } from "@coterie/election/lead"
  *
- * await lead({ store: "sqlite:coterie.db" }, async ({ signal, token }) => {
- *   await fetch(`http://localhost:8080/report?token=${token}`, { method: "POST", signal })
- * })
- * ```
+ *   await lead({ store: "sqlite:coterie.db" }, async ({ signal, token }) => {
+ *     await fetch(`http://localhost:8080/report?token=${token}`, { method: "POST", signal })
+ *   })
  */
-export const lead = <A>(
-  options: LeadOptions,
-  work: (leading: Leading) => Promise<A> | A
-): Promise<A | undefined> => run(options, makeLeadWork(work))
+export const lead = <A>(options: LeadOptions, work: (leading: Leading) => Promise<A> | A): Promise<A | undefined> =>
+  run(options, makeLeadWork(work))
 
 /**
- * Joins the same election as `lead`, for code that is not a single function, such as a server's handlers. It stops like `lead`, and also on
- * `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is invalid.
+ * Joins the same election as `lead`, for code that is not a single function, such as a server's handlers. It stops like
+ * `lead`, and also on `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is
+ * invalid.
  */
 export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
   new Promise((resolve, reject) => {
@@ -109,9 +109,7 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
       program.serve?.(name, handOver) ?? Effect.never,
       takePart(name, program, { handOver, giveUp: afterStop(handOver) })
     ).pipe(
-      Effect.provide(
-        Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))
-      ),
+      Effect.provide(Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))),
       (effect) => Effect.runFork(effect, { signal })
     )
     const exit = await Effect.runPromise(
@@ -128,7 +126,6 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
 
 const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, patience: Patience) {
   const election = yield* Election
-  if (program.watch !== undefined)
-    yield* Effect.forkChild(program.watch(election), { startImmediately: true })
+  if (program.watch !== undefined) yield* Effect.forkChild(program.watch(election), { startImmediately: true })
   return yield* Effect.raceFirst(program.run(patience), refuseShards(election, name))
 })

@@ -1,19 +1,9 @@
 /** The rules of a diagnosis, and of a change of members. All of it is pure. */
 export { quorumSize } from "./leadership/core/quorumSize.ts"
-export {
-  type Difference,
-  differences,
-  type MemberSettings,
-  type Side
-} from "./engines/diagnosis/core/differences.ts"
+export { type Difference, differences, type MemberSettings, type Side } from "./engines/diagnosis/core/differences.ts"
 export { formatBytes } from "./engines/diagnosis/core/formatBytes.ts"
 export { driverIdOf, groupName } from "./engines/diagnosis/core/groupNames.ts"
-export {
-  possibleSuccessors,
-  settled,
-  whyMayNotLead,
-  whyPassedOver
-} from "./engines/diagnosis/core/mayLead.ts"
+export { possibleSuccessors, settled, whyMayNotLead, whyPassedOver } from "./engines/diagnosis/core/mayLead.ts"
 export { fewOf, listed, plural } from "./engines/diagnosis/core/names.ts"
 export { findingKey, resolve, type Resolved, type ResolveOptions } from "./engines/diagnosis/core/resolve.ts"
 export {

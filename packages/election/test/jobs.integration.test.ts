@@ -53,9 +53,7 @@ for (const [engine, start] of Object.entries(stores))
           assert.include(message, "no such table")
         }
         const words = ["--conditions=@coterie/source", "--input-type=module", "-e", script, store]
-        const { stdout } = yield* Effect.promise((signal) =>
-          promisify(execFile)(process.execPath, words, { signal })
-        )
+        const { stdout } = yield* Effect.promise((signal) => promisify(execFile)(process.execPath, words, { signal }))
         assert.match(stdout, /^here$/m)
         assert.deepInclude(yield* status, { outcome: "succeeded", ranOn: "script" })
       })

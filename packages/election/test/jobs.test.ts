@@ -1,4 +1,7 @@
-/** `openJobs` as an application's own tests use it: with no server, and with fake timers. `jobRunner.test.ts` has the faults. */
+/**
+ * `openJobs` as an application's own tests use it: with no server, and with fake timers. `jobRunner.test.ts` has the
+ * faults.
+ */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest"
 
 import { openJobs } from "../src/jobs.ts"
@@ -180,8 +183,6 @@ it("lets the event loop turn while many jobs start", async () => {
     turns.push(turn)
     for (const endMillis = performance.now() + 10; performance.now() < endMillis;);
   }
-  await Promise.all(
-    Array.from({ length: 10 }, (_, index) => runOnce({ ...report, name: `job-${index}` }, job))
-  )
+  await Promise.all(Array.from({ length: 10 }, (_, index) => runOnce({ ...report, name: `job-${index}` }, job)))
   expect(new Set(turns).size).toBeGreaterThan(1)
 })

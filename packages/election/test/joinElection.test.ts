@@ -8,14 +8,11 @@ import { Effect } from "effect"
 import { joinElection, type LeaderHandle, type LeaderState } from "../src/lead.ts"
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
-const inFile = (
-  test: (as: (self: string, lease?: number) => Promise<LeaderHandle>, path: string) => Promise<void>
-) =>
+const inFile = (test: (as: (self: string, lease?: number) => Promise<LeaderHandle>, path: string) => Promise<void>) =>
   Effect.gen(function* () {
     const path = join(yield* temporaryFolder, "app.db")
     const signal = yield* Effect.abortSignal
-    const as = (self: string, lease = 10_000) =>
-      joinElection({ store: `sqlite:${path}`, lease, self, signal })
+    const as = (self: string, lease = 10_000) => joinElection({ store: `sqlite:${path}`, lease, self, signal })
     yield* Effect.promise(() => test(as, path))
   }).pipe(Effect.scoped)
 

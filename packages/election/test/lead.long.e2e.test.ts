@@ -72,19 +72,17 @@ describe("a process that leads", () => {
     }
   )
 
-  it.live(
-    "finishes its work and hands over when it is told to stop, and then ends by the signal as ever",
-    () =>
-      Effect.gen(function* () {
-        const store = `sqlite:${join(yield* temporaryFolder, "app.db")}`
-        const first = yield* start(store)
-        yield* first.prints("leads with token 1")
-        const next = yield* start(store)
-        assert.strictEqual(yield* first.stop, "SIGTERM")
-        yield* first.prints("tidied up")
-        // Its lease would last an hour.
-        yield* next.prints("leads with token 2")
-      }).pipe(Effect.scoped)
+  it.live("finishes its work and hands over when it is told to stop, and then ends by the signal as ever", () =>
+    Effect.gen(function* () {
+      const store = `sqlite:${join(yield* temporaryFolder, "app.db")}`
+      const first = yield* start(store)
+      yield* first.prints("leads with token 1")
+      const next = yield* start(store)
+      assert.strictEqual(yield* first.stop, "SIGTERM")
+      yield* first.prints("tidied up")
+      // Its lease would last an hour.
+      yield* next.prints("leads with token 2")
+    }).pipe(Effect.scoped)
   )
 
   it.live("takes a signal that comes twice for one stop", () =>

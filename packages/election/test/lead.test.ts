@@ -139,9 +139,7 @@ describe("lead", () => {
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const ports = yield* Effect.promise(() => freePorts(3))
-      const peers = Object.fromEntries(
-        ["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`])
-      )
+      const peers = Object.fromEntries(["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`]))
       const order: Array<string> = []
       // Who has led stays, so that the others keep their majority.
       const all = yield* Effect.scoped(
@@ -163,27 +161,25 @@ describe("lead", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live(
-    "warns of a misspelt option without its value, and of one that a store does not use, and still leads",
-    () =>
-      inFile(async (options) => {
-        const log = vi.spyOn(console, "log").mockReturnValue()
-        try {
-          assert.strictEqual(
-            await lead({ ...options, nmae: "secret", stateFile: "unused" } as LeadOptions, () => "leads"),
-            "leads"
-          )
-          const said = log.mock.calls.flat().join(" ")
-          assert.include(
-            said,
-            'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal, logger'
-          )
-          assert.include(said, "lead: ignores stateFile")
-          assert.notInclude(said, "secret")
-        } finally {
-          log.mockRestore()
-        }
-      })
+  it.live("warns of a misspelt option without its value, and of one that a store does not use, and still leads", () =>
+    inFile(async (options) => {
+      const log = vi.spyOn(console, "log").mockReturnValue()
+      try {
+        assert.strictEqual(
+          await lead({ ...options, nmae: "secret", stateFile: "unused" } as LeadOptions, () => "leads"),
+          "leads"
+        )
+        const said = log.mock.calls.flat().join(" ")
+        assert.include(
+          said,
+          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal, logger'
+        )
+        assert.include(said, "lead: ignores stateFile")
+        assert.notInclude(said, "secret")
+      } finally {
+        log.mockRestore()
+      }
+    })
   )
 
   it.live("takes undefined as unset, and sends its lines to a logger", () =>

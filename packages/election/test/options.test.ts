@@ -16,10 +16,7 @@ const none = "must be more than zero, and finite, not"
 
 describe("a layer with a wrong option", () => {
   it.effect.each([
-    [
-      LeaseElection.layer({ self: "a", ttl: "100 millis" }),
-      "LeaseElection: ttl must be 500 ms to 1 day, not 100 ms"
-    ],
+    [LeaseElection.layer({ self: "a", ttl: "100 millis" }), "LeaseElection: ttl must be 500 ms to 1 day, not 100 ms"],
     [
       LeaseElection.layer({ self: "a", guard: { millisecondss: 1 } as never }),
       'LeaseElection: guard must be a time such as "5 seconds", 5000 (ms) or { seconds: 5 }, not {"millisecondss":1}'
@@ -28,10 +25,7 @@ describe("a layer with a wrong option", () => {
       LeasedQuorumElection.layer({ guard: 195 }),
       "LeasedQuorumElection: guard must be at least lease x 2 x drift / (1 + drift), here 196 ms, not 195 ms: two clocks may drift apart by that much"
     ],
-    [
-      QuorumElection.layer({ mode: "lax" as never }),
-      'QuorumElection: mode must be "exact" | "strict", not "lax"'
-    ],
+    [QuorumElection.layer({ mode: "lax" as never }), 'QuorumElection: mode must be "exact" | "strict", not "lax"'],
     [layerSqlite({ path: "/nowhere", timeout: 0 }), `store/sqlite: timeout ${none} 0`],
     [
       layerPostgres({ url: Redacted.make("postgres://a:b@127.0.0.1/c"), timeout: "-1 seconds" }),

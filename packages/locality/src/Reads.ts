@@ -1,8 +1,8 @@
 /**
  * Reads at a nearby replica of rqlite or etcd, with a bound on how old they are.
  *
- * A read with `bounded_staleness:S` sees every write that was acknowledged to any client more than S seconds before the read began. If the
- * replica cannot prove that, the read becomes a strong one.
+ * A read with `bounded_staleness:S` sees every write that was acknowledged to any client more than S seconds before the
+ * read began. If the replica cannot prove that, the read becomes a strong one.
  */
 import { layerSuspendClock, type ReadLevel } from "@coterie/election"
 import { Context, Duration, Effect, Layer } from "effect"
@@ -21,7 +21,10 @@ import { trackReplica } from "./reads/trackReplica.ts"
 export interface ReadResult<A> {
   readonly value: A
   readonly servedBy: ServedBy
-  /** In seconds: the result includes every write that was acknowledged this long before the read began. Infinite for a plain `eventual` read. */
+  /**
+   * In seconds: the result includes every write that was acknowledged this long before the read began. Infinite for a
+   * plain `eventual` read.
+   */
   readonly age: number
 }
 
@@ -30,21 +33,27 @@ export class Reads extends Context.Service<
   Reads,
   {
     /**
-     * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it must only read. Fails
-     * with its error, or with `ReadFailed`.
+     * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it
+     * must only read. Fails with its error, or with `ReadFailed`.
      */
     run<A, E, R>(
       level: ReadLevel,
       read: (target: ReadTarget) => Effect.Effect<A, E, R>,
       options?: ReadOptions
     ): Effect.Effect<ReadResult<A>, E | ReadFailed, R>
-    /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. An invalid option is a defect (`OptionInvalid`). */
+    /**
+     * Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. An invalid option is a
+     * defect (`OptionInvalid`).
+     */
     cache<Key, A, E, R>(
       options: CacheLimits & { readonly load: (key: Key, target: ReadTarget) => Effect.Effect<A, E, R> }
     ): Effect.Effect<ReadCache<Key, A, E | ReadFailed>, never, R>
   }
 >()("@coterie/locality/Reads") {
-  /** Tracks the replica that `store` names. An invalid option is a defect (`OptionInvalid`). The layer starts even if the store is down. */
+  /**
+   * Tracks the replica that `store` names. An invalid option is a defect (`OptionInvalid`). The layer starts even if
+   * the store is down.
+   */
   static readonly layer = (options: ReadsOptionsInput): Layer.Layer<Reads> =>
     Layer.effect(
       Reads,

@@ -25,24 +25,14 @@ export {
   StayReason
 } from "./placement/PlacementDecision.ts"
 export { EngineProbe } from "./latency/probes/EngineProbe.ts"
-export {
-  GroupExplanation,
-  NotDecided,
-  VoterExplanation,
-  VoterObstacle
-} from "./placement/GroupExplanation.ts"
+export { GroupExplanation, NotDecided, VoterExplanation, VoterObstacle } from "./placement/GroupExplanation.ts"
 export { HeartbeatRowExchange } from "./latency/exchange/HeartbeatRowExchange.ts"
 export { LeaderLocality } from "./LeaderLocality.ts"
 export { LocalityOptions, type LocalityOptionsInput, PolicyName } from "./LocalityOptions.ts"
 export { AssumptionInvalid, GroupPlanReport, PlacementReport } from "./placement/LocalityPlan.ts"
 export { freshnessAt, matrixLimits, placementLimits } from "./placement/matrixLimits.ts"
 export { LocalityStance } from "./placement/LocalityStance.ts"
-export {
-  type GroupAttempt,
-  type HeardReport,
-  RowExchange,
-  type RowReport
-} from "./latency/exchange/RowExchange.ts"
+export { type GroupAttempt, type HeardReport, RowExchange, type RowReport } from "./latency/exchange/RowExchange.ts"
 export { ProbeFailed, type ProbeTarget, RttProbe } from "./latency/probes/RttProbe.ts"
 export { SwimRttProbe, type SwimRttProbeOptions } from "./latency/probes/SwimRttProbe.ts"
 export { TcpConnectProbe, type TcpConnectProbeOptions } from "./latency/probes/TcpConnectProbe.ts"

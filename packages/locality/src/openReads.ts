@@ -9,7 +9,10 @@ import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
 import type { ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 
-/** These options say which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
+/**
+ * These options say which replica to read from, and how to reach it. `Reads.layer` takes the same options, except
+ * `logger`.
+ */
 type OpenReadsOptions = ReadsOptionsInput & LoggerOption
 
 /** `run` passes this to your function, to say where and how to read. */
@@ -26,45 +29,55 @@ interface CacheOptions<Key, A> extends CacheLimits {
 
 /** Values by key, each within the cache's bound. Objects and arrays as keys are compared by value. */
 export interface OpenCache<Key, A> {
-  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
+  /**
+   * The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get
+   * the same value, so don't change it.
+   */
   readonly get: (key: Key) => Promise<A>
-  /** Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this process only. */
+  /**
+   * Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this
+   * process only.
+   */
   readonly invalidate: (key: Key) => void
 }
 
 /** Reads at one replica. */
 export interface OpenReads extends AsyncDisposable {
   /**
-   * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it must only read. Rejects
-   * with what `read` throws, or with `ReadFailed`.
+   * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it
+   * must only read. Rejects with what `read` throws, or with `ReadFailed`.
    */
   readonly run: <A>(
     level: ReadLevel,
     read: (target: AbortableTarget) => Promise<A> | A,
     options?: ReadOptions
   ) => Promise<ReadResult<A>>
-  /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for an invalid option. */
+  /**
+   * Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for
+   * an invalid option.
+   */
   readonly cache: <Key, A>(options: CacheOptions<Key, A>) => OpenCache<Key, A>
-  /** Stops the rounds and closes their connections, so that the process can end. Reads in progress finish, and later ones are rejected. */
+  /**
+   * Stops the rounds and closes their connections, so that the process can end. Reads in progress finish, and later
+   * ones are rejected.
+   */
   readonly close: () => Promise<void>
 }
 
 /**
- * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for an invalid option. It does not wait for the store: until the first
- * round has ended, bounded reads are strong.
+ * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for an invalid option. It does not wait
+ * for the store: until the first round has ended, bounded reads are strong.
  *
  * @example
- * ```ts
- * import { openReads } from "@coterie/locality"
+ *   import { openReads } from "@coterie/locality"
  *
- * const reads = await openReads({ store: "rqlite:http://127.0.0.1:4001" })
- * const { servedBy, value } = await reads.run("bounded_staleness:2", async ({ level, signal, url }) => {
- *   const response = await fetch(`${url}/db/query?level=${level}&q=SELECT+1`, { signal })
- *   return response.text()
- * })
- * console.log(value, servedBy)
- * await reads.close()
- * ```
+ *   const reads = await openReads({ store: "rqlite:http://127.0.0.1:4001" })
+ *   const { servedBy, value } = await reads.run("bounded_staleness:2", async ({ level, signal, url }) => {
+ *     const response = await fetch(`${url}/db/query?level=${level}&q=SELECT+1`, { signal })
+ *     return response.text()
+ *   })
+ *   console.log(value, servedBy)
+ *   await reads.close()
  */
 export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promise<OpenReads> => {
   checkLogger("reads", logger)
@@ -86,9 +99,7 @@ export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promi
   }
   return {
     run: (level, read, readOptions) =>
-      settle((onExit) =>
-        watch(Effect.runFork(runUntimed(level, (target) => call(read, target), readOptions)), onExit)
-      ),
+      settle((onExit) => watch(Effect.runFork(runUntimed(level, (target) => call(read, target), readOptions)), onExit)),
     cache: <Key, A>(given: CacheOptions<Key, A>): OpenCache<Key, A> => {
       const load = (key: Key, target: ReadTarget) => call((abortable) => given.load(key, abortable), target)
       // Here too, because the service sees only the wrapper of `load`.
@@ -108,10 +119,7 @@ export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promi
 class Thrown extends Data.TaggedError("Thrown")<{ readonly cause: unknown }> {}
 
 /** Runs the program's function. `signal` is a getter, because Node only creates it at its first use. */
-const call = <A>(
-  read: (target: AbortableTarget) => Promise<A> | A,
-  { level, serializable, url }: ReadTarget
-) =>
+const call = <A>(read: (target: AbortableTarget) => Promise<A> | A, { level, serializable, url }: ReadTarget) =>
   Effect.callback<A, Thrown>((resume) => {
     const controller = new AbortController()
     const target = {

@@ -34,10 +34,7 @@ describe("LeaderLocality: leaders that a balancer spreads", () => {
       yield* TestClock.adjust("2 minutes")
       const moves = (yield* world.transfers).map(({ from, group, target }) => `${group} ${from} ${target}`)
       assert.sameMembers(moves, ["a n1 n3", "b n2 n3"])
-      assert.match(
-        (yield* fleet.at("n3").explain("a")).summary,
-        /^stays at n3: the leader is assigned to that node$/
-      )
+      assert.match((yield* fleet.at("n3").explain("a")).summary, /^stays at n3: the leader is assigned to that node$/)
       yield* want(fleet, {})
       yield* TestClock.adjust("2 hours")
       assert.lengthOf(yield* world.transfers, 2, "nor by moving back")

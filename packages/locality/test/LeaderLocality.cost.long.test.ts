@@ -12,10 +12,7 @@ const leading = (size: number, mode: "advise" | "act") =>
     agent({
       world: {
         groups: Object.fromEntries(
-          Array.from({ length: size }, (_, index) => [
-            `g${index}`,
-            { leader: "far", voters: ["far", "n1", "n2"] }
-          ])
+          Array.from({ length: size }, (_, index) => [`g${index}`, { leader: "far", voters: ["far", "n1", "n2"] }])
         ),
         rtt: (from, to) => (from === "far" || to === "far" ? 80 : 1),
         ownRtt: true

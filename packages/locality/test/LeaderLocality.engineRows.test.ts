@@ -34,11 +34,7 @@ describe("an engine that measures round trips itself", () => {
           [0.2, 20]
         ]
       )
-    }).pipe(
-      Effect.provide(
-        agent({ world, options, probe: { measure: () => Effect.succeed(Duration.micros(200n)) } })
-      )
-    )
+    }).pipe(Effect.provide(agent({ world, options, probe: { measure: () => Effect.succeed(Duration.micros(200n)) } })))
   )
 
   it.effect("may fail: the agents' own rows go on, and it is counted", () =>

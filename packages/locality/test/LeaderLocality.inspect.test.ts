@@ -33,10 +33,7 @@ describe("LeaderLocality explains and plans", () => {
       const elsewhere = yield* fleet.at("n2").explain("db")
       assert.strictEqual(elsewhere.summary, "stays at far: the agent beside far decides")
       const unknown = yield* Effect.flip(fleet.at("far").explain("dbx"))
-      assert.strictEqual(
-        unknown.message,
-        "group dbx is unknown, or has no decision yet; there are decisions about: db"
-      )
+      assert.strictEqual(unknown.message, "group dbx is unknown, or has no decision yet; there are decisions about: db")
     }).pipe(Effect.scoped, Effect.provide(InMemoryGroups.layer(fiveNodes)))
   )
 

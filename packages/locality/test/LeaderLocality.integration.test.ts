@@ -49,10 +49,7 @@ const evaluateDb = Effect.fnUntraced(function* (locality: LeaderLocality["Servic
   return decision ?? (yield* Effect.die("no decision about the group"))
 })
 
-const startThree = Effect.fnUntraced(function* (
-  options: LocalityOptionsInput,
-  exchange: Exchange = () => Layer.empty
-) {
+const startThree = Effect.fnUntraced(function* (options: LocalityOptionsInput, exchange: Exchange = () => Layer.empty) {
   const { directory, nodes } = yield* startRqliteCluster({ voters: 3 })
   const agents = yield* Effect.forEach(nodes, (node) => startAgent(node, options, exchange(node)))
   const [first, second, third] = agents
@@ -70,9 +67,7 @@ describe.skipIf(!requireEngine("rqlite", "LeaderLocality").available)("LeaderLoc
 
       yield* hung.pause
       const blocked = reasonOf(yield* evaluateDb(first.locality))
-      assert.deepStrictEqual(blocked?._tag === "voterUnreachable" && blocked.voters.map(({ id }) => id), [
-        "2"
-      ])
+      assert.deepStrictEqual(blocked?._tag === "voterUnreachable" && blocked.voters.map(({ id }) => id), ["2"])
       yield* hung.resume
 
       // A resumed node needs a moment until it answers and follows again.

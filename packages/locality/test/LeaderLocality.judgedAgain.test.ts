@@ -33,8 +33,7 @@ const passWith = (stance: "normal" | "draining", meanwhile: (stage: Stage) => Ef
     exchange: { publish: () => Effect.void, heard: Effect.sync(() => [...heard]) },
     inputs: { draining: Effect.sync(() => new Set(draining)) },
     engine: (groups) => ({
-      probe: (group, id) =>
-        Effect.tap(groups.probe(group, id), () => (group === "b" ? interfere : Effect.void))
+      probe: (group, id) => Effect.tap(groups.probe(group, id), () => (group === "b" ? interfere : Effect.void))
     })
   })
   return Effect.gen(function* () {
@@ -82,9 +81,7 @@ describe("a transfer that waits for its turn", () => {
   }
   for (const [name, [stance, meanwhile, reason]] of Object.entries(changes))
     it.effect(`does not start after ${name}`, () =>
-      Effect.map(passWith(stance, meanwhile), (ended) =>
-        assert.deepStrictEqual(ended, { moved: ["a"], reason })
-      )
+      Effect.map(passWith(stance, meanwhile), (ended) => assert.deepStrictEqual(ended, { moved: ["a"], reason }))
     )
 })
 

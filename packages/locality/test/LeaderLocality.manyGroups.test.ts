@@ -39,21 +39,18 @@ const decided = Effect.map(
 )
 
 describe("LeaderLocality: 200 groups on the same nodes, and an engine that answers after 256 ms", () => {
-  it.effect(
-    "a pass takes two answers for every 16 groups, probes each peer once, and decides in order",
-    () => {
-      const { layer, probed } = watched(new Set())
-      return Effect.gen(function* () {
-        yield* TestClock.adjust("1 seconds")
-        yield* TestClock.adjust(2 * 256 * 13 - 1)
-        assert.strictEqual(yield* metric("locality_loop_iterations_total"), 0)
-        yield* TestClock.adjust(1)
-        assert.strictEqual(yield* metric("locality_loop_iterations_total"), 1)
-        assert.deepStrictEqual(yield* decided, names)
-        assert.deepStrictEqual(probed.toSorted(), ["far", "n2"])
-      }).pipe(Effect.provide(Layer.fresh(layer)))
-    }
-  )
+  it.effect("a pass takes two answers for every 16 groups, probes each peer once, and decides in order", () => {
+    const { layer, probed } = watched(new Set())
+    return Effect.gen(function* () {
+      yield* TestClock.adjust("1 seconds")
+      yield* TestClock.adjust(2 * 256 * 13 - 1)
+      assert.strictEqual(yield* metric("locality_loop_iterations_total"), 0)
+      yield* TestClock.adjust(1)
+      assert.strictEqual(yield* metric("locality_loop_iterations_total"), 1)
+      assert.deepStrictEqual(yield* decided, names)
+      assert.deepStrictEqual(probed.toSorted(), ["far", "n2"])
+    }).pipe(Effect.provide(Layer.fresh(layer)))
+  })
 
   it.effect("a hung one holds up no other, and has a decision of its own at its deadline", () => {
     const { layer } = watched(new Set(["g000", "g100"]))
@@ -65,11 +62,7 @@ describe("LeaderLocality: 200 groups on the same nodes, and an engine that answe
         names.filter((name) => name !== "g000" && name !== "g100")
       )
       yield* TestClock.adjust("4 seconds")
-      assert.deepStrictEqual(
-        (yield* decided).slice(-2),
-        ["g000", "g100"],
-        "g100 was asked some seconds later"
-      )
+      assert.deepStrictEqual((yield* decided).slice(-2), ["g000", "g100"], "g100 was asked some seconds later")
       assert.strictEqual(yield* metric("locality_decisions_total", { reason: "engineError" }), 2)
     }).pipe(Effect.provide(Layer.fresh(layer)))
   })

@@ -25,9 +25,7 @@ const readingOf = (copies, findings = []) => ({
       name: "db",
       rule: "quorum",
       leader: "far",
-      copies: voters.map((member) =>
-        Object.assign({ member, canLead: true, state: "current" }, copies[member])
-      )
+      copies: voters.map((member) => Object.assign({ member, canLead: true, state: "current" }, copies[member]))
     }
   ],
   findings,
@@ -35,8 +33,7 @@ const readingOf = (copies, findings = []) => ({
 })
 const behind = { state: "behind" }
 const damaged = readingOf({}, [{ impairs: "copy", members: ["n1"], summary: "its file is corrupt" }])
-const failing = (reason) => () =>
-  Effect.fail(new ConsensusError({ group: "db", operation: "inspect", reason }))
+const failing = (reason) => () => Effect.fail(new ConsensusError({ group: "db", operation: "inspect", reason }))
 const showing = (copies) => () => Effect.sync(() => readingOf(copies))
 
 /** Without an inspection, each policy would choose n1. */
@@ -67,12 +64,7 @@ describe("placement passes over a replica", () => {
       )
     )
 
-  for (const n1 of [
-    { state: "cutOff" },
-    { state: "unknown" },
-    { canLead: false },
-    { unfit: { reason: "is full" } }
-  ])
+  for (const n1 of [{ state: "cutOff" }, { state: "unknown" }, { canLead: false }, { unfit: { reason: "is full" } }])
     it.effect(`with ${JSON.stringify(n1)}`, () => endsAt("n2").pipe(inspecting(showing({ n1 }))))
 
   it.effect("whose data is damaged", () =>
@@ -87,10 +79,7 @@ describe("placement passes over a replica", () => {
     const copies = { n1: behind, n2: behind }
     return Effect.gen(function* () {
       assert.strictEqual(yield* leaderAfter("3 minutes"), "far")
-      assert.match(
-        (yield* (yield* LeaderLocality).explain("db")).summary,
-        /n\d has not caught up with group db/
-      )
+      assert.match((yield* (yield* LeaderLocality).explain("db")).summary, /n\d has not caught up with group db/)
       copies.n1 = {}
       yield* endsAt("n1")
     }).pipe(inspecting(showing(copies)))
@@ -98,8 +87,7 @@ describe("placement passes over a replica", () => {
 
   it.effect("of one of several engines", () => {
     const reading = readingOf({ n1: behind })
-    const inspect = ({ groups }) =>
-      groups[0] === "db" ? Effect.succeed(reading) : Effect.die("no such group")
+    const inspect = ({ groups }) => (groups[0] === "db" ? Effect.succeed(reading) : Effect.die("no such group"))
     const main = Layer.effect(
       ConsensusGroups,
       Effect.map(InMemoryGroups, (all) => ({ ...all.at("far"), inspect }))
@@ -143,10 +131,7 @@ describe("a transfer", () => {
 it.effect("without a RowExchange, the decision and its explanation say so", () =>
   Effect.gen(function* () {
     assert.include(reasonOf(yield* Effect.repeat(evaluateOne, { times: 5 })).detail, "RowExchange")
-    assert.include(
-      (yield* (yield* LeaderLocality).explain("db")).summary,
-      "n1-n2 cannot arrive without a RowExchange"
-    )
+    assert.include((yield* (yield* LeaderLocality).explain("db")).summary, "n1-n2 cannot arrive without a RowExchange")
   }).pipe(
     Effect.provide(
       LeaderLocality.layer({ policy: "quorumLatency", probesPerRound: 1 }).pipe(

@@ -33,9 +33,6 @@ it.effect("logs and counts a throw in the user's code, and makes the next pass",
     yield* Effect.repeat(TestClock.adjust("1 second"), { times: 10 })
     assert.isAbove(reads, 4)
     assert.include(lines.join(), "the loop continues")
-    assert.strictEqual(
-      (yield* Metric.snapshot).find(({ id }) => id === "background_defects_total").state.count,
-      1
-    )
+    assert.strictEqual((yield* Metric.snapshot).find(({ id }) => id === "background_defects_total").state.count, 1)
   }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()))
 )

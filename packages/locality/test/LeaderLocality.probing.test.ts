@@ -33,23 +33,17 @@ const asked = (askedAtMillis: number): HeardReport => ({
 })
 
 describe("LeaderLocality: how often it probes", () => {
-  it.effect(
-    "a new link three times in three seconds, eight times in half a minute, then at each pass",
-    () => {
-      const { atSeconds, layer } = watched()
-      return Effect.gen(function* () {
-        yield* TestClock.adjust("5 minutes")
-        assert.deepStrictEqual(atSeconds, [1, 2, 3, 9, 14, 19, 24, 29, 90, 180, 270])
-      }).pipe(Effect.provide(layer))
-    }
-  )
+  it.effect("a new link three times in three seconds, eight times in half a minute, then at each pass", () => {
+    const { atSeconds, layer } = watched()
+    return Effect.gen(function* () {
+      yield* TestClock.adjust("5 minutes")
+      assert.deepStrictEqual(atSeconds, [1, 2, 3, 9, 14, 19, 24, 29, 90, 180, 270])
+    }).pipe(Effect.provide(layer))
+  })
 
   it.effect("noisy links of many groups in turn after the start, eight every five seconds", () => {
     const probed: Array<string> = []
-    const groups = Array.from({ length: 20 }, (_, n) => [
-      `g${n}`,
-      { leader: `a${n}`, voters: ["n1", `a${n}`] }
-    ])
+    const groups = Array.from({ length: 20 }, (_, n) => [`g${n}`, { leader: `a${n}`, voters: ["n1", `a${n}`] }])
     const layer = agent({
       node: "n1",
       world: { groups: Object.fromEntries(groups) },
@@ -67,10 +61,7 @@ describe("LeaderLocality: how often it probes", () => {
 
   it.effect("each machine once in a pass, and a silent replica does not speak for its neighbours", () => {
     const probed: Array<string> = []
-    const groups = Array.from({ length: 20 }, (_, n) => [
-      `g${n}`,
-      { leader: "n1", voters: ["n1", `a${n}`, `b${n}`] }
-    ])
+    const groups = Array.from({ length: 20 }, (_, n) => [`g${n}`, { leader: "n1", voters: ["n1", `a${n}`, `b${n}`] }])
     const measure = ({ address, id }) =>
       Effect.suspend(() => {
         probed.push(id)
@@ -120,46 +111,39 @@ describe("LeaderLocality: how often it probes", () => {
     }).pipe(Effect.provide(layer))
   })
 
-  it.effect(
-    "a silent link every five seconds, while another agent asks for it and until it is measured",
-    () => {
-      const heard: Array<HeardReport> = []
-      let answers = false
-      const atSeconds: Array<number> = []
-      const layer = agent({
-        node: "n1",
-        options: { policy: "quorumLatency", mode: "advise" },
-        exchange: { publish: () => Effect.void, heard: Effect.sync(() => [...heard]) },
-        probe: {
-          measure: Effect.fnUntraced(function* ({ address, id }) {
-            if (id !== "n2") return Duration.millis(20)
-            atSeconds.push((yield* Clock.currentTimeMillis) / 1000)
-            if (answers) return Duration.millis(20)
-            return yield* new ProbeFailed({ id, address, kind: "timeout", detail: "silent" })
-          })
-        }
-      })
-      const probedIn = Effect.fnUntraced(function* (time: Duration.Input) {
-        atSeconds.length = 0
-        yield* TestClock.adjust(time)
-        return [...atSeconds]
-      })
-      return Effect.gen(function* () {
-        yield* TestClock.adjust("185 seconds")
-        assert.deepStrictEqual(yield* probedIn("84 seconds"), [], "nobody asks")
-        heard.push(asked(269_000))
-        assert.deepStrictEqual(yield* probedIn("13 seconds"), [270, 275, 280])
-        answers = true
-        assert.deepStrictEqual(
-          (yield* probedIn("60 seconds")).slice(0, 3),
-          [285, 290, 291],
-          "until it counts"
-        )
-        answers = false
-        heard.splice(0, 1, asked(300_000))
-        yield* TestClock.adjust("20 minutes")
-        assert.deepStrictEqual(yield* probedIn("180 seconds"), [1620, 1710], "who asked is gone")
-      }).pipe(Effect.provide(layer))
-    }
-  )
+  it.effect("a silent link every five seconds, while another agent asks for it and until it is measured", () => {
+    const heard: Array<HeardReport> = []
+    let answers = false
+    const atSeconds: Array<number> = []
+    const layer = agent({
+      node: "n1",
+      options: { policy: "quorumLatency", mode: "advise" },
+      exchange: { publish: () => Effect.void, heard: Effect.sync(() => [...heard]) },
+      probe: {
+        measure: Effect.fnUntraced(function* ({ address, id }) {
+          if (id !== "n2") return Duration.millis(20)
+          atSeconds.push((yield* Clock.currentTimeMillis) / 1000)
+          if (answers) return Duration.millis(20)
+          return yield* new ProbeFailed({ id, address, kind: "timeout", detail: "silent" })
+        })
+      }
+    })
+    const probedIn = Effect.fnUntraced(function* (time: Duration.Input) {
+      atSeconds.length = 0
+      yield* TestClock.adjust(time)
+      return [...atSeconds]
+    })
+    return Effect.gen(function* () {
+      yield* TestClock.adjust("185 seconds")
+      assert.deepStrictEqual(yield* probedIn("84 seconds"), [], "nobody asks")
+      heard.push(asked(269_000))
+      assert.deepStrictEqual(yield* probedIn("13 seconds"), [270, 275, 280])
+      answers = true
+      assert.deepStrictEqual((yield* probedIn("60 seconds")).slice(0, 3), [285, 290, 291], "until it counts")
+      answers = false
+      heard.splice(0, 1, asked(300_000))
+      yield* TestClock.adjust("20 minutes")
+      assert.deepStrictEqual(yield* probedIn("180 seconds"), [1620, 1710], "who asked is gone")
+    }).pipe(Effect.provide(layer))
+  })
 })

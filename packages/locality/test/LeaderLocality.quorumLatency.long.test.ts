@@ -35,9 +35,7 @@ const latestReason = (fleet: Fleet, node: string) =>
     return decision && reasonOf(decision)
   })
 
-const leaderOf = Effect.flatMap(InMemoryGroups, (world) =>
-  Effect.map(world.leadership("db"), ({ leader }) => leader)
-)
+const leaderOf = Effect.flatMap(InMemoryGroups, (world) => Effect.map(world.leadership("db"), ({ leader }) => leader))
 
 const inWorld = <A, E>(
   use: Effect.Effect<A, E, InMemoryGroups | Scope.Scope>,
@@ -135,9 +133,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
     }
     return Effect.gen(function* () {
       assert.deepInclude(reasonOf(yield* evaluateOne), { links: [{ from: "n1", to: "n2" }] })
-      assert.deepStrictEqual(told.at(-1)?.wanted, [
-        { from: "n1.memory:0", to: "n2.memory:0", askedAtMillis: 0 }
-      ])
+      assert.deepStrictEqual(told.at(-1)?.wanted, [{ from: "n1.memory:0", to: "n2.memory:0", askedAtMillis: 0 }])
       row.set("n2.memory:0", neighbour)
       yield* evaluateOne
       assert.deepStrictEqual(told.at(-1)?.wanted, [])
@@ -154,32 +150,30 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
     )
   })
 
-  it.effect(
-    "the regret of a badly placed leader is a metric; another agent's claim is enough to know it",
-    () =>
-      Effect.gen(function* () {
-        const decision = yield* evaluateOne
-        assert.deepStrictEqual(decision.scores, { far: 256, n1: 20, n2: 20 })
-        assert.closeTo((yield* metric("locality_regret_seconds")) ?? 0, 0.236, 1e-9)
-      }).pipe(
-        Effect.provide(
-          agent({
-            options: { policy: "quorumLatency", minRounds: 1 },
-            exchange: {
-              publish: () => Effect.void,
-              heard: Effect.succeed([
-                {
-                  agent: "n1",
-                  rows: new Map([["n1.memory:0", new Map([["n2.memory:0", neighbour]])]]),
-                  draining: new Set<string>(),
-                  attempts: [],
-                  wanted: []
-                }
-              ])
-            }
-          })
-        )
+  it.effect("the regret of a badly placed leader is a metric; another agent's claim is enough to know it", () =>
+    Effect.gen(function* () {
+      const decision = yield* evaluateOne
+      assert.deepStrictEqual(decision.scores, { far: 256, n1: 20, n2: 20 })
+      assert.closeTo((yield* metric("locality_regret_seconds")) ?? 0, 0.236, 1e-9)
+    }).pipe(
+      Effect.provide(
+        agent({
+          options: { policy: "quorumLatency", minRounds: 1 },
+          exchange: {
+            publish: () => Effect.void,
+            heard: Effect.succeed([
+              {
+                agent: "n1",
+                rows: new Map([["n1.memory:0", new Map([["n2.memory:0", neighbour]])]]),
+                draining: new Set<string>(),
+                attempts: [],
+                wanted: []
+              }
+            ])
+          }
+        })
       )
+    )
   )
 
   it.effect("one agent that is away costs nothing: its links are known from the other ends", () =>
@@ -354,10 +348,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
         const codec = Schema.fromJsonString(PlacementDecision)
         for (const decision of yield* fleet.at("far").recent) {
           const text = yield* Schema.encodeEffect(codec)(decision)
-          assert.deepStrictEqual(
-            yield* Schema.decodeEffect(codec)(text),
-            JSON.parse(JSON.stringify(decision))
-          )
+          assert.deepStrictEqual(yield* Schema.decodeEffect(codec)(text), JSON.parse(JSON.stringify(decision)))
         }
       })
     )
@@ -382,10 +373,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
           options: { policy: "quorumLatency" },
           world: {
             groups: Object.fromEntries(
-              Array.from({ length: 20 }, (_, index) => [
-                `g${index}`,
-                { leader: "n1", voters: ["far", "n1", "n2"] }
-              ])
+              Array.from({ length: 20 }, (_, index) => [`g${index}`, { leader: "n1", voters: ["far", "n1", "n2"] }])
             )
           },
           node: "n1",

@@ -33,11 +33,7 @@ describe("LeaderLocality: every reason to stay", () => {
   it.effect("singleVoter: nobody could take over, learners never do", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(reasonOf(yield* evaluateOne), { _tag: "singleVoter" })
-    }).pipe(
-      Effect.provide(
-        agent({ world: { groups: { db: { leader: "far", voters: ["far"], nonVoters: ["n1"] } } } })
-      )
-    )
+    }).pipe(Effect.provide(agent({ world: { groups: { db: { leader: "far", voters: ["far"], nonVoters: ["n1"] } } } })))
   )
 
   it.effect("paused: an operator wants nothing to move", () =>
@@ -88,10 +84,7 @@ describe("LeaderLocality: every reason to stay", () => {
   it.effect("voterUnreachable: the engine does not mention a voter", () =>
     Effect.gen(function* () {
       const reason = reasonOf(yield* evaluateOne)
-      assert.deepStrictEqual(reason?._tag === "voterUnreachable" && reason.voters.map(({ id }) => id), [
-        "n1",
-        "n2"
-      ])
+      assert.deepStrictEqual(reason?._tag === "voterUnreachable" && reason.voters.map(({ id }) => id), ["n1", "n2"])
     }).pipe(Effect.provide(agent({ engine: () => ({ reachability: () => Effect.succeed(new Map()) }) })))
   )
 
@@ -112,26 +105,24 @@ describe("LeaderLocality: every reason to stay", () => {
     }).pipe(Effect.provide(agent({ probe: { measure: () => Effect.succeed(Duration.infinity) } })))
   )
 
-  it.effect(
-    "voterUnreachable: the target's process hung after it was measured, so nothing is attempted",
-    () =>
-      Effect.gen(function* () {
-        for (const pass of [1, 2]) {
-          const deciding = yield* Effect.forkChild(evaluateOne)
-          yield* TestClock.adjust("15 seconds")
-          const reason = reasonOf(yield* Fiber.join(deciding))
-          const voters = [{ id: "n1", detail: "probe took longer than 15s" }]
-          assert.deepStrictEqual(reason, { _tag: "voterUnreachable", voters }, `no cooldown in pass ${pass}`)
-        }
-        assert.deepStrictEqual(yield* (yield* InMemoryGroups).transfers, [])
-      }).pipe(
-        Effect.provide(
-          agent({
-            probe: { measure: () => Effect.succeed(Duration.millis(256)) },
-            engine: () => ({ probe: () => Effect.never })
-          })
-        )
+  it.effect("voterUnreachable: the target's process hung after it was measured, so nothing is attempted", () =>
+    Effect.gen(function* () {
+      for (const pass of [1, 2]) {
+        const deciding = yield* Effect.forkChild(evaluateOne)
+        yield* TestClock.adjust("15 seconds")
+        const reason = reasonOf(yield* Fiber.join(deciding))
+        const voters = [{ id: "n1", detail: "probe took longer than 15s" }]
+        assert.deepStrictEqual(reason, { _tag: "voterUnreachable", voters }, `no cooldown in pass ${pass}`)
+      }
+      assert.deepStrictEqual(yield* (yield* InMemoryGroups).transfers, [])
+    }).pipe(
+      Effect.provide(
+        agent({
+          probe: { measure: () => Effect.succeed(Duration.millis(256)) },
+          engine: () => ({ probe: () => Effect.never })
+        })
       )
+    )
   )
 
   it.effect("settling: leadership changed hands between measuring and acting", () =>
@@ -274,11 +265,7 @@ describe("LeaderLocality: engines in trouble", () => {
 
 describe("LeaderLocality: every outcome of a transfer", () => {
   const outcomes: ReadonlyArray<readonly [string, ScriptedTransfer, object]> = [
-    [
-      "movedElsewhere",
-      { _tag: "Elsewhere", leader: "n2" },
-      { _tag: "movedElsewhere", leader: "n2", term: 2 }
-    ],
+    ["movedElsewhere", { _tag: "Elsewhere", leader: "n2" }, { _tag: "movedElsewhere", leader: "n2", term: 2 }],
     ["unchanged", { _tag: "Unchanged" }, { _tag: "unchanged" }],
     ["unknown", { _tag: "Leaderless" }, { _tag: "unknown" }],
     [
@@ -360,16 +347,14 @@ describe("LeaderLocality: every outcome of a transfer", () => {
     )
   })
 
-  it.effect(
-    "a transfer that never answers fails with TimedOut, with the cooldown spent before the call",
-    () =>
-      Effect.gen(function* () {
-        const deciding = yield* Effect.forkChild(evaluateOne)
-        yield* TestClock.adjust("60 seconds")
-        assert.deepInclude(outcomeOf(yield* Fiber.join(deciding)), { _tag: "failed", kind: "TimedOut" })
-        const reason = reasonOf(yield* evaluateOne)
-        assert.deepInclude(reason, { _tag: "cooldown", remainingMillis: 540_000 })
-      }).pipe(Effect.provide(agent({ engine: () => ({ transferLeadership: () => Effect.never }) })))
+  it.effect("a transfer that never answers fails with TimedOut, with the cooldown spent before the call", () =>
+    Effect.gen(function* () {
+      const deciding = yield* Effect.forkChild(evaluateOne)
+      yield* TestClock.adjust("60 seconds")
+      assert.deepInclude(outcomeOf(yield* Fiber.join(deciding)), { _tag: "failed", kind: "TimedOut" })
+      const reason = reasonOf(yield* evaluateOne)
+      assert.deepInclude(reason, { _tag: "cooldown", remainingMillis: 540_000 })
+    }).pipe(Effect.provide(agent({ engine: () => ({ transferLeadership: () => Effect.never }) })))
   )
 
   it.effect("after a failure the group rests 15 s even when the cooldown is shorter", () =>

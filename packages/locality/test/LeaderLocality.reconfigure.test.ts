@@ -16,9 +16,7 @@ it.effect("reconfigure to act and a shorter interval takes effect without waitin
     assert.deepStrictEqual(yield* world.leadership("db"), { leader: "n1", term: 2 })
     assert.deepStrictEqual([locality.options.mode, locality.options.cooldown], ["act", Duration.hours(3)])
   }).pipe(
-    Effect.provide(
-      agent({ options: { mode: "advise", interval: Duration.hours(1), cooldown: Duration.hours(3) } })
-    )
+    Effect.provide(agent({ options: { mode: "advise", interval: Duration.hours(1), cooldown: Duration.hours(3) } }))
   )
 )
 

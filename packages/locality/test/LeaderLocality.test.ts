@@ -55,9 +55,7 @@ describe("LeaderLocality: the loop", () => {
       yield* TestClock.adjust("30 seconds")
       assert.deepStrictEqual(yield* world.leadership("db"), { leader: "n1", term: 2 })
       assert.strictEqual((yield* world.transfers).length, 1)
-    }).pipe(
-      Effect.provide(agent({ options: { interval: Duration.seconds(1), cooldown: Duration.seconds(2) } }))
-    )
+    }).pipe(Effect.provide(agent({ options: { interval: Duration.seconds(1), cooldown: Duration.seconds(2) } })))
   )
 
   it.effect("passes never overlap: a slow pass drops ticks and the beat stays", () =>
@@ -160,17 +158,13 @@ describe("LeaderLocality: measuring", () => {
       const decision = yield* measured
       assert.deepStrictEqual(decision.row, { n1: 21 })
       assert.strictEqual(yield* metric("locality_rtt_seconds", { peer: "n1" }), 0.021)
-    }).pipe(
-      Effect.provide(agent({ world: pair, probe: samples([80, 21, 300]), options: { probesPerRound: 3 } }))
-    )
+    }).pipe(Effect.provide(agent({ world: pair, probe: samples([80, 21, 300]), options: { probesPerRound: 3 } })))
   )
   it.effect("one lost probe does not make a voter unreachable", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual((yield* measured).row, { n1: 25 })
     }).pipe(
-      Effect.provide(
-        agent({ world: pair, probe: samples([undefined, 25, undefined]), options: { probesPerRound: 3 } })
-      )
+      Effect.provide(agent({ world: pair, probe: samples([undefined, 25, undefined]), options: { probesPerRound: 3 } }))
     )
   )
   it.effect("only lost probes do, and the reason is kept", () =>

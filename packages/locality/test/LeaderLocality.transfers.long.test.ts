@@ -9,13 +9,9 @@ import { fiveNodes, startFleet } from "./support/fleet.ts"
 
 const five = ["far", "n1", "n2", "n3", "n4"]
 const brisk = { interval: Duration.seconds(30) }
-const leaderOf = Effect.flatMap(InMemoryGroups, (world) =>
-  Effect.map(world.leadership("db"), ({ leader }) => leader)
-)
-const inWorld = <A, E>(
-  use: Effect.Effect<A, E, InMemoryGroups | Scope.Scope>,
-  world: InMemoryGroupsOptions
-) => use.pipe(Effect.scoped, Effect.provide(InMemoryGroups.layer(world)))
+const leaderOf = Effect.flatMap(InMemoryGroups, (world) => Effect.map(world.leadership("db"), ({ leader }) => leader))
+const inWorld = <A, E>(use: Effect.Effect<A, E, InMemoryGroups | Scope.Scope>, world: InMemoryGroupsOptions) =>
+  use.pipe(Effect.scoped, Effect.provide(InMemoryGroups.layer(world)))
 
 describe("engines that cannot name a target", () => {
   const world = { ...fiveNodes, untargeted: true }
@@ -77,8 +73,7 @@ describe("engines that cannot name a target", () => {
       }),
       {
         groups: { db: { leader: "far", voters: ["far", "away", "n1", "n2", "n3"] } },
-        rtt: (from, to) =>
-          [from, to].some((end) => end === "far" || end === "away") ? "256 millis" : "20 millis",
+        rtt: (from, to) => ([from, to].some((end) => end === "far" || end === "away") ? "256 millis" : "20 millis"),
         untargeted: true
       }
     )
@@ -95,20 +90,13 @@ describe("the price of a transfer", () => {
         const [dear] = yield* fleet.transfers
         assert.deepInclude(dear && outcomeOf(dear), { _tag: "moved" })
         const { action } = dear ?? {}
-        assert.closeTo(
-          action?._tag === "Transfer" ? (action.paybackMillis ?? 0) : 0,
-          50_000 ** 2 / (2 * 236),
-          1
-        )
+        assert.closeTo(action?._tag === "Transfer" ? (action.paybackMillis ?? 0) : 0, 50_000 ** 2 / (2 * 236), 1)
         // What would be worth another transfer is not made.
         for (const id of ["n2", "n3", "n4"]) yield* groups.setRtt("n1", id, "200 millis")
         yield* TestClock.adjust("15 minutes")
         assert.strictEqual(yield* leaderOf, "n1")
         const { summary } = yield* fleet.at("n1").explain("db")
-        assert.include(
-          summary,
-          "blocked: frozen, the last transfer cost more than it could win back, 24 h left"
-        )
+        assert.include(summary, "blocked: frozen, the last transfer cost more than it could win back, 24 h left")
         yield* fleet.at("n1").forgetAttempts("db")
         yield* fleet.at("far").forgetAttempts("db")
         yield* TestClock.adjust("10 minutes")

@@ -16,15 +16,7 @@ import { Effect, Layer, Logger } from "effect"
 
 import { startLearner } from "../../election/test/support/etcdLearner.ts"
 import { type AbortableTarget, Reads, type ReadsOptionsInput } from "../src/index.ts"
-import {
-  etcdClient,
-  post,
-  rqliteClient,
-  scopedReads,
-  startThree,
-  until,
-  untilLocal
-} from "./support/readEngines.ts"
+import { etcdClient, post, rqliteClient, scopedReads, startThree, until, untilLocal } from "./support/readEngines.ts"
 
 const etcdVersions = requireVersions("etcd", "openReads")
 const engines = [
@@ -40,16 +32,8 @@ const engines = [
 const runPage = async (path: string, index: number, url: string) => {
   const page = readFileSync(join(import.meta.dirname, "../../../docs", path), "utf8")
   const source = [...page.matchAll(/^```ts\n([\s\S]*?)^```/gm)][index]?.[1] ?? ""
-  const words = [
-    "--conditions=@coterie/source",
-    "--input-type=module-typescript",
-    "-e",
-    source,
-    "program",
-    url
-  ]
-  return (await promisify(execFile)(process.execPath, words, { cwd: import.meta.dirname, timeout: 60_000 }))
-    .stdout
+  const words = ["--conditions=@coterie/source", "--input-type=module-typescript", "-e", source, "program", url]
+  return (await promisify(execFile)(process.execPath, words, { cwd: import.meta.dirname, timeout: 60_000 })).stdout
 }
 
 /** Waits for a warning of the service that matches. */
@@ -116,10 +100,7 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
         const killedAt = performance.now()
         yield* Effect.promise(async () => {
           await until(() => performance.now() - killedAt > 2000)
-          const outcomes = await Promise.allSettled([
-            reads.run("bounded_staleness:2", client.read),
-            cache.get("k")
-          ])
+          const outcomes = await Promise.allSettled([reads.run("bounded_staleness:2", client.read), cache.get("k")])
           assert.deepStrictEqual(
             outcomes.map(({ status }) => status),
             ["rejected", "rejected"]
@@ -197,8 +178,7 @@ describe.skipIf(!requireEngine("rqlite", "openReads").available)("openReads on r
           "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"
         post(`${url}/db/execute`, [endless]).catch(() => undefined)
         await until(isBlocked)
-        for (let count = 0; count < 20; count++)
-          assert.include(await read(), { value: "1", servedBy: "replica" })
+        for (let count = 0; count < 20; count++) assert.include(await read(), { value: "1", servedBy: "replica" })
       })
       yield* node.kill
       yield* Effect.forkScoped(node.restart)
@@ -271,30 +251,25 @@ describe.skipIf(!etcdVersions.every(({ available }) => available))("openReads on
       const store = `etcd:${clientUrl}`
       const reads = yield* scopedReads({ store, auth: { username: "reader", password: "reader" } })
       yield* Effect.promise(() => untilLocal(reads))
-      yield* warning(
-        { store, auth: { username: "other", password: "other" } },
-        /may read the key coterie\/reads/
-      )
+      yield* warning({ store, auth: { username: "other", password: "other" } }, /may read the key coterie\/reads/)
     })
   )
 
-  it.live(
-    "reads at a learner with the help of a voter, and warns of a version that can read stale data",
-    () =>
-      Effect.gen(function* () {
-        const { name = "", program = "" } = etcdVersions[0] ?? {}
-        const cluster = yield* startEtcdCluster({ nodes: 1, program })
-        const voter = cluster.nodes[0]?.url ?? ""
-        const store = `etcd:${(yield* startLearner(cluster, program)).url}`
-        const reads = yield* scopedReads({ store, voter })
-        yield* Effect.promise(async () => {
-          const after = await etcdClient.write(voter, "1")
-          assert.strictEqual((await reads.run("strong", etcdClient.read)).value, "1")
-          await untilLocal(reads)
-          assert.strictEqual((await reads.run("bounded_staleness:60", etcdClient.read, { after })).value, "1")
-        })
-        yield* warning({ store }, /a learner cannot confirm/)
-        if (name === "etcd 3.4.23") yield* warning({ store, voter }, /stale data after a pause.*3\.4\.42/)
+  it.live("reads at a learner with the help of a voter, and warns of a version that can read stale data", () =>
+    Effect.gen(function* () {
+      const { name = "", program = "" } = etcdVersions[0] ?? {}
+      const cluster = yield* startEtcdCluster({ nodes: 1, program })
+      const voter = cluster.nodes[0]?.url ?? ""
+      const store = `etcd:${(yield* startLearner(cluster, program)).url}`
+      const reads = yield* scopedReads({ store, voter })
+      yield* Effect.promise(async () => {
+        const after = await etcdClient.write(voter, "1")
+        assert.strictEqual((await reads.run("strong", etcdClient.read)).value, "1")
+        await untilLocal(reads)
+        assert.strictEqual((await reads.run("bounded_staleness:60", etcdClient.read, { after })).value, "1")
       })
+      yield* warning({ store }, /a learner cannot confirm/)
+      if (name === "etcd 3.4.23") yield* warning({ store, voter }, /stale data after a pause.*3\.4\.42/)
+    })
   )
 })

@@ -24,10 +24,7 @@ describe("openReads", () => {
     [{ store: undefined }, /store/],
     [{ store: "http://a.invalid" }, /the one node nearby/],
     [{ store: "etcd:http://a.invalid,http://b.invalid" }, /the one node nearby/],
-    [
-      { store: "rqlite:http://me:secret@a.invalid" },
-      /without a path or a user, not "rqlite:http:\/\/\*\*\*@/
-    ],
+    [{ store: "rqlite:http://me:secret@a.invalid" }, /without a path or a user, not "rqlite:http:\/\/\*\*\*@/],
     [{ store: "nats:nats://a.invalid" }, /cannot choose the replica/],
     [{ interval: 1 }, /interval must be at least 50 ms/],
     [{ timeout: 0 }, /timeout must be more than zero/],

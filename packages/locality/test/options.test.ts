@@ -15,17 +15,12 @@ describe("a layer with a wrong option", () => {
     ],
     [SwimRttProbe.layer({ timeout: 0 }), `SwimRttProbe: timeout ${positive} 0`],
     [TcpConnectProbe.layer({ timeout: { seconds: -1 } }), `TcpConnectProbe: timeout ${positive} -1 s`],
-    [
-      UdpEchoProbe.layer({ ...echo, key: Redacted.make("short") }),
-      "UdpEchoProbe: key must have 16 characters or more"
-    ]
-  ] as unknown as ReadonlyArray<[Layer.Layer<unknown>, string]>)(
-    "%#: says so in one sentence",
-    ([layer, sentence]) =>
-      Effect.gen(function* () {
-        const refusal = Cause.squash(yield* Effect.flip(Effect.sandbox(Effect.provide(Effect.void, layer))))
-        assert.instanceOf(refusal, OptionInvalid)
-        assert.strictEqual(refusal.message, sentence)
-      })
+    [UdpEchoProbe.layer({ ...echo, key: Redacted.make("short") }), "UdpEchoProbe: key must have 16 characters or more"]
+  ] as unknown as ReadonlyArray<[Layer.Layer<unknown>, string]>)("%#: says so in one sentence", ([layer, sentence]) =>
+    Effect.gen(function* () {
+      const refusal = Cause.squash(yield* Effect.flip(Effect.sandbox(Effect.provide(Effect.void, layer))))
+      assert.instanceOf(refusal, OptionInvalid)
+      assert.strictEqual(refusal.message, sentence)
+    })
   )
 })

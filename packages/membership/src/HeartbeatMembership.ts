@@ -1,8 +1,9 @@
 /**
  * Membership from regular request/response heartbeats between a fixed list of peers.
  *
- * Use it for known nodes, and for networks that drop UDP. Voters send heartbeats to each other, as do all members of a short list. The
- * rules are in `heartbeat/core/heartbeat.ts` and `heartbeat/core/heartbeatRing.ts`; the files in `heartbeat/` add time, a transport and subscribers.
+ * Use it for known nodes, and for networks that drop UDP. Voters send heartbeats to each other, as do all members of a
+ * short list. The rules are in `heartbeat/core/heartbeat.ts` and `heartbeat/core/heartbeatRing.ts`; the files in
+ * `heartbeat/` add time, a transport and subscribers.
  */
 import { Context, Duration, Effect, FiberSet, Layer } from "effect"
 
@@ -13,11 +14,7 @@ import { makeExchange } from "./heartbeat/heartbeatExchange.ts"
 import { makeInbound } from "./heartbeat/heartbeatInbound.ts"
 import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
 import { makeHeartbeatNode } from "./heartbeat/heartbeatNode.ts"
-import {
-  HeartbeatOptions,
-  type HeartbeatOptionsInput,
-  HeartbeatOptionsInvalid
-} from "./heartbeat/HeartbeatOptions.ts"
+import { HeartbeatOptions, type HeartbeatOptionsInput, HeartbeatOptionsInvalid } from "./heartbeat/HeartbeatOptions.ts"
 import { makeRound } from "./heartbeat/heartbeatRound.ts"
 import { Heartbeats } from "./heartbeat/Heartbeats.ts"
 import { HeartbeatTransport } from "./heartbeat/HeartbeatTransport.ts"
@@ -79,9 +76,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     },
     intervalMillis: Duration.toMillis(options.interval),
     deadAfterMillis: Duration.toMillis(options.deadAfter),
-    beatNow: node
-      .apply({ _tag: "News" })
-      .pipe(Effect.andThen(round), Effect.andThen(FiberSet.awaitEmpty(inFlight))),
+    beatNow: node.apply({ _tag: "News" }).pipe(Effect.andThen(round), Effect.andThen(FiberSet.awaitEmpty(inFlight))),
     ride: piggybacks.ride
   })
   return Context.make(Membership, membership).pipe(
@@ -93,8 +88,9 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
 /** Provides `Membership` for a fixed list of peers, which send each other regular heartbeats. */
 export const HeartbeatMembership = {
   /**
-   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, without telling the peers: call
-   * `Membership.leave` first to be seen as `left`. Fails with `HeartbeatOptionsInvalid` before anything starts.
+   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, without telling the
+   * peers: call `Membership.leave` first to be seen as `left`. Fails with `HeartbeatOptionsInvalid` before anything
+   * starts.
    */
   layer: (
     options: HeartbeatOptionsInput

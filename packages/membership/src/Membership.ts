@@ -16,14 +16,15 @@ export const NodeId = Schema.String.check(
 /** Unique name of a node. */
 export type NodeId = typeof NodeId.Type
 
-/** Liveness of a member. A `suspect` member may have failed but is not yet declared dead. A member that has `left` announced its departure. */
+/**
+ * Liveness of a member. A `suspect` member may have failed but is not yet declared dead. A member that has `left`
+ * announced its departure.
+ */
 export const MemberState = Schema.Literals(["alive", "suspect", "dead", "left"])
 /** Liveness of a member as this node sees it. */
 export type MemberState = typeof MemberState.Type
 
-/**
- * Labels of a member: at most 32, keys of 1 to 64 characters starting with a letter, values of at most 256.
- */
+/** Labels of a member: at most 32, keys of 1 to 64 characters starting with a letter, values of at most 256. */
 export const Metadata = Schema.Record(Schema.String, Schema.String.check(Schema.isMaxLength(256))).check(
   Schema.isMaxProperties(labelsMax),
   Schema.makeFilter(
@@ -41,24 +42,20 @@ export interface Member {
   /** Where peers reach it, in the form of the transport (a URL for HTTP); undefined until learned. */
   readonly address: string | undefined
   readonly state: MemberState
-  /** When the member entered `state`, in ms of this node's monotonic clock. Only differences on this node are meaningful. */
+  /**
+   * When the member entered `state`, in ms of this node's monotonic clock. Only differences on this node are
+   * meaningful.
+   */
   readonly sinceMillis: number
   /** Free-form labels published by the member, such as its zone. */
   readonly metadata: Metadata
 }
 
 /**
- * What happened to a member. `updated`: its labels or address changed. `restarted`: a new process has its name. `HeartbeatMembership` and
- * `StaticMembership` report a restart as one of the other kinds.
+ * What happened to a member. `updated`: its labels or address changed. `restarted`: a new process has its name.
+ * `HeartbeatMembership` and `StaticMembership` report a restart as one of the other kinds.
  */
-export type MembershipChangeKind =
-  | "joined"
-  | "updated"
-  | "restarted"
-  | "suspected"
-  | "recovered"
-  | "failed"
-  | "left"
+export type MembershipChangeKind = "joined" | "updated" | "restarted" | "suspected" | "recovered" | "failed" | "left"
 
 /** A change to one member. The changes to each member arrive in order. */
 export interface MembershipChange {
@@ -99,16 +96,14 @@ export class Membership extends Context.Service<
     readonly members: Effect.Effect<ReadonlyArray<Member>>
     /** Transitions from now on, in order per member, until the layer closes. A slow reader never slows the protocol. */
     readonly changes: Stream.Stream<MembershipChange>
-    /**
-     * Contacts the addresses once and returns how many members answered. Fails with `JoinFailed` when none
-     * did.
-     */
+    /** Contacts the addresses once and returns how many members answered. Fails with `JoinFailed` when none did. */
     join(addresses: ReadonlyArray<string>): Effect.Effect<number, JoinFailed>
-    /** Leaves gracefully, so that peers see this node as `left` rather than `dead`. After a later `join`, it counts as restarted. */
-    readonly leave: Effect.Effect<void>
     /**
-     * Replaces this node's labels and spreads them. Fails with `MetadataInvalid` when they exceed the bounds.
+     * Leaves gracefully, so that peers see this node as `left` rather than `dead`. After a later `join`, it counts as
+     * restarted.
      */
+    readonly leave: Effect.Effect<void>
+    /** Replaces this node's labels and spreads them. Fails with `MetadataInvalid` when they exceed the bounds. */
     setMetadata(metadata: Metadata): Effect.Effect<void, MetadataInvalid>
   }
 >()("@coterie/membership/Membership") {}

@@ -1,24 +1,12 @@
 /**
  * Tracks whether calls to a peer succeed, with one circuit breaker per peer.
  *
- * Membership says who is alive, but a live peer may still not respond to this node. After a few consecutive failures, calls to it fail
- * immediately instead of each waiting for its deadline. Only a successful call closes a circuit, and there may be no callers, so peers with
- * an open circuit are probed periodically. A peer's circuit is reset when membership sees it come alive.
+ * Membership says who is alive, but a live peer may still not respond to this node. After a few consecutive failures,
+ * calls to it fail immediately instead of each waiting for its deadline. Only a successful call closes a circuit, and
+ * there may be no callers, so peers with an open circuit are probed periodically. A peer's circuit is reset when
+ * membership sees it come alive.
  */
-import {
-  Clock,
-  Context,
-  Duration,
-  Effect,
-  Exit,
-  FiberMap,
-  Layer,
-  Metric,
-  PubSub,
-  Result,
-  Schema,
-  Stream
-} from "effect"
+import { Clock, Context, Duration, Effect, Exit, FiberMap, Layer, Metric, PubSub, Result, Schema, Stream } from "effect"
 import { CircuitBreaker } from "effect/persistence"
 
 import { PeerCall } from "./calls/PeerCall.ts"
@@ -56,7 +44,10 @@ export class PeerUnreachable extends Schema.TaggedError<PeerUnreachable>()("Peer
 const atLeast = (least: number) => Schema.Number.check(Schema.isGreaterThanOrEqualTo(least))
 
 const Options = Schema.Struct({
-  /** The number of failures in a row after which a peer is unreachable, at least 1. Calls that overlap count as one. Default 5. */
+  /**
+   * The number of failures in a row after which a peer is unreachable, at least 1. Calls that overlap count as one.
+   * Default 5.
+   */
   failuresMax: withDefault(atLeast(1), 5),
   /** How long calls to an unreachable peer fail at once. Then one call goes through. Default 10 s. */
   rest: duration("10 seconds"),
@@ -82,8 +73,8 @@ export class Reachability extends Context.Service<
     /** Changes from now on; a slow reader loses the oldest. */
     readonly changes: Stream.Stream<ReachChange>
     /**
-     * Runs a call unless the peer is unreachable, and records the outcome. `meaning` classifies failures; by default each is `unanswered`.
-     * An interrupted call is not recorded, so put the deadline inside the call.
+     * Runs a call unless the peer is unreachable, and records the outcome. `meaning` classifies failures; by default
+     * each is `unanswered`. An interrupted call is not recorded, so put the deadline inside the call.
      */
     guard<A, E, R>(
       peer: NodeId,
@@ -95,16 +86,15 @@ export class Reachability extends Context.Service<
   }
 >()("@coterie/membership/Reachability") {
   /**
-   * Probes unreachable members until its scope closes. Every member must run it, because it also responds to the probes. An invalid option
-   * is a defect (`OptionInvalid`).
+   * Probes unreachable members until its scope closes. Every member must run it, because it also responds to the
+   * probes. An invalid option is a defect (`OptionInvalid`).
    */
   static readonly layer = (
     options: ReachabilityOptions = {}
   ): Layer.Layer<Reachability, never, Membership | PeerCalls> =>
-    Layer.effect(
-      Reachability,
-      Effect.flatMap(checkLayerOptions("Reachability", Options, options), make)
-    ).pipe(Layer.provide(CircuitBreaker.layerStoreMemory()))
+    Layer.effect(Reachability, Effect.flatMap(checkLayerOptions("Reachability", Options, options), make)).pipe(
+      Layer.provide(CircuitBreaker.layerStoreMemory())
+    )
 }
 
 const probeCall = PeerCall.make({ name: "reachability.probe" })
@@ -224,8 +214,7 @@ const keepTrying = Effect.fnUntraced(function* (
   yield* membership.changes.pipe(
     // Even a closed circuit begins again: failures from before the peer came alive, and calls still in progress, would open it later.
     Stream.filter(
-      ({ member, previous }) =>
-        member.state === "alive" && (previous !== "alive" || unreachable.has(member.id))
+      ({ member, previous }) => member.state === "alive" && (previous !== "alive" || unreachable.has(member.id))
     ),
     Stream.runForEach(({ member }) => renew(member.id)),
     keepRunning("reachability", loop),
@@ -243,11 +232,7 @@ type Guard = Reachability["Service"]["guard"]
 
 /** The breaker sees a failure through its meaning, so what it fails with itself cannot be mistaken for the call's. */
 const makeGuard =
-  (
-    breaker: CircuitBreaker.CircuitBreaker,
-    keyOf: (peer: NodeId) => string,
-    failures: Map<NodeId, number>
-  ): Guard =>
+  (breaker: CircuitBreaker.CircuitBreaker, keyOf: (peer: NodeId) => string, failures: Map<NodeId, number>): Guard =>
   (peer, call, meaning = () => "unanswered") =>
     Clock.clockWith((clock) => {
       const outcomeOf = countingOnce(failures, peer)
@@ -260,17 +245,15 @@ const makeGuard =
           })
         }),
         onSteadyClock,
-        Effect.mapError(
-          ({ reason }) => new PeerUnreachable({ peer, retryAfterMillis: retryAfterMillis(reason) })
-        ),
+        Effect.mapError(({ reason }) => new PeerUnreachable({ peer, retryAfterMillis: retryAfterMillis(reason) })),
         Effect.tapError(() => Metric.update(rejectedCalls, 1)),
         Effect.flatMap(Effect.fromResult)
       )
     })
 
 /**
- * Judges a call that begins now. Its failure counts only if no other call's has counted meanwhile. Otherwise one short stall of a peer
- * would time out all open calls together, and open the circuit.
+ * Judges a call that begins now. Its failure counts only if no other call's has counted meanwhile. Otherwise one short
+ * stall of a peer would time out all open calls together, and open the circuit.
  */
 const countingOnce = (failures: Map<NodeId, number>, peer: NodeId) => {
   const before = failures.get(peer)

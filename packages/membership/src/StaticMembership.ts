@@ -1,6 +1,4 @@
-/**
- * Membership that never changes by itself: single nodes, tests, and the in-memory twin of the other layers.
- */
+/** Membership that never changes by itself: single nodes, tests, and the in-memory twin of the other layers. */
 import { Effect, Layer, Schema } from "effect"
 
 import { makeChangeFeed } from "./members/changeFeed.ts"
@@ -76,9 +74,7 @@ const make = Effect.fnUntraced(function* (options: StaticMembershipOptions) {
     changes: feed.stream,
     join: Effect.fn("Membership.join")(function* (addresses) {
       yield* setState(self, "alive", "joined again")
-      const known = new Set(
-        [...members.values()].filter(({ id }) => id !== self).map(({ address }) => address)
-      )
+      const known = new Set([...members.values()].filter(({ id }) => id !== self).map(({ address }) => address))
       const answered = addresses.filter((address) => known.has(address)).length
       if (answered > 0) return answered
       return yield* new JoinFailed({ addresses, detail: "none is the address of a member in the fixed list" })

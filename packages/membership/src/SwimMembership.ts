@@ -1,8 +1,8 @@
 /**
  * Membership by SWIM with Lifeguard: random probes, refutable suspicion, and gossip.
  *
- * Each node sends about two packets a second, whatever the size of the cluster. The rules are in `swim/core` and the encoding is in
- * `swim/core/wire`; the other files in `swim/` add keys, time and a transport.
+ * Each node sends about two packets a second, whatever the size of the cluster. The rules are in `swim/core` and the
+ * encoding is in `swim/core/wire`; the other files in `swim/` add keys, time and a transport.
  */
 import { Clock, Context, Effect, FiberSet, Layer } from "effect"
 
@@ -110,8 +110,7 @@ const keysOf = Effect.fnUntraced(function* ({ currentKey, keys, sealing }: SwimO
 const recordOf = Effect.fnUntraced(function* (options: SwimOptions, address: string, instance: string) {
   const wallMillis = yield* Clock.currentTimeMillis
   const { generationFile, self } = options
-  const generation =
-    generationFile === undefined ? wallMillis : yield* nextGeneration(generationFile, wallMillis)
+  const generation = generationFile === undefined ? wallMillis : yield* nextGeneration(generationFile, wallMillis)
   return {
     kind: "alive",
     id: self,
@@ -128,8 +127,8 @@ const recordOf = Effect.fnUntraced(function* (options: SwimOptions, address: str
 /** Provides `Membership` by the SWIM gossip protocol, for members that come and go. */
 export const SwimMembership = {
   /**
-   * Joins through `seeds` in the background, and retries until one responds. It stops with its scope, without telling the peers: call
-   * `Membership.leave` first to be seen as `left`. If it fails, it does so before anything starts.
+   * Joins through `seeds` in the background, and retries until one responds. It stops with its scope, without telling
+   * the peers: call `Membership.leave` first to be seen as `left`. If it fails, it does so before anything starts.
    */
   layer: (
     options: SwimOptionsInput

@@ -1,14 +1,7 @@
 export { changeKind } from "./members/changeKind.ts"
 export { type ClusterKeyring, makeClusterKeyring, type MemberRing } from "./keyring/ClusterKeyring.ts"
 export { type KeptKeyring, KeyringFileFailed, openKeyring, type RingKeys } from "./keyring/keyringFile.ts"
-export {
-  HeldKey,
-  KeyChange,
-  KeyChangeFailed,
-  KeyId,
-  makeOwnKeyring,
-  type OwnKeyring
-} from "./keyring/OwnKeyring.ts"
+export { HeldKey, KeyChange, KeyChangeFailed, KeyId, makeOwnKeyring, type OwnKeyring } from "./keyring/OwnKeyring.ts"
 export { HeartbeatMembership } from "./HeartbeatMembership.ts"
 export {
   Beat,
@@ -20,11 +13,7 @@ export {
   type Refusal,
   type RefusalReason
 } from "./heartbeat/HeartbeatMessage.ts"
-export {
-  HeartbeatOptions,
-  HeartbeatOptionsInvalid,
-  type HeartbeatOptionsInput
-} from "./heartbeat/HeartbeatOptions.ts"
+export { HeartbeatOptions, HeartbeatOptionsInvalid, type HeartbeatOptionsInput } from "./heartbeat/HeartbeatOptions.ts"
 export { type HeartbeatPiggyback, type HeartbeatRider, Heartbeats } from "./heartbeat/Heartbeats.ts"
 export {
   type HeartbeatHandler,
@@ -56,11 +45,7 @@ export {
   type ReachabilityOptions,
   type ReachChange
 } from "./Reachability.ts"
-export {
-  StaticMembership,
-  type StaticMembershipOptions,
-  type ControlledMembership
-} from "./StaticMembership.ts"
+export { StaticMembership, type StaticMembershipOptions, type ControlledMembership } from "./StaticMembership.ts"
 export { DocumentInvalid, DocumentTooLarge } from "./document/documentCodec.ts"
 export { VersionedDocument, type VersionedDocumentOptions } from "./document/VersionedDocument.ts"
 export { type Divergence, type Versioned, VersionNotNewer } from "./document/documentCopy.ts"
@@ -95,11 +80,4 @@ export {
   type SwimTransportHandler
 } from "./swim/SwimTransport.ts"
 export { GenerationFileFailed } from "./swim/generationFile.ts"
-export {
-  KeyInvalid,
-  KeyIsPrimary,
-  type Keyring,
-  KeyringFull,
-  KeyUnknown,
-  swimKeysMax
-} from "./keyring/Keyring.ts"
+export { KeyInvalid, KeyIsPrimary, type Keyring, KeyringFull, KeyUnknown, swimKeysMax } from "./keyring/Keyring.ts"

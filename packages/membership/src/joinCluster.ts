@@ -34,9 +34,15 @@ export interface ClusterChange {
 export interface Cluster {
   /** The address that other members can give in their `seeds`. */
   readonly address: string
-  /** All known members, sorted by id: this one, and also those that have died or left. Throws `MemberRefused` once this member was refused. */
+  /**
+   * All known members, sorted by id: this one, and also those that have died or left. Throws `MemberRefused` once this
+   * member was refused.
+   */
   members(): ReadonlyArray<ClusterMember>
-  /** The changes from this call on, for a `for await` loop. The loop ends after `stop()`, and throws `MemberRefused` if this member is refused. */
+  /**
+   * The changes from this call on, for a `for await` loop. The loop ends after `stop()`, and throws `MemberRefused` if
+   * this member is refused.
+   */
   changes(): AsyncIterable<ClusterChange>
   /** Replaces this member's labels. Rejects if they exceed the limits of `labels`, or if this member has stopped. */
   setLabels(labels: Readonly<Record<string, string>>): Promise<void>
@@ -45,25 +51,27 @@ export interface Cluster {
 }
 
 /**
- * Joins a cluster, and resolves once a seed has let this member in or all seeds have failed to. In the second case this member is alone, and
- * keeps trying. Rejects with `MemberRefused` if every seed refuses it for good, or if a live member has its id. Also rejects if an option is invalid or the port
- * cannot be opened.
+ * Joins a cluster, and resolves once a seed has let this member in or all seeds have failed to. In the second case this
+ * member is alone, and keeps trying. Rejects with `MemberRefused` if every seed refuses it for good, or if a live
+ * member has its id. Also rejects if an option is invalid or the port cannot be opened.
  *
  * @example
- * ```ts
- * import { joinCluster } from "@coterie/membership/joinCluster"
+ *   import { joinCluster } from "@coterie/membership/joinCluster"
  *
- * // Between machines, give `keys` instead of `plaintext`.
- * const cluster = await joinCluster({ cluster: "cache", self: "a", port: 7946, seeds: ["127.0.0.1:7946"], plaintext: true })
- * for await (const { kind, member } of cluster.changes()) console.log(member.id, kind)
- * ```
+ *   // Between machines, give `keys` instead of `plaintext`.
+ *   const cluster = await joinCluster({
+ *     cluster: "cache",
+ *     self: "a",
+ *     port: 7946,
+ *     seeds: ["127.0.0.1:7946"],
+ *     plaintext: true
+ *   })
+ *   for await (const { kind, member } of cluster.changes()) console.log(member.id, kind)
  */
 export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster> => {
   const { layer, seeds } = await readOptions(options)
   const logs =
-    options.logger === undefined
-      ? Layer.succeed(References.MinimumLogLevel, "Error")
-      : layerLogger(options.logger)
+    options.logger === undefined ? Layer.succeed(References.MinimumLogLevel, "Error") : layerLogger(options.logger)
   const runtime = ManagedRuntime.make(Layer.provideMerge(layer, logs))
   const services = await runtime.context()
   const membership = Context.get(services, Membership)
@@ -117,7 +125,10 @@ const plain = ({ address, id, metadata, state }: Member): ClusterMember => ({
   labels: metadata
 })
 
-/** Passes changes to any number of loops. Each loop has its own buffer from the moment of `subscribe`, before its first iteration. */
+/**
+ * Passes changes to any number of loops. Each loop has its own buffer from the moment of `subscribe`, before its first
+ * iteration.
+ */
 const makeFeed = () => {
   const emitter = new EventEmitter<{ change: [ClusterChange]; end: [] }>().setMaxListeners(0)
   let ended: { readonly error: Error | undefined } | undefined

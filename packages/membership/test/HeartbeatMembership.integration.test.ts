@@ -66,9 +66,7 @@ const startThree = Effect.gen(function* () {
 const sees = (node: Node, wanted: Record<string, string>) =>
   eventually(
     Effect.map(node.membership.members, (view) =>
-      Object.entries(wanted).every(([id, state]) =>
-        view.some((member) => member.id === id && member.state === state)
-      )
+      Object.entries(wanted).every(([id, state]) => view.some((member) => member.id === id && member.state === state))
     )
   )
 
@@ -91,20 +89,18 @@ describe("HeartbeatMembership over HTTP keeps the Membership contract", () => {
 })
 
 describe("three members over HTTP", () => {
-  it.live(
-    "find each other though each knows only those before it, notice a killed one, and welcome it back",
-    () =>
-      Effect.gen(function* () {
-        const { a, b, c } = yield* startThree
-        for (const node of [a, b, c]) yield* sees(node, { a: "alive", b: "alive", c: "alive" })
-        const { port } = new URL(c.address)
-        yield* c.kill
-        for (const node of [a, b]) yield* sees(node, { c: "dead", a: "alive", b: "alive" })
-        const back = yield* startNode("c", [a, b], Number(port))
-        for (const node of [a, b, back]) yield* sees(node, { a: "alive", b: "alive", c: "alive" })
-        yield* back.membership.leave
-        for (const node of [a, b]) yield* sees(node, { c: "left" })
-      }).pipe(isolated)
+  it.live("find each other though each knows only those before it, notice a killed one, and welcome it back", () =>
+    Effect.gen(function* () {
+      const { a, b, c } = yield* startThree
+      for (const node of [a, b, c]) yield* sees(node, { a: "alive", b: "alive", c: "alive" })
+      const { port } = new URL(c.address)
+      yield* c.kill
+      for (const node of [a, b]) yield* sees(node, { c: "dead", a: "alive", b: "alive" })
+      const back = yield* startNode("c", [a, b], Number(port))
+      for (const node of [a, b, back]) yield* sees(node, { a: "alive", b: "alive", c: "alive" })
+      yield* back.membership.leave
+      for (const node of [a, b]) yield* sees(node, { c: "left" })
+    }).pipe(isolated)
   )
 
   it.live("spread a document that was written on one of them", () =>

@@ -2,13 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import {
-  type HeartbeatPiggyback,
-  Heartbeats,
-  HeartbeatTransport,
-  PeerCalls,
-  VersionedDocument
-} from "../src/index.ts"
+import { type HeartbeatPiggyback, Heartbeats, HeartbeatTransport, PeerCalls, VersionedDocument } from "../src/index.ts"
 import { makeMemoryNetwork } from "../src/testing/index.ts"
 import { addressOf, startMember, states, type TestMember } from "./support/cluster.ts"
 import { isolated } from "./support/isolated.ts"

@@ -47,12 +47,7 @@ describe("liveness over the network", () => {
         assert.deepStrictEqual(yield* states(members.a), { a: "alive", b: "alive", c: "dead" })
         yield* startMember(network, { cluster: "test", self: "c", advertise: addressOf("c"), peers })
         yield* TestClock.adjust("1 second")
-        assert.deepStrictEqual(changes, [
-          "b suspect > alive",
-          "c suspect > alive",
-          "c alive > dead",
-          "c dead > alive"
-        ])
+        assert.deepStrictEqual(changes, ["b suspect > alive", "c suspect > alive", "c alive > dead", "c dead > alive"])
       })
     )
   )

@@ -171,35 +171,28 @@ describe("Reachability", () => {
     })
   )
 
-  it.effect(
-    "a peer that comes alive again is called at once, and so is one that was no member for a while",
-    () =>
-      Effect.gen(function* () {
-        const { behaviour, call, reachability, setState } = yield* world
-        const changes: Array<string> = []
-        yield* reachability.changes.pipe(
-          Stream.runForEach(({ peer, reach }) => Effect.sync(() => changes.push(`${peer} ${reach}`))),
-          Effect.forkScoped({ startImmediately: true })
-        )
-        for (const peer of ["b", "stranger"]) {
-          behaviour.set(peer, "unreachable")
-          yield* repeated(5, call(peer))
-        }
-        yield* setState("b", "dead", "silent")
-        assert.strictEqual(yield* reachability.reach("b"), "unreachable")
-        behaviour.delete("b")
-        yield* setState("b", "alive", "it answers")
-        yield* TestClock.adjust("1 millis")
-        assert.strictEqual(yield* call("b"), "answered")
-        yield* TestClock.adjust("30 seconds")
-        assert.strictEqual(yield* reachability.reach("stranger"), "reachable")
-        assert.deepStrictEqual(changes, [
-          "b unreachable",
-          "stranger unreachable",
-          "b reachable",
-          "stranger reachable"
-        ])
-      }).pipe(Effect.scoped)
+  it.effect("a peer that comes alive again is called at once, and so is one that was no member for a while", () =>
+    Effect.gen(function* () {
+      const { behaviour, call, reachability, setState } = yield* world
+      const changes: Array<string> = []
+      yield* reachability.changes.pipe(
+        Stream.runForEach(({ peer, reach }) => Effect.sync(() => changes.push(`${peer} ${reach}`))),
+        Effect.forkScoped({ startImmediately: true })
+      )
+      for (const peer of ["b", "stranger"]) {
+        behaviour.set(peer, "unreachable")
+        yield* repeated(5, call(peer))
+      }
+      yield* setState("b", "dead", "silent")
+      assert.strictEqual(yield* reachability.reach("b"), "unreachable")
+      behaviour.delete("b")
+      yield* setState("b", "alive", "it answers")
+      yield* TestClock.adjust("1 millis")
+      assert.strictEqual(yield* call("b"), "answered")
+      yield* TestClock.adjust("30 seconds")
+      assert.strictEqual(yield* reachability.reach("stranger"), "reachable")
+      assert.deepStrictEqual(changes, ["b unreachable", "stranger unreachable", "b reachable", "stranger reachable"])
+    }).pipe(Effect.scoped)
   )
 
   it.effect("this node's own faults tell nothing about a peer", () =>

@@ -53,10 +53,7 @@ const labelsOf = ({ membership }: SwimMember, id: string) =>
   Effect.map(membership.members, (members) => members.find((member) => member.id === id)?.metadata)
 
 /** The notices of a kind that a member tells from now on. */
-const noticesOf = Effect.fnUntraced(function* <const Tag extends SwimNotice["_tag"]>(
-  { swim }: SwimMember,
-  tag: Tag
-) {
+const noticesOf = Effect.fnUntraced(function* <const Tag extends SwimNotice["_tag"]>({ swim }: SwimMember, tag: Tag) {
   const told: Array<Extract<SwimNotice, { readonly _tag: Tag }>> = []
   const isWanted = (notice: SwimNotice): notice is (typeof told)[number] => notice._tag === tag
   yield* swim.notices.pipe(
@@ -172,10 +169,7 @@ describe("SwimMembership", () => {
         yield* pass(2)
         for (const fiber of heard) {
           const events = yield* Fiber.join(fiber)
-          assert.deepStrictEqual(events.map(({ from, name }) => `${from} ${name}`).toSorted(), [
-            "a deploy",
-            "a reload"
-          ])
+          assert.deepStrictEqual(events.map(({ from, name }) => `${from} ${name}`).toSorted(), ["a deploy", "a reload"])
         }
         const reasonOf = (name: string, bytes: number) =>
           Effect.map(Effect.flip(a.swim.broadcast(name, new Uint8Array(bytes))), ({ reason }) => reason)
@@ -210,10 +204,7 @@ describe("SwimMembership", () => {
           "the old ones stay until the new are here"
         )
         assert.deepStrictEqual(yield* labelsOf(b, "a"), largeLabels("one"))
-        assert.deepStrictEqual(seen, [
-          "a alive > alive: changed its metadata",
-          "a alive > alive: changed its metadata"
-        ])
+        assert.deepStrictEqual(seen, ["a alive > alive: changed its metadata", "a alive > alive: changed its metadata"])
         const late = yield* startSwimMember(network.layer(addressOf("late")), {
           self: "late",
           seeds: [addressOf("b")],
@@ -440,29 +431,27 @@ describe("SwimMembership", () => {
     )
   )
 
-  it.effect(
-    "is newer after a restart although the wall clock went back, when its generation is on disk",
-    () =>
-      onNetwork((network) =>
-        Effect.gen(function* () {
-          const folder = yield* Effect.acquireRelease(
-            Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-swim-"))),
-            (path) => Effect.sync(() => rmSync(path, { recursive: true }))
-          )
-          const generationFile = join(folder, "generation")
-          const start = startSwimMember(network.layer(addressOf("a")), { self: "a", generationFile })
-          yield* TestClock.setTime(5000)
-          const first = yield* start
-          assert.strictEqual(readFileSync(generationFile, "utf8"), "5000\n")
-          yield* first.kill
-          const second = yield* start
-          assert.strictEqual(readFileSync(generationFile, "utf8"), "5001\n")
-          yield* second.kill
-          writeFileSync(generationFile, "soon")
-          const error = yield* Effect.flip(start)
-          assert.match(error.message, /it must hold one whole number/)
-        })
-      )
+  it.effect("is newer after a restart although the wall clock went back, when its generation is on disk", () =>
+    onNetwork((network) =>
+      Effect.gen(function* () {
+        const folder = yield* Effect.acquireRelease(
+          Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-swim-"))),
+          (path) => Effect.sync(() => rmSync(path, { recursive: true }))
+        )
+        const generationFile = join(folder, "generation")
+        const start = startSwimMember(network.layer(addressOf("a")), { self: "a", generationFile })
+        yield* TestClock.setTime(5000)
+        const first = yield* start
+        assert.strictEqual(readFileSync(generationFile, "utf8"), "5000\n")
+        yield* first.kill
+        const second = yield* start
+        assert.strictEqual(readFileSync(generationFile, "utf8"), "5001\n")
+        yield* second.kill
+        writeFileSync(generationFile, "soon")
+        const error = yield* Effect.flip(start)
+        assert.match(error.message, /it must hold one whole number/)
+      })
+    )
   )
 })
 
@@ -488,28 +477,18 @@ describe("changes of SwimMembership", () => {
 })
 
 describe("options of SwimMembership", () => {
-  const transport = Layer.unwrap(
-    Effect.map(makeSwimMemoryNetwork, (network) => network.layer(addressOf("a")))
-  )
+  const transport = Layer.unwrap(Effect.map(makeSwimMemoryNetwork, (network) => network.layer(addressOf("a"))))
   const base = { cluster: "test", self: "a" }
   const cases: ReadonlyArray<readonly [string, Parameters<typeof SwimMembership.layer>[0], RegExp]> = [
     ["no keys", base, /keys are needed; `plaintext: true`/],
     ["keys and plaintext", { ...base, keys: [keyOf("one")], plaintext: true }, /exclude each other/],
-    [
-      "a short key",
-      { ...base, keys: [Redacted.make("AAAA")] },
-      /key 0 of the key ring refused: .*32 random bytes/
-    ],
+    ["a short key", { ...base, keys: [Redacted.make("AAAA")] }, /key 0 of the key ring refused: .*32 random bytes/],
     [
       "settings that contradict each other",
       { ...base, plaintext: true, settings: { probeTimeoutMillis: 1000 } },
       /probeTimeoutMillis must be less than probeIntervalMillis/
     ],
-    [
-      "a negative time",
-      { ...base, plaintext: true, settings: { gossipIntervalMillis: -1 } },
-      /gossipIntervalMillis/
-    ],
+    ["a negative time", { ...base, plaintext: true, settings: { gossipIntervalMillis: -1 } }, /gossipIntervalMillis/],
     ["too many seeds", { ...base, plaintext: true, seeds: Array.from({ length: 17 }, () => "a:1") }, /16/]
   ]
   for (const [name, options, expected] of cases) {

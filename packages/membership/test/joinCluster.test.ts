@@ -92,10 +92,7 @@ describe.concurrent("joinCluster", () => {
     expect(states(a)).toEqual(["a alive"])
   })
 
-  it("starts alone when its seed is stopping, even if another seed is foreign", async ({
-    expect,
-    onTestFinished
-  }) => {
+  it("starts alone when its seed is stopping, even if another seed is foreign", async ({ expect, onTestFinished }) => {
     const join = joiner(onTestFinished)
     const [a, foreign] = [await join("a"), await join("x", { cluster: "other" })]
     const old = await join("old", { seeds: [a.address] })
@@ -124,9 +121,7 @@ describe.concurrent("joinCluster", () => {
       const join = joiner(onTestFinished)
       const foreign = await join("x", { cluster: "other" })
       const [port] = await freePorts(1)
-      await expect(join("b", { port, seeds: [`${host}:${port}`, foreign.address] })).rejects.toThrow(
-        MemberRefused
-      )
+      await expect(join("b", { port, seeds: [`${host}:${port}`, foreign.address] })).rejects.toThrow(MemberRefused)
     }
   )
 
@@ -162,24 +157,19 @@ describe.concurrent("joinCluster", () => {
     expect(states(await join("b", { seeds: [a.address] }))).toEqual(["a alive", "b alive"])
   })
 
-  it.for([
-    "127.0.0.1",
-    "http://127.0.0.1:7946",
-    "127.0.0.1:1,127.0.0.1:2",
-    "a,b:7946",
-    "127.0.0.1:70000",
-    "srv:",
-    ""
-  ])("warns of the seed %j, and rejects if it is the only one", async (seed, { expect, onTestFinished }) => {
-    const join = joiner(onTestFinished)
-    const problem = `the seed "${seed}" is malformed; write each seed as 10.0.0.7:7946`
-    await expect(join("b", { seeds: [seed] })).rejects.toThrow(problem)
-    const warnings = []
-    const logger = { info: () => {}, warn: (_, message) => warnings.push(message), error: () => {} }
-    const b = await join("b", { seeds: [seed, (await join("a")).address], logger })
-    expect(states(b)).toEqual(["a alive", "b alive"])
-    expect(warnings[0]).toContain(problem)
-  })
+  it.for(["127.0.0.1", "http://127.0.0.1:7946", "127.0.0.1:1,127.0.0.1:2", "a,b:7946", "127.0.0.1:70000", "srv:", ""])(
+    "warns of the seed %j, and rejects if it is the only one",
+    async (seed, { expect, onTestFinished }) => {
+      const join = joiner(onTestFinished)
+      const problem = `the seed "${seed}" is malformed; write each seed as 10.0.0.7:7946`
+      await expect(join("b", { seeds: [seed] })).rejects.toThrow(problem)
+      const warnings = []
+      const logger = { info: () => {}, warn: (_, message) => warnings.push(message), error: () => {} }
+      const b = await join("b", { seeds: [seed, (await join("a")).address], logger })
+      expect(states(b)).toEqual(["a alive", "b alive"])
+      expect(warnings[0]).toContain(problem)
+    }
+  )
 
   it("passes its log lines to the logger", async ({ expect, onTestFinished }) => {
     const join = joiner(onTestFinished)

@@ -1,4 +1,7 @@
-/** The services of the built-in features in one record, for programs that embed `Agent.layer`. Nothing in the agent reads it. */
+/**
+ * The services of the built-in features in one record, for programs that embed `Agent.layer`. Nothing in the agent
+ * reads it.
+ */
 import type { ClusterLeader, ConsensusGroups, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
 import type { ClusterKeyring, Membership, Reachability, Swim } from "@coterie/membership"

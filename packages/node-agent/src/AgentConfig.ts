@@ -21,9 +21,8 @@ export const loadConfig = (
 ): Effect.Effect<LoadedAgentConfig, ConfigInvalid, FileSystem.FileSystem> => readConfig(AgentConfig, sources)
 
 /**
- * Checks a configuration that is given in code, written as in YAML; a time may also be any `Duration.Input`. Fills in defaults. Fails with
- * `ConfigInvalid`.
+ * Checks a configuration that is given in code, written as in YAML; a time may also be any `Duration.Input`. Fills in
+ * defaults. Fails with `ConfigInvalid`.
  */
-export const configFrom = (
-  input: ConfigInput<typeof AgentConfig>
-): Effect.Effect<AgentConfig, ConfigInvalid> => configFromCode(AgentConfig, input)
+export const configFrom = (input: ConfigInput<typeof AgentConfig>): Effect.Effect<AgentConfig, ConfigInvalid> =>
+  configFromCode(AgentConfig, input)

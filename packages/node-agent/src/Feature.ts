@@ -1,4 +1,7 @@
-/** The interface between the agent's runtime and everything that plugs into it. docs/developers/custom-agent.md shows how to write a feature. */
+/**
+ * The interface between the agent's runtime and everything that plugs into it. docs/developers/custom-agent.md shows
+ * how to write a feature.
+ */
 import type { RuleInfo } from "@coterie/election/rules"
 import type { Reachability } from "@coterie/membership"
 import type { Layer, Schema } from "effect"
@@ -26,21 +29,30 @@ import type { FeatureTables } from "./tables/Table.ts"
 export interface Feature {
   /** The name of the feature, which must be unique in an agent. */
   readonly name: string
-  /** Its configuration keys, by section. They work in the file, in `COTERIE_` variables, and in `config check` and `config show`. */
+  /**
+   * Its configuration keys, by section. They work in the file, in `COTERIE_` variables, and in `config check` and
+   * `config show`.
+   */
   readonly config?: Sections
   /** Checks rules that relate several keys, once each key is valid. Returns `{ path, issue }` for each broken rule. */
   check?(config: RuntimeConfig, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
-  /** The keys or sections that a reload may change, such as `locality.mode`. The layer applies them with `onReload`. Other keys need a restart. */
+  /**
+   * The keys or sections that a reload may change, such as `locality.mode`. The layer applies them with `onReload`.
+   * Other keys need a restart.
+   */
   readonly reloadable?: ReadonlyArray<string>
   /** Further values of `backend.kind`. */
   readonly engines?: Readonly<Record<string, EngineKind>>
-  /** The feature tells the engine which groups this node has, so `backend` needs no `url`. With `ifSet`, it does so only if that key is set. */
+  /**
+   * The feature tells the engine which groups this node has, so `backend` needs no `url`. With `ifSet`, it does so only
+   * if that key is set.
+   */
   readonly findsGroups?: boolean | { readonly ifSet: string }
   /** Further values of `election.strategy`. */
   readonly elections?: Readonly<Record<string, ElectionStrategy>>
   /**
-   * Commands of `effect/cli`. They reach the agent with `askAgent`, and `printReport` gives them `--json`. A command replaces an earlier one of the
-   * same name.
+   * Commands of `effect/cli`. They reach the agent with `askAgent`, and `printReport` gives them `--json`. A command
+   * replaces an earlier one of the same name.
    */
   readonly commands?: ReadonlyArray<Command.Command.Any>
   /** Returns further commands, which depend on all features of the agent. */
@@ -49,7 +61,10 @@ export interface Feature {
   readonly subcommands?: Readonly<Record<string, ReadonlyArray<Command.Command.Any>>>
   /** Its fields of `/v1/status`. `statusField` makes each field, with its line in `coterie status`. */
   readonly status?: ReadonlyArray<StatusField>
-  /** Loads the rules of the findings that it gives to `reportFindings` of `Status`, for `coterie explain` and `diagnosis.ignore`. */
+  /**
+   * Loads the rules of the findings that it gives to `reportFindings` of `Status`, for `coterie explain` and
+   * `diagnosis.ignore`.
+   */
   readonly rules?: () => Promise<ReadonlyArray<RuleInfo>>
   /** Loads its own kinds of event, each with a `schema` and a `describe`. For plain text, record a `notice` instead. */
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
@@ -101,17 +116,15 @@ type NoEntries = Record<never, never>
  * Declares a feature. Its functions get the configuration with its own keys typed.
  *
  * @example
- * ```ts
- * import { AgentElection, defineFeature } from "@coterie/node-agent/compose"
- * import { Effect, Layer } from "effect"
+ *   import { AgentElection, defineFeature } from "@coterie/node-agent/compose"
+ *   import { Effect, Layer } from "effect"
  *
- * const report = Effect.log("reporting").pipe(Effect.delay("1 hour"), Effect.forever)
+ *   const report = Effect.log("reporting").pipe(Effect.delay("1 hour"), Effect.forever)
  *
- * export const reports = defineFeature({
- *   name: "reports",
- *   layer: () => Layer.effectDiscard(AgentElection.use((election) => election.whileLeading(report)))
- * })
- * ```
+ *   export const reports = defineFeature({
+ *     name: "reports",
+ *     layer: () => Layer.effectDiscard(AgentElection.use((election) => election.whileLeading(report)))
+ *   })
  */
 export const defineFeature = <
   Keys extends Sections = NoEntries,

@@ -6,26 +6,9 @@
 import { monotonicMillis } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { checkOptions, Time } from "@coterie/membership/options"
-import {
-  type Cause,
-  Clock,
-  Context,
-  Deferred,
-  Duration,
-  Effect,
-  Layer,
-  Metric,
-  Predicate,
-  Schema
-} from "effect"
+import { type Cause, Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
 
-import {
-  excuseLag,
-  judgeLiveness,
-  type LoopObservation,
-  seeLoop,
-  watchLoop
-} from "./runtime/health/core/liveness.ts"
+import { excuseLag, judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
 
 /** The phases that a process goes through before it serves, in order. `completeJoin` determines when `join` ends. */
 export type StartupPhase = "bind" | "join"
@@ -71,25 +54,34 @@ export class Health extends Context.Service<
     watchLoop(loop: WatchedLoop): Effect.Effect<void>
     /** Reports that a background loop has died; the agent does not recover from that. */
     noteDeadLoop?(cause: Cause.Cause<unknown>): Effect.Effect<void>
-    /** Waits until a loop has died. A program that embeds the agent should then end, or close the agent and build a new one. */
+    /**
+     * Waits until a loop has died. A program that embeds the agent should then end, or close the agent and build a new
+     * one.
+     */
     readonly deadLoop?: Effect.Effect<Cause.Cause<unknown>>
     readonly drainState: Effect.Effect<DrainState>
     /**
-     * Starts a drain: readiness answers 503, the other members are informed, and leadership is transferred. Idempotent. Returns true if this
-     * call started the drain.
+     * Starts a drain: readiness answers 503, the other members are informed, and leadership is transferred. Idempotent.
+     * Returns true if this call started the drain.
      */
     readonly drain: Effect.Effect<boolean>
     /** Makes this node ready again, unless an operator has drained it. Does nothing if it is ready. */
     readonly cancelDrain: Effect.Effect<void>
     /** Keeps this node draining for as long as an operator's drain is in force, regardless of `drain` and `cancelDrain`. */
     followDecision?(drained: boolean): Effect.Effect<void>
-    /** Registers what a drain does besides turning readiness off. If this node is draining already, `begin` runs at once. */
+    /**
+     * Registers what a drain does besides turning readiness off. If this node is draining already, `begin` runs at
+     * once.
+     */
     onDrain?(actions: DrainActions): Effect.Effect<void>
     /** Waits for the rest of `readinessDelay`, and then for each `finish` of `onDrain`. */
     readonly finishDrain?: Effect.Effect<void>
     /** Asks the daemon to drain and end with exit code 0, as on SIGTERM. `reason` goes into its log. */
     requestStop?(reason: string): Effect.Effect<void>
-    /** Waits for `requestStop`, and gives its reason. A program that embeds the agent should then run `drain` and close the agent. */
+    /**
+     * Waits for `requestStop`, and gives its reason. A program that embeds the agent should then run `drain` and close
+     * the agent.
+     */
     readonly stopRequested?: Effect.Effect<string>
     /** Announces the shutdown, which ends all streaming responses. */
     readonly stop: Effect.Effect<void>
@@ -225,11 +217,11 @@ const makeDrain = (
   }
 }
 
-/** The sum of each of these counters over its labels. The thousands of other series that a large cluster has are not read. */
-const readCounters = (
-  context: Context.Context<never>,
-  names: ReadonlyArray<string>
-): ReadonlyMap<string, number> => {
+/**
+ * The sum of each of these counters over its labels. The thousands of other series that a large cluster has are not
+ * read.
+ */
+const readCounters = (context: Context.Context<never>, names: ReadonlyArray<string>): ReadonlyMap<string, number> => {
   const counts = new Map(names.map((name) => [name, 0]))
   for (const { hooks, id, type } of Context.get(context, Metric.MetricRegistry).values()) {
     const sum = counts.get(id)

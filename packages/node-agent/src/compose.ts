@@ -1,4 +1,7 @@
-/** `@coterie/node-agent/compose`: everything needed to write a feature or to make an agent. It loads no built-in feature. */
+/**
+ * `@coterie/node-agent/compose`: everything needed to write a feature or to make an agent. It loads no built-in
+ * feature.
+ */
 export { AgentFailed } from "./AgentFailed.ts"
 export { ApiServer } from "./api/ApiServer.ts"
 export { Caller } from "./api/Caller.ts"

@@ -13,43 +13,49 @@ import type { ConfigInput } from "./config/sources/configInput.ts"
 import type { Feature, Runtime, TypesOf } from "./Feature.ts"
 import type { GivenTransports } from "./runtime/cluster/startCluster.ts"
 
-/** `makeAgent` returns this agent, which has the chosen features. Its configuration accepts only the keys of the runtime and of those features. */
+/**
+ * `makeAgent` returns this agent, which has the chosen features. Its configuration accepts only the keys of the runtime
+ * and of those features.
+ */
 export interface CustomAgent<F> {
   /** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
   configFrom(input: ConfigInput<ConfigSchema<F>>): Effect.Effect<ConfigOf<F>, ConfigInvalid>
   /** Reads a configuration from a file and the environment. Fails with `ConfigInvalid`. */
-  loadConfig(
-    sources: ConfigSources
-  ): Effect.Effect<LoadedConfig<ConfigOf<F>>, ConfigInvalid, FileSystem.FileSystem>
-  /** Runs the agent inside your program. `parts` replace what the configuration would choose. Fails with `AgentFailed`, which names the key to change. */
+  loadConfig(sources: ConfigSources): Effect.Effect<LoadedConfig<ConfigOf<F>>, ConfigInvalid, FileSystem.FileSystem>
+  /**
+   * Runs the agent inside your program. `parts` replace what the configuration would choose. Fails with `AgentFailed`,
+   * which names the key to change.
+   */
   layer(
     config: ConfigOf<F>,
     parts?: GivenTransports & Types.UnionToIntersection<TypesOf<F>["parts"]>
   ): Layer.Layer<ApiServer | Runtime | TypesOf<F>["provides"], AgentFailed>
   /**
-   * Runs the command line, with `agent` as the daemon, and then ends the process. It has the flags and exit codes of `coterie`. Pass `{ name,
-   * description, version }` for `--help`, `version` and `status`.
+   * Runs the command line, with `agent` as the daemon, and then ends the process. It has the flags and exit codes of
+   * `coterie`. Pass `{ name, description, version }` for `--help`, `version` and `status`.
    */
   main(program?: Program): void
 }
 
-/** The services that a feature of the list needs and no earlier one provides. Whether there is an `Election` shows only at the start. */
+/**
+ * The services that a feature of the list needs and no earlier one provides. Whether there is an `Election` shows only
+ * at the start.
+ */
 type Unmet<List, Provided = Election | Runtime> = List extends readonly [infer First, ...infer Rest]
   ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
   : never
 
 /**
- * Makes an agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error.
- * Throws if two features claim the same name, key, kind of engine or election strategy.
+ * Makes an agent with these features. They start in this order, and each may use the services of those before it. A
+ * missing service is a type error. Throws if two features claim the same name, key, kind of engine or election
+ * strategy.
  *
  * @example
- * ```ts
- * import { makeAgent } from "@coterie/node-agent/compose"
- * import { drain } from "@coterie/node-agent/features/drain"
- * import { groups } from "@coterie/node-agent/features/groups"
+ *   import { makeAgent } from "@coterie/node-agent/compose"
+ *   import { drain } from "@coterie/node-agent/features/drain"
+ *   import { groups } from "@coterie/node-agent/features/groups"
  *
- * makeAgent([drain, groups]).main()
- * ```
+ *   makeAgent([drain, groups]).main()
  */
 export function makeAgent<const List extends ReadonlyArray<Feature>>(
   features: List & ([Unmet<List>] extends [never] ? unknown : { readonly missingService: Unmet<List> })
@@ -64,9 +70,7 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
     layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>
       // Imported here, so that a command does not load the runtime.
       Layer.unwrap(
-        Effect.promise(async () =>
-          (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts)
-        )
+        Effect.promise(async () => (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts))
       ),
     main: (program?: Program) => runMain(commandLine(features, program), program)
   }

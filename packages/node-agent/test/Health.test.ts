@@ -52,9 +52,7 @@ describe("Health", () => {
       })
       yield* Effect.gen(function* () {
         const health = yield* Health
-        const failing = Effect.map(health.liveness, (checks) =>
-          checks.flatMap(({ name, ok }) => (ok ? [] : [name]))
-        )
+        const failing = Effect.map(health.liveness, (checks) => checks.flatMap(({ name, ok }) => (ok ? [] : [name])))
         yield* health.watchLoop({ name: "slow", interval: Duration.seconds(1), counters: ["slow_total"] })
         for (const _ of [1, 2, 3]) {
           waitedNanos += 4_000_000_000n

@@ -1,4 +1,7 @@
-/** Each library's main layer in a feature, beside the built-in feature for it. It works, or the agent does not start and says what to use. */
+/**
+ * Each library's main layer in a feature, beside the built-in feature for it. It works, or the agent does not start and
+ * says what to use.
+ */
 import {
   type Election,
   HeartbeatLeaseTransport,
@@ -113,10 +116,7 @@ const drainNode = (agent, node) =>
   )
 
 describe("a layer that the agent runs already", () => {
-  const leased = Layer.provide(LeasedQuorumElection.layer(), [
-    HeartbeatLeaseTransport.layer,
-    PromiseStore.layerMemory
-  ])
+  const leased = Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])
   const overrides = Layer.unwrap(
     Effect.map(temporaryFolder, (folder) =>
       Layer.provide(LeaderOverrides.layer, VotersNote.layer({ file: `${folder}/note.json` }))

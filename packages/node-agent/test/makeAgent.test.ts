@@ -91,18 +91,12 @@ describe("a feature", () => {
       assert.strictEqual(config.mail.password && Redacted.value(config.mail.password), "hunter2")
       const environment = { COTERIE_MAIL__PASWORD: "x", COTERIE_LOCALITY__MODE: "act" }
       const { problems } = yield* Effect.flip(custom.loadConfig({ file, environment }))
-      assert.match(
-        problems.join("\n"),
-        /LOCALITY__MODE +.*needs the feature locality[^]*did you mean mail.password\?/
-      )
+      assert.match(problems.join("\n"), /LOCALITY__MODE +.*needs the feature locality[^]*did you mean mail.password\?/)
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
   it("cannot take a key or a section that is taken", () => {
-    assert.throws(
-      () => makeAgent([claiming("election", "lease")]),
-      'the feature mine adds "lease" to election'
-    )
+    assert.throws(() => makeAgent([claiming("election", "lease")]), 'the feature mine adds "lease" to election')
     assert.throws(() => makeAgent([claiming("api", "hosts")]), "the section api belongs to the runtime")
   })
 
@@ -132,11 +126,8 @@ describe("a feature", () => {
   it.live("keeps a field of the status whose name the runtime took later", () =>
     Effect.gen(function* () {
       const shown = statusField({ name: "featureLines", schema: Schema.String, line: String })
-      const empty = ["findings", "unchecked"].map((name) =>
-        statusField({ name, schema: Schema.String, line: String })
-      )
-      const layer = () =>
-        Layer.effectDiscard(Status.use((status) => status.show(shown, Effect.succeed("mine"))))
+      const empty = ["findings", "unchecked"].map((name) => statusField({ name, schema: Schema.String, line: String }))
+      const layer = () => Layer.effectDiscard(Status.use((status) => status.show(shown, Effect.succeed("mine"))))
       const mine = defineFeature({ name: "mine", status: [shown, ...empty], layer })
       const custom = makeAgent([mine])
       const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
@@ -183,10 +174,7 @@ describe("a feature", () => {
         [listAt("/v1/a"), listAt("/v1/a"), "Success"]
       ] as const) {
         const custom = makeAgent([starting("a", first), starting("b", second)])
-        const exit = yield* Layer.build(custom.layer(yield* custom.configFrom(alone))).pipe(
-          Effect.asVoid,
-          Effect.exit
-        )
+        const exit = yield* Layer.build(custom.layer(yield* custom.configFrom(alone))).pipe(Effect.asVoid, Effect.exit)
         assert.include(String(exit), refusal)
       }
     }).pipe(Effect.scoped, quiet)
@@ -249,16 +237,13 @@ describe("a feature", () => {
       })
       const custom = makeAgent([disk])
       const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
-      yield* eventually(request(agent, "/v1/status"), ({ text }) =>
-        /"degraded".*\["the disk is full"\]/.test(text)
-      )
+      yield* eventually(request(agent, "/v1/status"), ({ text }) => /"degraded".*\["the disk is full"\]/.test(text))
       yield* eventually(Context.get(agent, EventLog).recent({ limit: 10 }), (events) =>
         JSON.stringify(events).includes('"TroubleBegan","reason":"the disk is full"')
       )
       assert.strictEqual((yield* request(agent, "/clean", { method: "POST" })).text, "clean")
       assert.strictEqual(
-        (yield* request(agent, "/clean", { method: "POST", headers: { origin: "http://page.example" } }))
-          .status,
+        (yield* request(agent, "/clean", { method: "POST", headers: { origin: "http://page.example" } })).status,
         403
       )
       assert.strictEqual((yield* request(agent, "/v1/groups")).status, 404)
@@ -297,15 +282,9 @@ describe("a feature", () => {
         backend: { kind: "memory", group: "orders" }
       })
       const agent = yield* Layer.build(custom.layer(config))
-      yield* eventually(
-        Context.get(agent, AgentElection).election?.isLeader ?? Effect.succeed(false),
-        Boolean
-      )
+      yield* eventually(Context.get(agent, AgentElection).election?.isLeader ?? Effect.succeed(false), Boolean)
       assert.strictEqual((yield* request(agent, "/leader?group=orders")).status, 200)
-      assert.include(
-        (yield* request(agent, "/v1/members/n1/drain")).text,
-        '{"kind":"jobs","name":"7","count":7}'
-      )
+      assert.include((yield* request(agent, "/v1/members/n1/drain")).text, '{"kind":"jobs","name":"7","count":7}')
     }).pipe(Effect.scoped, quiet)
   )
 })

@@ -1,7 +1,7 @@
 /**
- * Bundles a package's `page/` folder for the browser. As a program, `node bundle.ts FILE` writes the page of the current package to FILE, as a
- * module with two strings: such a module survives any bundler that users put the package through. It also writes the licences of what the
- * page contains to `dist`.
+ * Bundles a package's `page/` folder for the browser. As a program, `node bundle.ts FILE` writes the page of the
+ * current package to FILE, as a module with two strings: such a module survives any bundler that users put the package
+ * through. It also writes the licences of what the page contains to `dist`.
  */
 import { readFile, writeFile } from "node:fs/promises"
 import { fileURLToPath, pathToFileURL } from "node:url"

@@ -25,12 +25,7 @@ const Page = () => {
         ? (["good", "Every shard has an owner"] as const)
         : (["info", "Shards are being assigned"] as const)
   return (
-    <Frame
-      subject="shards"
-      server="The program"
-      pulse={shards}
-      alarm={tone === "warn" ? headline : undefined}
-    >
+    <Frame subject="shards" server="The program" pulse={shards} alarm={tone === "warn" ? headline : undefined}>
       <Guarded>
         {spaces.length === 0 ? (
           <Card title="Shards" from={shards}>

@@ -28,29 +28,31 @@ export class Planner extends Context.Service<
   Planner,
   {
     /**
-     * Plans from this snapshot. Nodes that are dead, removed or draining are emptied first and get nothing, whichever planner decides the
-     * rest. Fails with `SnapshotInvalid`.
+     * Plans from this snapshot. Nodes that are dead, removed or draining are emptied first and get nothing, whichever
+     * planner decides the rest. Fails with `SnapshotInvalid`.
      */
     plan(snapshot: ClusterSnapshot): Effect.Effect<Plan, SnapshotInvalid>
   }
 >()("@coterie/rebalancer/Planner") {
   /**
-   * The recommended planner. It balances each kind of load separately, respects constraints, moves little, and explains every move and
-   * every node that stays hot. A plan that takes more than a moment is made in a worker thread.
+   * The recommended planner. It balances each kind of load separately, respects constraints, moves little, and explains
+   * every move and every node that stays hot. A plan that takes more than a moment is made in a worker thread.
    *
-   * It averages the readings so that noise causes no moves, so use one planner per cluster and give it one snapshot per round. A value
-   * outside its range is a defect (`OptionInvalid`): decode untrusted options with `PlannerOptions`.
+   * It averages the readings so that noise causes no moves, so use one planner per cluster and give it one snapshot per
+   * round. A value outside its range is a defect (`OptionInvalid`): decode untrusted options with `PlannerOptions`.
    */
   static readonly layer = (options: PlannerOptionsInput = {}): Layer.Layer<Planner> =>
     Layer.effect(Planner, Effect.flatMap(checkLayerOptions("Planner", PlannerOptions, options), makePlanner))
 
-  /** The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an improvement. */
+  /**
+   * The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an
+   * improvement.
+   */
   static readonly layerNodedbCompat = (options: Omit<LoadPlanOptions, "weights">): Layer.Layer<Planner> =>
     Layer.effect(
       Planner,
       Effect.map(checkLayerOptions("Planner.layerNodedbCompat", CompatOptions, options), (decoded) => ({
-        plan: (snapshot) =>
-          Effect.map(checked(snapshot), () => emptyFirst(snapshot, planSnapshot(snapshot, decoded)))
+        plan: (snapshot) => Effect.map(checked(snapshot), () => emptyFirst(snapshot, planSnapshot(snapshot, decoded)))
       }))
     )
 }
@@ -70,8 +72,7 @@ const CompatOptions = Schema.Struct({
 const effortHere = 1e6
 
 /** `effort` bounds only the search. The other phases grow with the copies and the nodes. */
-const isSmall = ({ nodes, shards }: ClusterSnapshot): boolean =>
-  shards.replicas.length < 10_000 && nodes.length <= 100
+const isSmall = ({ nodes, shards }: ClusterSnapshot): boolean => shards.replicas.length < 10_000 && nodes.length <= 100
 
 /** The planner of choice, until the scope closes. It never keeps this thread for long, because leases are renewed here. */
 export const makePlanner = Effect.fnUntraced(function* (changes: Partial<PlannerSettings>) {
@@ -80,11 +81,7 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
   const planning = yield* Semaphore.make(1)
   let memory: Memory | undefined
   const planBriefly = (snapshot: ClusterSnapshot) =>
-    planRound(
-      snapshot,
-      { ...settings, effort: Math.min(effortHere, settings.effort) },
-      structuredClone(memory)
-    )
+    planRound(snapshot, { ...settings, effort: Math.min(effortHere, settings.effort) }, structuredClone(memory))
   const plan = Effect.fn("Planner.plan")(function* (snapshot: ClusterSnapshot) {
     yield* checked(snapshot)
     const brief = isSmall(snapshot) ? planBriefly(snapshot) : undefined
@@ -107,8 +104,8 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
 })
 
 /**
- * Plans from one snapshot, on this thread, and remembers nothing of earlier plans. Equal snapshots and settings give equal plans on every machine.
- * Throws `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
+ * Plans from one snapshot, on this thread, and remembers nothing of earlier plans. Equal snapshots and settings give
+ * equal plans on every machine. Throws `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
  */
 export const planShards = (snapshot: ClusterSnapshot, settings?: PlanShardsSettings): ExplainedPlan => {
   const detail = findSnapshotFault(snapshot)

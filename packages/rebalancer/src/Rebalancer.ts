@@ -1,24 +1,14 @@
 /**
- * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold ones.
+ * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold
+ * ones.
  *
- * Run it on only one node of a cluster, or every move is dispatched several times: `campaign(rebalancer.run())`. If `Decisions` is provided,
- * it empties drained nodes. During a pause it starts only moves that empty a node, and none while it cannot read the decisions.
+ * Run it on only one node of a cluster, or every move is dispatched several times: `campaign(rebalancer.run())`. If
+ * `Decisions` is provided, it empties drained nodes. During a pause it starts only moves that empty a node, and none
+ * while it cannot read the decisions.
  */
 import { reportDefect } from "@coterie/membership/keepRunning"
 import { checkLayerOptions } from "@coterie/membership/options"
-import {
-  Cause,
-  Context,
-  DateTime,
-  Duration,
-  Effect,
-  Latch,
-  Layer,
-  PubSub,
-  Semaphore,
-  Stream,
-  Struct
-} from "effect"
+import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream, Struct } from "effect"
 
 import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
 import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
@@ -33,12 +23,7 @@ import { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/Rebalanc
 import { makeRepeatKick } from "./sweep/repeatKick.ts"
 import { runSweepLoop } from "./sweep/runSweepLoop.ts"
 import { stillWanted } from "./sweep/stillWanted.ts"
-import {
-  explainSkip,
-  type SweepAction,
-  type SweepDecision,
-  type SweepTrigger
-} from "./sweep/SweepDecision.ts"
+import { explainSkip, type SweepAction, type SweepDecision, type SweepTrigger } from "./sweep/SweepDecision.ts"
 import { skip, type SweepOutcome, truncateDetail } from "./sweep/sweepSteps.ts"
 
 /** Moves shards from hot nodes to cold ones, and reports what it decided. */
@@ -49,12 +34,15 @@ export class Rebalancer extends Context.Service<
     readonly options: RebalancerOptions
     /** Runs a sweep now, after any sweep in progress, and returns its decision. It does not wait for the moves. */
     readonly sweepOnce: Effect.Effect<SweepDecision>
-    /** Asks the running loop to sweep as soon as possible. Kicks that arrive before that sweep starts are merged. Never waits. */
+    /**
+     * Asks the running loop to sweep as soon as possible. Kicks that arrive before that sweep starts are merged. Never
+     * waits.
+     */
     readonly kick: Effect.Effect<void>
     /**
-     * Sweeps at every interval and after kicks, until the signal completes or fails. A sweep in progress is finished first. Without a
-     * signal, it runs until it is interrupted, as when leadership is lost; that also interrupts the moves in progress. A second `run` waits
-     * for the first to end.
+     * Sweeps at every interval and after kicks, until the signal completes or fails. A sweep in progress is finished
+     * first. Without a signal, it runs until it is interrupted, as when leadership is lost; that also interrupts the
+     * moves in progress. A second `run` waits for the first to end.
      */
     run(shutdown?: Effect.Effect<unknown, unknown>): Effect.Effect<void>
     /** The last plan over a control store, or undefined until a sweep has made one. */
@@ -63,13 +51,16 @@ export class Rebalancer extends Context.Service<
     readonly lastDecided?: Effect.Effect<DecidedPlan | undefined>
     /** The last `options.history` decisions, newest last. */
     readonly recent: Effect.Effect<ReadonlyArray<SweepDecision>>
-    /** Decisions from now on. A reader that falls more than `options.history` decisions behind loses the oldest, and never blocks a sweep. */
+    /**
+     * Decisions from now on. A reader that falls more than `options.history` decisions behind loses the oldest, and
+     * never blocks a sweep.
+     */
     readonly decisions: Stream.Stream<SweepDecision>
   }
 >()("@coterie/rebalancer/Rebalancer") {
   /**
-   * A rebalancer over a control store, with the rules of `nodedbCompat`. It is idle until you call `run` or `sweepOnce`. An invalid option
-   * is a defect (`OptionInvalid`): decode untrusted options with `RebalancerOptions`.
+   * A rebalancer over a control store, with the rules of `nodedbCompat`. It is idle until you call `run` or
+   * `sweepOnce`. An invalid option is a defect (`OptionInvalid`): decode untrusted options with `RebalancerOptions`.
    */
   static readonly layer = (
     options: RebalancerOptionsInput = {}
@@ -84,22 +75,20 @@ export class Rebalancer extends Context.Service<
     )
 
   /**
-   * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle until you call `run`
-   * or `sweepOnce`. `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` default to `Infinity` here. `weights` and
-   * `imbalanceThresholdPercent` apply only to `nodedbCompat`, and cause a warning.
+   * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle
+   * until you call `run` or `sweepOnce`. `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` default to
+   * `Infinity` here. `weights` and `imbalanceThresholdPercent` apply only to `nodedbCompat`, and cause a warning.
    *
    * @example
-   * ```ts
-   * import { ElectionGate, type MigrationDispatcher, type Placement, Planner, Rebalancer } from "@coterie/rebalancer"
-   * import { Effect, Layer } from "effect"
+   *   import { ElectionGate, type MigrationDispatcher, type Placement, Planner, Rebalancer } from "@coterie/rebalancer"
+   *   import { Effect, Layer } from "effect"
    *
-   * export const rebalance = (cluster: Layer.Layer<MigrationDispatcher | Placement>) => {
-   *   const layer = Rebalancer.layerPlacement({ interval: "10s" }).pipe(
-   *     Layer.provide([cluster, Planner.layer(), ElectionGate.layerAlwaysReady])
-   *   )
-   *   return Rebalancer.use((loop) => loop.run()).pipe(Effect.provide(layer))
-   * }
-   * ```
+   *   export const rebalance = (cluster: Layer.Layer<MigrationDispatcher | Placement>) => {
+   *     const layer = Rebalancer.layerPlacement({ interval: "10s" }).pipe(
+   *       Layer.provide([cluster, Planner.layer(), ElectionGate.layerAlwaysReady])
+   *     )
+   *     return Rebalancer.use((loop) => loop.run()).pipe(Effect.provide(layer))
+   *   }
    */
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}
@@ -119,14 +108,11 @@ export class Rebalancer extends Context.Service<
 
 const compatOptions = ["imbalanceThresholdPercent", "maxMovesPerGroup", "maxMovesTotal"] as const
 
-const checked = (options: RebalancerOptionsInput) =>
-  checkLayerOptions("Rebalancer", RebalancerOptions, options)
+const checked = (options: RebalancerOptionsInput) => checkLayerOptions("Rebalancer", RebalancerOptions, options)
 
 const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
   const decoded = yield* checked(given)
-  const ignored = (["imbalanceThresholdPercent", "weights"] as const).filter(
-    (name) => given[name] !== undefined
-  )
+  const ignored = (["imbalanceThresholdPercent", "weights"] as const).filter((name) => given[name] !== undefined)
   if (ignored.length > 0)
     yield* Effect.logWarning(
       `Rebalancer.layerPlacement ignores ${ignored.join(" and ")}; set start and settle of Planner.layer instead`

@@ -1,8 +1,9 @@
 /**
- * Work that runs in exactly one process. There is a fixed number of shards, and each is owned by one process of the cluster.
+ * Work that runs in exactly one process. There is a fixed number of shards, and each is owned by one process of the
+ * cluster.
  *
- * `run` starts in a process once it owns a shard, and is interrupted before another process gets the shard. Keys such as `room-17` are
- * hashed to shards. Every process knows the owner of each key, and can call it.
+ * `run` starts in a process once it owns a shard, and is interrupted before another process gets the shard. Keys such
+ * as `room-17` are hashed to shards. Every process knows the owner of each key, and can call it.
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
@@ -19,7 +20,8 @@ import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/stan
 /** Gives this process's view of the shards of one name. */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {
   /**
-   * Runs shards together with all other processes of the cluster that have a layer of this name. An invalid option is a defect (`OptionInvalid`).
+   * Runs shards together with all other processes of the cluster that have a layer of this name. An invalid option is a
+   * defect (`OptionInvalid`).
    */
   static readonly layer: {
     <State, R = never, R2 = never>(
@@ -32,7 +34,10 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
       Effect.map(makeClusterShards(options), ({ shards }) => shards)
     )
 
-  /** Owns all shards at once, in this process alone: for tests and development. An invalid option is a defect (`OptionInvalid`). */
+  /**
+   * Owns all shards at once, in this process alone: for tests and development. An invalid option is a defect
+   * (`OptionInvalid`).
+   */
   static readonly layerLocal: {
     <State, R = never, R2 = never>(
       options: Pick<StatefulShardsOptions<State, R, R2>, "name" | "shards" | "state" | "run">
@@ -42,8 +47,8 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
     Layer.effect(Shards, makeLocalShards(options))
 
   /**
-   * Reads from the nearest copy of a key's shard that is fresh enough for the level. `read` of the option `state` produces the result,
-   * whose type is not checked. Fails with `ShardReadFailed`, and is always safe to repeat.
+   * Reads from the nearest copy of a key's shard that is fresh enough for the level. `read` of the option `state`
+   * produces the result, whose type is not checked. Fails with `ShardReadFailed`, and is always safe to repeat.
    */
   static readonly read = <Answer = Schema.Json>(
     key: string,
@@ -51,8 +56,7 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
     options?: ShardReadOptions
   ): Effect.Effect<ShardRead<Answer>, ShardReadFailed, Shards> => {
     const reading = Shards.use(
-      (shards) =>
-        shards.read?.(key, question, options) ?? Effect.die(new Error("this layer of Shards has no read"))
+      (shards) => shards.read?.(key, question, options) ?? Effect.die(new Error("this layer of Shards has no read"))
     )
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
     return reading as Effect.Effect<ShardRead<Answer>, ShardReadFailed, Shards>

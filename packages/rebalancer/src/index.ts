@@ -50,21 +50,11 @@ export {
 } from "./planner/core/snapshot.ts"
 export { type LoadChange, makeWarmPlanner, type WarmPlanner } from "./planner/core/warmPlanner.ts"
 export { type ClusterEdit, whatIf } from "./planner/core/whatIf.ts"
-export {
-  countRequest,
-  openRateWindow,
-  type RateWindow,
-  requestsPerSecond
-} from "./compat/nodedb/core/rateWindow.ts"
+export { countRequest, openRateWindow, type RateWindow, requestsPerSecond } from "./compat/nodedb/core/rateWindow.ts"
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"
 export { layerKickOnMembershipChange } from "./sweep/KickOnMembershipChange.ts"
-export {
-  DispatchFailed,
-  MigrationDispatcher,
-  PlannedMove,
-  ReplicaChange
-} from "./sweep/MigrationDispatcher.ts"
+export { DispatchFailed, MigrationDispatcher, PlannedMove, ReplicaChange } from "./sweep/MigrationDispatcher.ts"
 export type { Replica } from "./replicas/core/GroupFacts.ts"
 export {
   type BackupStore,
@@ -103,12 +93,7 @@ export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./shards
 export { Shards } from "./Shards.ts"
 export type { ShardAccount, ShardCallOptions, ShardOwner } from "./shards/ShardsService.ts"
 export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./shards/ShardsOptions.ts"
-export {
-  CatchUpFailed,
-  type OwnedState,
-  type ShardState,
-  type StateQuestion
-} from "./shards/standbys/ShardState.ts"
+export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./shards/standbys/ShardState.ts"
 export { ShardStreams } from "./shards/streams/ShardStreams.ts"
 export { ShardsStopped } from "./shards/ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"

@@ -1,5 +1,6 @@
 /**
- * The older rebalancer: a control store with topology and routing, one load score per node, and the rules that `Rebalancer.layer` plans by.
+ * The older rebalancer: a control store with topology and routing, one load score per node, and the rules that
+ * `Rebalancer.layer` plans by.
  *
  * New programs should use `Rebalancer.layerPlacement` instead.
  */

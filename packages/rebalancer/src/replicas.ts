@@ -1,4 +1,7 @@
-/** `@coterie/rebalancer/replicas` exports the rules by which a group's replicas move between nodes. They are pure functions. */
+/**
+ * `@coterie/rebalancer/replicas` exports the rules by which a group's replicas move between nodes. They are pure
+ * functions.
+ */
 export type {
   GroupFacts,
   HostedReplica,

@@ -1,7 +1,8 @@
 /**
  * Shards for programs that do not use Effect: an async function that runs for each shard, in one process at a time.
  *
- * The options say how the processes find each other, and nothing else needs to be set up. It is built on `Shards.layer`.
+ * The options say how the processes find each other, and nothing else needs to be set up. It is built on
+ * `Shards.layer`.
  */
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
 import { untilAborted } from "@coterie/election/untilAborted"
@@ -51,8 +52,9 @@ export type RunShardsOptions<
     /** State that each shard keeps in memory. It allows at most 4,096 shards. In TypeScript, write it before `run`. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     /**
-     * The work of one shard. It may return early: the shard stays, and its handlers keep running. If it throws, it starts again after a
-     * pause that grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call their owners.
+     * The work of one shard. It may return early: the shard stays, and its handlers keep running. If it throws, it
+     * starts again after a pause that grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call
+     * their owners.
      */
     readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
     /** Hands all shards over when it is aborted. Without it, SIGTERM and SIGINT hand them over and then end the process. */
@@ -69,51 +71,66 @@ export interface RunningShards<
   Answers = never
 >
   extends PromiseCalls<Question, Answer, Failure, Answers>, PromiseReads<ReadQuestion, ReadAnswer> {
-  /** Returns `{ shard, owner, address, token }` for a key, without using the network, or `undefined` while no owner is known. */
+  /**
+   * Returns `{ shard, owner, address, token }` for a key, without using the network, or `undefined` while no owner is
+   * known.
+   */
   readonly ownerOf: (key: string) => ShardOwner | undefined
   /**
-   * Resolves when every shard has an owner, the standbys are warm, and each `run` of this process has returned or run for 3 s. Rejects with
-   * `ShardsStopped` if the process stops first.
+   * Resolves when every shard has an owner, the standbys are warm, and each `run` of this process has returned or run
+   * for 3 s. Rejects with `ShardsStopped` if the process stops first.
    */
   readonly ready: () => Promise<void>
-  /** Hands all shards over, and stops those that no other process can take. This process takes no more shards, but can still make calls. */
+  /**
+   * Hands all shards over, and stops those that no other process can take. This process takes no more shards, but can
+   * still make calls.
+   */
   readonly drain: () => Promise<void>
-  /** Hands all shards over, lets this process's open calls end, and leaves the cluster. Resolves within twice `handOver`. Later calls are `notRun`. */
+  /**
+   * Hands all shards over, lets this process's open calls end, and leaves the cluster. Resolves within twice
+   * `handOver`. Later calls are `notRun`.
+   */
   readonly stop: () => Promise<void>
   /** Returns the metrics of this whole process as Prometheus text. Scrape every process. */
   readonly metrics: () => string
-  /** Resolves when this process has left the cluster. SIGTERM and SIGINT end the process first, unless you pass `signal` or listen for them. */
+  /**
+   * Resolves when this process has left the cluster. SIGTERM and SIGINT end the process first, unless you pass `signal`
+   * or listen for them.
+   */
   readonly ended: Promise<void>
 }
 
 /** `ended` resolves after this multiple of `handOver` at the latest, even if a store or a socket is still closing. */
 const endShare = 1.97
 
-/** A program that handles SIGTERM itself is probably finishing requests. It can go on calling until it has made no call for this long. */
+/**
+ * A program that handles SIGTERM itself is probably finishing requests. It can go on calling until it has made no call
+ * for this long.
+ */
 const quietTime = "2 seconds"
 
 /**
- * Joins the cluster, and resolves once other processes can reach this one. Rejects if an option is invalid or the port cannot be opened.
+ * Joins the cluster, and resolves once other processes can reach this one. Rejects if an option is invalid or the port
+ * cannot be opened.
  *
- * The type arguments are, in order: what handlers receive, return and throw; what callers pass if `schema` transforms it; the state of a
- * shard; and what its `read` receives and returns. The option `types` names the first three, and lets the rest be inferred.
+ * The type arguments are, in order: what handlers receive, return and throw; what callers pass if `schema` transforms
+ * it; the state of a shard; and what its `read` receives and returns. The option `types` names the first three, and
+ * lets the rest be inferred.
  *
  * @example
- * ```ts
- * import { runShards } from "@coterie/rebalancer/runShards"
+ *   import { runShards } from "@coterie/rebalancer/runShards"
  *
- * const greeter = await runShards<string, string>({
- *   name: "greeter",
- *   shards: 32,
- *   store: "sqlite:coterie.db",
- *   run: (shard, { answer }) => {
- *     answer(({ question }) => `hello ${question}, from shard ${shard}`)
- *   }
- * })
- * await greeter.ready()
- * console.log(await greeter.call("acme", "Ada"))
- * await greeter.stop()
- * ```
+ *   const greeter = await runShards<string, string>({
+ *     name: "greeter",
+ *     shards: 32,
+ *     store: "sqlite:coterie.db",
+ *     run: (shard, { answer }) => {
+ *       answer(({ question }) => `hello ${question}, from shard ${shard}`)
+ *     }
+ *   })
+ *   await greeter.ready()
+ *   console.log(await greeter.call("acme", "Ada"))
+ *   await greeter.stop()
  */
 export const runShards = async <
   Question = Schema.Json,
@@ -133,8 +150,7 @@ export const runShards = async <
   const { logger, signal } = input
   const hook = signal === undefined ? untilProcessStops(2 * Duration.toMillis(options.handOver)) : undefined
   const stopCalled = Deferred.makeUnsafe<void>()
-  const started =
-    Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
+  const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
   const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
@@ -157,17 +173,11 @@ export const runShards = async <
     return Effect.onInterrupt(Effect.never, () =>
       Effect.andThen(standAside, leave(hook?.programListens() === true ? linger : Effect.void))
     )
-  }).pipe(
-    Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger)))
-  )
+  }).pipe(Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger))))
 
   const untilEnd = Effect.gen(function* () {
     const fiber = yield* Effect.forkDetach(joinShards)
-    yield* Effect.raceAllFirst([
-      Fiber.await(fiber),
-      Deferred.await(stopCalled),
-      untilAborted(signal ?? hook?.signal)
-    ])
+    yield* Effect.raceAllFirst([Fiber.await(fiber), Deferred.await(stopCalled), untilAborted(signal ?? hook?.signal)])
     // In a later turn: `stop()` may have been called from the work that is to be interrupted.
     yield* Effect.yieldNow
     yield* Effect.timeoutOption(Fiber.interrupt(fiber), Duration.times(options.handOver, endShare))

@@ -24,7 +24,10 @@ export type PagePath = (typeof pagePaths)[number]
 
 type RequestHeaders = Readonly<Record<string, string | ReadonlyArray<string> | undefined>>
 
-/** Returns the handler for a GET of one of `pagePaths`. It calls `load` when a browser requests the script or the style sheet. */
+/**
+ * Returns the handler for a GET of one of `pagePaths`. It calls `load` when a browser requests the script or the style
+ * sheet.
+ */
 export const servePage =
   (load: () => Promise<BuiltPage>) =>
   async (path: PagePath, headers: RequestHeaders): Promise<PageAnswer> => {
@@ -63,8 +66,7 @@ const everyFile = {
   // The browser asks each time, so that it never runs the script of an earlier release.
   "cache-control": "no-cache",
   vary: "accept-encoding",
-  "content-security-policy":
-    "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  "content-security-policy": "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
   "x-content-type-options": "nosniff",
   "referrer-policy": "same-origin"
 }

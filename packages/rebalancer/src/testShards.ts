@@ -1,7 +1,8 @@
 /**
  * Several hosts of shards in one process, for tests: no store, no ports, and no waiting for leases.
  *
- * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread evenly, at once.
+ * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread
+ * evenly, at once.
  */
 import { NodeId } from "@coterie/membership"
 import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
@@ -24,10 +25,7 @@ const Options = Schema.Struct({
   shards: shardSetOptions.shards,
   /** The names of the hosts, or their number (1 to 100). Numbered hosts are called `host-1`, `host-2` and so on. Default 3. */
   hosts: withDefault(
-    Schema.Union([
-      Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })),
-      Schema.NonEmptyArray(NodeId)
-    ]),
+    Schema.Union([Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })), Schema.NonEmptyArray(NodeId)]),
     3
   ),
   handOver: ShardsOptions.fields.handOver
@@ -50,10 +48,7 @@ export type TestShardsOptions<
     /** As in `runShards`, but there are no standbys: a shard is loaded again when it moves. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /** As in `runShards`. It also gets `host`, the name of the host that runs the shard. */
-    readonly run: (
-      shard: number,
-      owned: Owned<Question, Answer, State, Answers> & { readonly host: string }
-    ) => unknown
+    readonly run: (shard: number, owned: Owned<Question, Answer, State, Answers> & { readonly host: string }) => unknown
   }
 
 /** `testShards` returns this handle, through which a test controls its hosts. */
@@ -65,21 +60,23 @@ export interface TestShards<
   ReadAnswer = Schema.Json,
   Answers = never
 > {
-  /** All hosts in the order in which they were started, including those that have stopped. Each has what `runShards` returns, plus `self` and `kill`. */
-  readonly hosts: Arr.NonEmptyReadonlyArray<
-    TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
-  >
+  /**
+   * All hosts in the order in which they were started, including those that have stopped. Each has what `runShards`
+   * returns, plus `self` and `kill`.
+   */
+  readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
   /** The running host that owns a key. Throws while there is none. */
   readonly hostOf: (key: string) => TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
   /** Starts another host, and resolves when it has its share. */
-  readonly add: (
-    self?: string
-  ) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
+  readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
   /** Stops all hosts. */
   readonly stop: () => Promise<void>
 }
 
-/** Starts the hosts, and resolves when every shard runs. Rejects if an option is invalid. The type arguments are those of `runShards`. */
+/**
+ * Starts the hosts, and resolves when every shard runs. Rejects if an option is invalid. The type arguments are those
+ * of `runShards`.
+ */
 export const testShards = async <
   Question = Schema.Json,
   Answer = Schema.Json,

@@ -70,10 +70,6 @@ describe("planShards", () => {
       nodes: [{ id: "a", capacity: [1] }],
       shards: []
     })
-    assert.throws(
-      () => planShards(snapshot),
-      SnapshotInvalid,
-      "capacity of a has 1 numbers, 2 dimensions need 2"
-    )
+    assert.throws(() => planShards(snapshot), SnapshotInvalid, "capacity of a has 1 numbers, 2 dimensions need 2")
   })
 })

@@ -2,14 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer, Logger } from "effect"
 
-import {
-  ElectionGate,
-  makeSnapshot,
-  MigrationDispatcher,
-  Placement,
-  Planner,
-  Rebalancer
-} from "../src/index.ts"
+import { ElectionGate, makeSnapshot, MigrationDispatcher, Placement, Planner, Rebalancer } from "../src/index.ts"
 import { replicasAfter } from "./support/followPlans.ts"
 
 const many = (count: number, on: string, fields = {}) =>
@@ -101,15 +94,13 @@ describe("the loop", () => {
   )
 
   for (const [name, change] of Object.entries({
-    "a shard is created": (shards) =>
-      shards.unshift({ name: `s${shards.length}`, replicas: ["b"], load: [0] }),
+    "a shard is created": (shards) => shards.unshift({ name: `s${shards.length}`, replicas: ["b"], load: [0] }),
     "the shards come in another order": (shards) => shards.push(shards.shift())
   }))
     it.effect(`balances although ${name} in every reading`, () =>
       Effect.gen(function* () {
         const shards = [...many(30, "a"), ...many(10, "b")]
-        for (const [id, shard] of shards.entries())
-          Object.assign(shard, { name: `s${id}`, load: [1 + id / 1000] })
+        for (const [id, shard] of shards.entries()) Object.assign(shard, { name: `s${id}`, load: [1 + id / 1000] })
         const cluster = { nodes: [{ id: "a" }, { id: "b" }], shards }
         yield* (yield* loopOver(cluster, { onRead: () => void change(shards) }))(20)
         assert.isAtMost(countOn(cluster, "a"), 22)

@@ -24,21 +24,13 @@ const nodesOf = (active: string, dead = "") =>
 /** `reported` gets a shard and the number of sweeps since its move. */
 const loopOver = Effect.fnUntraced(function* (
   cluster: SnapshotInput,
-  {
-    failure = {},
-    fails = () => false,
-    electing = () => undefined,
-    options = {},
-    reported = (shard) => shard
-  } = {}
+  { failure = {}, fails = () => false, electing = () => undefined, options = {}, reported = (shard) => shard } = {}
 ) {
   const seen = { sweeps: 0, moves: 0, failures: 0, log: [] }
   const movedIn = new Map()
   const read = Effect.sync(() => {
     seen.sweeps++
-    const shards = cluster.shards.map((shard, id) =>
-      reported(shard, seen.sweeps - (movedIn.get(id) ?? -Infinity))
-    )
+    const shards = cluster.shards.map((shard, id) => reported(shard, seen.sweeps - (movedIn.get(id) ?? -Infinity)))
     return makeSnapshot({ dimensions: ["load"], ...cluster, shards })
   })
   const dispatch = (move) =>
@@ -146,22 +138,18 @@ describe("after failures, the loop", () => {
     })
   )
 
-  it.effect(
-    "empties a newly dead node at once, although a failing source has made its targets look broken",
-    () =>
-      Effect.gen(function* () {
-        const nodes = nodesOf("bcde", "a").map((node) =>
-          Object.assign(node, "be".includes(node.id) && { limit: [1000] })
-        )
-        const { countOn, sweep } = yield* loopOver(
-          { nodes, shards: nodes.flatMap(({ id }) => many(10, id)) },
-          { fails: ({ source }) => source === "a" }
-        )
-        assert.include((yield* sweep(3)).detail, "backing off from node c, node d")
-        nodes[3].condition = "dead"
-        yield* sweep(2)
-        assert.strictEqual(countOn("e"), 0)
-      })
+  it.effect("empties a newly dead node at once, although a failing source has made its targets look broken", () =>
+    Effect.gen(function* () {
+      const nodes = nodesOf("bcde", "a").map((node) => Object.assign(node, "be".includes(node.id) && { limit: [1000] }))
+      const { countOn, sweep } = yield* loopOver(
+        { nodes, shards: nodes.flatMap(({ id }) => many(10, id)) },
+        { fails: ({ source }) => source === "a" }
+      )
+      assert.include((yield* sweep(3)).detail, "backing off from node c, node d")
+      nodes[3].condition = "dead"
+      yield* sweep(2)
+      assert.strictEqual(countOn("e"), 0)
+    })
   )
 
   it.effect("forgets its backoffs when it stops leading", () =>
@@ -283,11 +271,7 @@ describe("a huge shard moves only for a large gain", () => {
             const { seen, sweep } = yield* loopOver({
               amounts: data === "amounts" ? ["load"] : [],
               nodes: nodesOf(`a${others}`),
-              shards: [
-                shardOn("a", 3000),
-                shardOn("a", 3000),
-                ...others.split("").map((node) => shardOn(node, size))
-              ]
+              shards: [shardOn("a", 3000), shardOn("a", 3000), ...others.split("").map((node) => shardOn(node, size))]
             })
             yield* sweep(15)
             assert.strictEqual(Math.sign(seen.moves), moves)

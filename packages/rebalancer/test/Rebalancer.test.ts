@@ -134,10 +134,7 @@ describe("a sweep", () => {
   it.effect("with a score that is not a number plans nothing and fails nothing", () =>
     Effect.gen(function* () {
       const { rebalancer, snapshot } = yield* makeWorld()
-      yield* Ref.set(
-        snapshot,
-        Effect.succeed([...imbalanced.slice(0, 2), load("3", { readsPerSecond: Number.NaN })])
-      )
+      yield* Ref.set(snapshot, Effect.succeed([...imbalanced.slice(0, 2), load("3", { readsPerSecond: Number.NaN })]))
       assert.deepStrictEqual(reasonOf(yield* rebalancer.sweepOnce), { _tag: "unscorable", nodes: ["3"] })
     })
   )
@@ -318,9 +315,7 @@ describe("the control store", () => {
         Layer.provide(Layer.mock(ControlStore, { read: Effect.fail(down) })),
         Layer.provide(Layer.succeedContext(world.context))
       )
-      const { action } = yield* Effect.flatMap(Rebalancer, ({ sweepOnce }) => sweepOnce).pipe(
-        Effect.provide(layer)
-      )
+      const { action } = yield* Effect.flatMap(Rebalancer, ({ sweepOnce }) => sweepOnce).pipe(Effect.provide(layer))
       assert.deepStrictEqual(action, {
         _tag: "Skipped",
         reason: {

@@ -19,16 +19,14 @@ const threeProcesses = Effect.gen(function* () {
 })
 
 describe("shards of three processes", () => {
-  it.effect.each(["closed", "interrupted"] as const)(
-    "are elsewhere before a program ends that is %s",
-    (how) =>
-      Effect.gen(function* () {
-        const { allRun, b, violations } = yield* threeProcesses
-        const [took] = yield* finish(b.end(how))
-        assert.isBelow(took, 1000)
-        assert.isTrue(allRun("b"))
-        assert.deepStrictEqual(violations, [])
-      })
+  it.effect.each(["closed", "interrupted"] as const)("are elsewhere before a program ends that is %s", (how) =>
+    Effect.gen(function* () {
+      const { allRun, b, violations } = yield* threeProcesses
+      const [took] = yield* finish(b.end(how))
+      assert.isBelow(took, 1000)
+      assert.isTrue(allRun("b"))
+      assert.deepStrictEqual(violations, [])
+    })
   )
 
   it.effect("leave a process that is drained, and it still knows them", () =>

@@ -48,9 +48,7 @@ const withShards = (election) =>
 const buildFresh = (layer) => Layer.build(Layer.fresh<never, never, never>(layer))
 const stacks = {
   "shards over voters": () =>
-    withShards(
-      Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])
-    ),
+    withShards(Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])),
   "shards over a store": (self, store) =>
     withShards(Layer.provide(LeaseElection.layer({ self }), Layer.succeedContext(store))),
   QuorumElection: () => QuorumElection.layer(),
@@ -77,10 +75,7 @@ describe("a layer names a wrong or unknown option", () => {
   for (const [layer, expected] of [
     [Planner.layer({ start: 0.03 }), "Planner: settle must be less than start (0.03), not 0.05"],
     [Planner.layer({ maxMove: 1 }), "Planner: ignores maxMove;"],
-    [
-      Planner.layerNodedbCompat({ maxMovesTotal: Number.NaN }),
-      "Planner.layerNodedbCompat: maxMovesTotal must"
-    ],
+    [Planner.layerNodedbCompat({ maxMovesTotal: Number.NaN }), "Planner.layerNodedbCompat: maxMovesTotal must"],
     [Planner.layerNodedbCompat({ maxMoves: 1 }), "Planner.layerNodedbCompat: ignores maxMoves;"],
     [FilePromiseStore.layer(undefined), "FilePromiseStore: path is missing"],
     [FilePromiseStore.layer(""), "FilePromiseStore: path must"],

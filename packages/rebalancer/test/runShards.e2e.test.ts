@@ -32,7 +32,10 @@ const end = async (child: ChildProcess, signal: NodeJS.Signals) => {
   await ended
 }
 
-/** Which process runs each shard, from the beginning of the file on. Fails when two ever did, or when a token did not rise. */
+/**
+ * Which process runs each shard, from the beginning of the file on. Fails when two ever did, or when a token did not
+ * rise.
+ */
 const readLog = (folder: string, killed: number | undefined): ReadonlyMap<number, number> => {
   const owners = new Map<number, number>()
   const tokens = new Map<number, number>()
@@ -42,10 +45,7 @@ const readLog = (folder: string, killed: number | undefined): ReadonlyMap<number
     if (what === "end") owners.delete(shard)
     if (what !== "start") continue
     const owner = owners.get(shard)
-    assert.isTrue(
-      owner === undefined || owner === killed,
-      `shard ${shard} starts at ${pid} and runs at ${owner}`
-    )
+    assert.isTrue(owner === undefined || owner === killed, `shard ${shard} starts at ${pid} and runs at ${owner}`)
     assert.isAbove(token, tokens.get(shard) ?? 0, line)
     owners.set(shard, pid)
     tokens.set(shard, token)
@@ -66,8 +66,7 @@ describe("processes that share nothing but a database", () => {
             () => {
               const owners = readLog(folder, killed)
               const running = new Set(owners.values())
-              const isShared =
-                running.size === processes.length && processes.every(({ pid = 0 }) => running.has(pid))
+              const isShared = running.size === processes.length && processes.every(({ pid = 0 }) => running.has(pid))
               return owners.size === count && isShared ? undefined : JSON.stringify([...owners])
             },
             { timeoutMillis: 60_000 }
@@ -85,10 +84,7 @@ describe("processes that share nothing but a database", () => {
       yield* Effect.promise(() =>
         pollUntil(
           async () => {
-            const answer = await fetch(`http://127.0.0.1:${ops}/v1/shards`).then(
-              (response) => response.text(),
-              String
-            )
+            const answer = await fetch(`http://127.0.0.1:${ops}/v1/shards`).then((response) => response.text(), String)
             return answer.includes('"name":"rooms","shards":12,"unowned":0') ? undefined : answer
           },
           { timeoutMillis: 20_000 }

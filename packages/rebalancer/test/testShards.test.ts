@@ -63,8 +63,7 @@ describe("testShards", () => {
 
   it("keeps the name and the start of an error that is too large", async () => {
     const text = "x".repeat(9 * 1024 * 1024)
-    const fail = () =>
-      Promise.reject(Object.assign(new RangeError(text + text), { one: text, other: text, status: 7 }))
+    const fail = () => Promise.reject(Object.assign(new RangeError(text + text), { one: text, other: text, status: 7 }))
     const { cluster } = await start({ run: (_, { answer }) => answer(fail) })
     const { error } = (await cluster.hosts[0].tryCall("key", null, { timeout: Infinity })) as { error: Error }
     expect([error.name, error.message.length, Object.keys(error)]).toEqual([

@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system
+ * NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
  * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"

@@ -92,8 +92,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   membership: async ({ nodes, rounds, scenarios }) => {
     const names = scenarios.filter((name) => name !== "core")
     const all = scenarios.length === 0
-    const clusters =
-      all || names.length > 0 ? await membershipBenchmark({ names, nodes, rounds }, say) : undefined
+    const clusters = all || names.length > 0 ? await membershipBenchmark({ names, nodes, rounds }, say) : undefined
     const core = all || scenarios.includes("core") ? await coreThroughput() : undefined
     return {
       tables: [

@@ -1,4 +1,7 @@
-/** `npm run platform:picture`: takes the picture of `npm run platform` while a fifth node takes its share. It looks best with the font Inter installed. */
+/**
+ * `npm run platform:picture`: takes the picture of `npm run platform` while a fifth node takes its share. It looks best
+ * with the font Inter installed.
+ */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { createInterface } from "node:readline"
@@ -12,17 +15,14 @@ const path = fileURLToPath(new URL("../../../docs/images/platform.png", import.m
 const demo = fileURLToPath(new URL("../../../examples/platform-demo.ts", import.meta.url))
 
 const pageUrlIn = async (output: NodeJS.ReadableStream): Promise<string> => {
-  for await (const line of createInterface({ input: output }))
-    if (line.startsWith("n1 is up: ")) return line.slice(10)
+  for await (const line of createInterface({ input: output })) if (line.startsWith("n1 is up: ")) return line.slice(10)
   throw new Error("the demo ended before it printed its page")
 }
 
 const takePicture = Effect.gen(function* () {
   const browser = yield* launchBrowser
   const { stdin, stdout } = yield* Effect.acquireRelease(
-    Effect.sync(() =>
-      spawn(process.execPath, [...process.execArgv, demo], { stdio: ["pipe", "pipe", "inherit"] })
-    ),
+    Effect.sync(() => spawn(process.execPath, [...process.execArgv, demo], { stdio: ["pipe", "pipe", "inherit"] })),
     (child) => Effect.promise(async () => child.kill() && once(child, "exit"))
   )
   yield* Effect.promise(async () => {

@@ -1,4 +1,7 @@
-/** `npm run ui:picture`: takes the README's picture from `coterie dev`. It looks best with the font Inter installed (Debian: fonts-inter). */
+/**
+ * `npm run ui:picture`: takes the README's picture from `coterie dev`. It looks best with the font Inter installed
+ * (Debian: fonts-inter).
+ */
 import { spawn } from "node:child_process"
 import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
@@ -11,8 +14,7 @@ import { launchBrowser } from "./ui/launchBrowser.ts"
 const path = fileURLToPath(new URL("../../../docs/images/page.png", import.meta.url))
 
 const pageUrlIn = async (output: NodeJS.ReadableStream): Promise<string> => {
-  for await (const line of createInterface({ input: output }))
-    if (line.startsWith("page: ")) return line.slice(6)
+  for await (const line of createInterface({ input: output })) if (line.startsWith("page: ")) return line.slice(6)
   throw new Error("coterie dev ended before it printed its page")
 }
 

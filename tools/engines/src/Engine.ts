@@ -1,9 +1,12 @@
 /**
- * The catalogue of engines: which program each one is, which variable overrides its place, and where
- * the installer gets it. Data only; imports nothing, so that the installer can use it on a bare clone.
+ * The catalogue of engines: which program each one is, which variable overrides its place, and where the installer gets
+ * it. Data only; imports nothing, so that the installer can use it on a bare clone.
  */
 
-/** The engines and other programs that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves slots atomically. */
+/**
+ * The engines and other programs that tests and trials can start. `redis` is any Redis from 7.0 on; `redis8` moves
+ * slots atomically.
+ */
 export type EngineName =
   | "rqlite"
   | "etcd"

@@ -1,7 +1,7 @@
 /**
- * The folder of one run of a cluster: data and logs, named after the process that owns it. Removed after
- * a success; after a failure the data goes and the logs stay. Folders whose owner died without cleaning
- * up are removed the next time any cluster starts.
+ * The folder of one run of a cluster: data and logs, named after the process that owns it. Removed after a success;
+ * after a failure the data goes and the logs stay. Folders whose owner died without cleaning up are removed the next
+ * time any cluster starts.
  */
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"

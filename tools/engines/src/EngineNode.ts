@@ -29,8 +29,8 @@ export interface EngineNode {
   /** Ends the process in an orderly way, after 5 s by SIGKILL, and waits until it is gone. */
   readonly stop: Effect.Effect<void>
   /**
-   * Starts the node again with its data, after ending it if it runs, and waits until it serves, which in a
-   * cluster takes a quorum: restart several nodes concurrently. Fails after the cluster's start timeout.
+   * Starts the node again with its data, after ending it if it runs, and waits until it serves, which in a cluster
+   * takes a quorum: restart several nodes concurrently. Fails after the cluster's start timeout.
    */
   readonly restart: Effect.Effect<void, EngineStartFailed>
 }

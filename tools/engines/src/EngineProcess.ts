@@ -1,7 +1,7 @@
 /**
- * One operating-system process of an engine: started with its output in a log file, ended by its own
- * pid, and never left behind. Where `setpriv` exists the kernel kills it when this process dies, however
- * that happens; elsewhere the exit hook does, which a SIGKILL of this process escapes.
+ * One operating-system process of an engine: started with its output in a log file, ended by its own pid, and never
+ * left behind. Where `setpriv` exists the kernel kills it when this process dies, however that happens; elsewhere the
+ * exit hook does, which a SIGKILL of this process escapes.
  */
 import { type ChildProcess, spawn } from "node:child_process"
 import { closeSync, openSync, readdirSync, readFileSync } from "node:fs"
@@ -80,7 +80,10 @@ export class EngineProcess {
     return this.#child?.kill(signal) ?? false
   }
 
-  /** Stops the process with SIGSTOP, and waits for all of its threads: on a busy machine some go on answering for a while. */
+  /**
+   * Stops the process with SIGSTOP, and waits for all of its threads: on a busy machine some go on answering for a
+   * while.
+   */
   async pause(): Promise<void> {
     const { pid } = this
     if (pid === undefined || !this.signal("SIGSTOP") || process.platform !== "linux") return
@@ -128,8 +131,8 @@ const watchOwnExit = (): void => {
 }
 
 /**
- * The program behind the wrappers it needs. Each wrapper replaces itself by the next, so the pid is the
- * program's own. `setpriv` comes last: the kernel drops the death signal when the user changes.
+ * The program behind the wrappers it needs. Each wrapper replaces itself by the next, so the pid is the program's own.
+ * `setpriv` comes last: the kernel drops the death signal when the user changes.
  */
 const commandLine = (spec: ProcessSpec): [string, ...Array<string>] => {
   const setpriv = locateCommand("setpriv")

@@ -1,10 +1,16 @@
-/** Detects costs that grow faster than the work. It compares processor time, which other work on the machine hardly changes. */
+/**
+ * Detects costs that grow faster than the work. It compares processor time, which other work on the machine hardly
+ * changes.
+ */
 import { Effect } from "effect"
 
 /** The large run has this many times the units of the small one. */
 const factor = 16
 
-/** A linear cost gives about 1, and a quadratic one up to `factor`. Larger heaps make garbage collection a little dearer. */
+/**
+ * A linear cost gives about 1, and a quadratic one up to `factor`. Larger heaps make garbage collection a little
+ * dearer.
+ */
 const ratioMax = 2
 
 /** Runs `work` at `size` and at 16 times that, and dies if a unit of the large run costs over twice as much. */

@@ -1,10 +1,10 @@
 /**
- * Ports for engines: free on loopback now, and outside the range from which the kernel takes ports for
- * outgoing connections. A port of that range can be taken by any client while its node is down, even by
- * a peer that keeps dialling it (TCP then connects to itself), so a killed node could not come back.
+ * Ports for engines: free on loopback now, and outside the range from which the kernel takes ports for outgoing
+ * connections. A port of that range can be taken by any client while its node is down, even by a peer that keeps
+ * dialling it (TCP then connects to itself), so a killed node could not come back.
  *
- * For the same reason, each process takes its ports from blocks of its own. It claims a block by listening
- * on the block's first port until it ends.
+ * For the same reason, each process takes its ports from blocks of its own. It claims a block by listening on the
+ * block's first port until it ends.
  */
 import { randomInt } from "node:crypto"
 import { createServer, type Server } from "node:net"
@@ -20,7 +20,10 @@ const blockSize = 50
 /** Ports of this process's blocks that it has not given out yet. */
 const unused: Array<number> = []
 
-/** Ports that could be bound on 127.0.0.1 a moment ago, and that no running process was given before. Rejects when 1000 tries find too few. */
+/**
+ * Ports that could be bound on 127.0.0.1 a moment ago, and that no running process was given before. Rejects when 1000
+ * tries find too few.
+ */
 export const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
   const ports: Array<number> = []
   for (let tries = 0; tries < 1000 && ports.length < count; tries++) {

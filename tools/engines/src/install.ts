@@ -1,6 +1,6 @@
 /**
- * `npm run engines:install`: installs the engines that are missing and says, one line each, what it did.
- * Runs on a bare clone: only `node:` modules are imported, here and in what this imports.
+ * `npm run engines:install`: installs the engines that are missing and says, one line each, what it did. Runs on a bare
+ * clone: only `node:` modules are imported, here and in what this imports.
  */
 import { dirname } from "node:path"
 
@@ -64,11 +64,7 @@ const inspect = (): Findings => ({
 const say = (item: string, text: string): void => console.log(`${item.padEnd(25)}${text}`)
 
 /** Does the work of one kind of step; a failure is told at each of the items it concerns. */
-const perform = async (
-  items: ReadonlyArray<string>,
-  what: string,
-  work: () => Promise<void>
-): Promise<boolean> => {
+const perform = async (items: ReadonlyArray<string>, what: string, work: () => Promise<void>): Promise<boolean> => {
   if (items.length === 0) return true
   console.log(`${what}: ${items.join(", ")} ...`)
   try {
@@ -85,9 +81,7 @@ const report = (step: Step): boolean => {
     say(step.item, `MISSING: ${step.advice}`)
     return false
   }
-  const engine = engineNames.find((name) =>
-    [engines[name].binary, engines[name].otherBinary].includes(step.item)
-  )
+  const engine = engineNames.find((name) => [engines[name].binary, engines[name].otherBinary].includes(step.item))
   const path =
     engine === undefined
       ? inspectProgram(step.item).path
@@ -105,10 +99,7 @@ const report = (step: Step): boolean => {
     pip: "installed (pip)",
     conda: "installed (conda-forge)"
   }[step.kind]
-  say(
-    step.item,
-    `${did}${engine === undefined ? "" : ` ${version(engine, path) ?? "unknown version"}`} ${path}`
-  )
+  say(step.item, `${did}${engine === undefined ? "" : ` ${version(engine, path) ?? "unknown version"}`} ${path}`)
   return true
 }
 

@@ -1,7 +1,6 @@
 /**
- * Starts the processes of one cluster in a scope: in waves, each wave ready before the next, with new
- * ports and a new folder when another program took a port first, and all of it ended and removed when the
- * scope closes.
+ * Starts the processes of one cluster in a scope: in waves, each wave ready before the next, with new ports and a new
+ * folder when another program took a port first, and all of it ended and removed when the scope closes.
  */
 import { Effect, Exit, type Scope } from "effect"
 
@@ -51,7 +50,10 @@ export interface Launched<Node extends NodePlan> {
   readonly nodes: ReadonlyArray<{ readonly plan: Node; readonly node: EngineNode }>
 }
 
-/** Milliseconds that a process with a `stopSignal` gets to end when its cluster closes. The others are killed: their data goes anyway. */
+/**
+ * Milliseconds that a process with a `stopSignal` gets to end when its cluster closes. The others are killed: their
+ * data goes anyway.
+ */
 const closeDeadlineMillis = 1000
 
 /** How often a start is tried when ports turn out to be taken. */
@@ -143,9 +145,7 @@ class Launch<Node extends NodePlan> {
     const plan = await this.#plan({ program: this.#program, directory })
     const nodes = plan.nodes.map((node) => ({ plan: node, parts: this.#parts(node) }))
     this.#processes = nodes.map(({ parts }) => parts.process)
-    const waves = [...new Set(plan.nodes.map(({ wave }) => wave ?? 0))].toSorted(
-      (left, right) => left - right
-    )
+    const waves = [...new Set(plan.nodes.map(({ wave }) => wave ?? 0))].toSorted((left, right) => left - right)
     for (const wave of waves) {
       const members = nodes.filter(({ plan: { wave: own } }) => (own ?? 0) === wave)
       for (const { parts } of members) parts.process.start()

@@ -1,6 +1,6 @@
 /**
- * Finds engine programs: the engine's environment variable, then this workspace's `.cache/bin`, then
- * PATH, then the folders where Debian hides PostgreSQL. Imports only `node:` modules.
+ * Finds engine programs: the engine's environment variable, then this workspace's `.cache/bin`, then PATH, then the
+ * folders where Debian hides PostgreSQL. Imports only `node:` modules.
  */
 import { spawnSync } from "node:child_process"
 import { accessSync, constants, readdirSync, realpathSync, statSync } from "node:fs"
@@ -22,8 +22,8 @@ export interface LocateWorld {
 export const cacheFolder = join(dirname(import.meta.dirname), ".cache", "bin")
 
 /**
- * The path of the engine's server program, or `undefined` when it is not installed. A set environment
- * variable is final: when it names no executable file the engine counts as missing.
+ * The path of the engine's server program, or `undefined` when it is not installed. A set environment variable is
+ * final: when it names no executable file the engine counts as missing.
  */
 export const locate = (engine: EngineName, world: LocateWorld = {}): string | undefined => {
   const environment = world.environment ?? process.env
@@ -41,8 +41,8 @@ export const locate = (engine: EngineName, world: LocateWorld = {}): string | un
 }
 
 /**
- * The path of a program that comes with an engine (`redis-cli`, `initdb`, `psql`), or `undefined`: looked
- * for beside the server program, beside the file its links lead to, and on PATH.
+ * The path of a program that comes with an engine (`redis-cli`, `initdb`, `psql`), or `undefined`: looked for beside
+ * the server program, beside the file its links lead to, and on PATH.
  */
 export const locateCompanion = (engine: EngineName, program: string): string | undefined => {
   const server = locate(engine)

@@ -24,13 +24,10 @@ export class PollTimeout extends Error {
 }
 
 /**
- * Looks until `look` answers `undefined`. A look that throws counts as "not yet". Rejects with
- * `PollTimeout` after `timeoutMillis`, or with the signal's reason.
+ * Looks until `look` answers `undefined`. A look that throws counts as "not yet". Rejects with `PollTimeout` after
+ * `timeoutMillis`, or with the signal's reason.
  */
-export const pollUntil = async (
-  look: () => Promise<NotYet> | NotYet,
-  options: PollOptions
-): Promise<void> => {
+export const pollUntil = async (look: () => Promise<NotYet> | NotYet, options: PollOptions): Promise<void> => {
   const begunMillis = performance.now()
   for (;;) {
     const reason = await lookOnce(look)

@@ -1,7 +1,7 @@
 /**
- * Gates for suites that need something the machine may lack. Missing: one loud line and
- * `available: false`, for `describe.skipIf`. With `COTERIE_REQUIRE_ENGINES=1` a missing thing throws, so
- * that the suite's file fails. Unit tests have `COTERIE_REQUIRE_ENGINES=never`, with which every gate throws.
+ * Gates for suites that need something the machine may lack. Missing: one loud line and `available: false`, for
+ * `describe.skipIf`. With `COTERIE_REQUIRE_ENGINES=1` a missing thing throws, so that the suite's file fails. Unit
+ * tests have `COTERIE_REQUIRE_ENGINES=never`, with which every gate throws.
  */
 import { spawnSync } from "node:child_process"
 
@@ -27,15 +27,15 @@ export interface VersionGate extends Gate {
 export type Capability = "root" | "network-namespaces"
 
 /**
- * Whether the engine is installed; to be called once per suite:
- * `describe.skipIf(!requireEngine("rqlite", "driver").available)("driver", ...)`.
+ * Whether the engine is installed; to be called once per suite: `describe.skipIf(!requireEngine("rqlite",
+ * "driver").available)("driver", ...)`.
  */
 export const requireEngine = (engine: EngineName, suite: string): Gate =>
   gate(locate(engine) === undefined ? `ENGINE MISSING: ${engines[engine].binary}` : undefined, suite)
 
 /**
- * The oldest and the newest supported version of the engine, oldest first, each gated like `requireEngine`. Only one when the
- * engine's environment variable names a program, or where just one version can be had.
+ * The oldest and the newest supported version of the engine, oldest first, each gated like `requireEngine`. Only one
+ * when the engine's environment variable names a program, or where just one version can be had.
  */
 export const requireVersions = (engine: EngineName, suite: string): ReadonlyArray<VersionGate> => {
   const { binary, otherBinary, variable } = engines[engine]
@@ -71,8 +71,8 @@ export const requireCapability = (capability: Capability, suite: string): Gate =
 }
 
 /**
- * Why the machine lacks the capability; `undefined` when it has it. Network namespaces need Linux, root,
- * `ip` (iproute2), `ethtool` and the kernel's VXLAN devices; the last is tried in a throwaway namespace.
+ * Why the machine lacks the capability; `undefined` when it has it. Network namespaces need Linux, root, `ip`
+ * (iproute2), `ethtool` and the kernel's VXLAN devices; the last is tried in a throwaway namespace.
  */
 export const missingFor = (capability: Capability): string | undefined => {
   switch (capability) {

@@ -7,7 +7,10 @@ import { Effect } from "effect"
 
 const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 
-/** A key and a certificate for these IP addresses that is its own authority, as files that go with the scope and as PEM text. */
+/**
+ * A key and a certificate for these IP addresses that is its own authority, as files that go with the scope and as PEM
+ * text.
+ */
 export const selfSignedFor = (addresses: ReadonlyArray<string>, days = 1) => {
   const names = addresses.map((address) => `IP:${address}`).join(",")
   const subject = ["-days", `${days}`, "-subj", `/CN=${addresses[0]}`, "-addext", `subjectAltName=${names}`]

@@ -18,7 +18,10 @@ export const skipIdleTime = (clock: TestClock.TestClock): Effect.Effect<void, ne
 const clocks = new Set<TestClock.TestClock>()
 let isDriving = false
 
-/** Virtual time for each real millisecond, at most. That leaves a little time for work that Node does not list, such as a packet in the kernel. */
+/**
+ * Virtual time for each real millisecond, at most. That leaves a little time for work that Node does not list, such as
+ * a packet in the kernel.
+ */
 const speedMax = 50
 
 const drive = async (): Promise<void> => {
@@ -43,8 +46,7 @@ const millisToNextSleep = (clock: TestClock.TestClock): number => {
 /** Node's names for requests to the file system, the resolver and sockets. */
 const request = /Req|(Connect|Write|Send|Shutdown)Wrap/
 
-const requestsIn = (active: ReadonlyArray<string>): number =>
-  active.filter((name) => request.test(name)).length
+const requestsIn = (active: ReadonlyArray<string>): number => active.filter((name) => request.test(name)).length
 
 /** Makes a check that the event loop turns once without an event, an open request or a fiber that is about to run. */
 const makeIdleCheck = (): (() => Promise<boolean>) => {

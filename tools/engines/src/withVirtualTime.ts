@@ -5,13 +5,12 @@ import { TestClock } from "effect/testing"
 import { skipIdleTime } from "./skipIdleTime.ts"
 
 /**
- * Runs the body of an `it.effect`, and skips ahead to the next sleep whenever the process is idle. Work takes no time, so a busy machine lets no
- * deadline pass, and waiting costs almost none. The clock starts at the machine's time of day.
- * The test may use files and its own sockets, but must not wait for another process, or for a timer that is not Effect's.
+ * Runs the body of an `it.effect`, and skips ahead to the next sleep whenever the process is idle. Work takes no time,
+ * so a busy machine lets no deadline pass, and waiting costs almost none. The clock starts at the machine's time of
+ * day. The test may use files and its own sockets, but must not wait for another process, or for a timer that is not
+ * Effect's.
  */
-export const withVirtualTime = <A, E, R>(
-  test: Effect.Effect<A, E, R>
-): Effect.Effect<A, E, Exclude<R, Scope.Scope>> =>
+export const withVirtualTime = <A, E, R>(test: Effect.Effect<A, E, R>): Effect.Effect<A, E, Exclude<R, Scope.Scope>> =>
   TestClock.testClockWith((clock) =>
     Effect.gen(function* () {
       yield* clock.setTime(yield* clock.withLive(Clock.currentTimeMillis))

@@ -1,14 +1,15 @@
 /**
- * A real clock that stands still while the event loop does. After a stall, Node fires its timers before it reads its sockets, so a short
- * deadline would pass although the answer has long arrived.
+ * A real clock that stands still while the event loop does. After a stall, Node fires its timers before it reads its
+ * sockets, so a short deadline would pass although the answer has long arrived.
  */
 import { clearTimeout, setInterval, setTimeout } from "node:timers"
 
 import { Clock, Duration, Effect } from "effect"
 
 /**
- * Runs a live test whose deadlines, leases and measured times leave out the stalls of a busy machine. The time of day stays the machine's.
- * Prefer `withVirtualTime`. This one is not for tests of what a stall does, nor for a deadline that must pass before a timer that is not Effect's.
+ * Runs a live test whose deadlines, leases and measured times leave out the stalls of a busy machine. The time of day
+ * stays the machine's. Prefer `withVirtualTime`. This one is not for tests of what a stall does, nor for a deadline
+ * that must pass before a timer that is not Effect's.
  */
 export const withoutStalls = <A, E, R>(test: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.suspend(() => Effect.provideService(test, Clock.Clock, (shared ??= makeClock())))

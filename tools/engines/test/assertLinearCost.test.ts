@@ -4,7 +4,10 @@ import { onTestFinished, vi } from "vitest"
 
 import { assertLinearCost } from "../src/index.ts"
 
-/** Work that costs exactly `microsOf(size)`. Real work would have to run for seconds to outweigh one garbage collection of the shared worker. */
+/**
+ * Work that costs exactly `microsOf(size)`. Real work would have to run for seconds to outweigh one garbage collection
+ * of the shared worker.
+ */
 const costing = (microsOf) => {
   let user = 0
   const usage = vi

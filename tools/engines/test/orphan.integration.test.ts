@@ -24,22 +24,19 @@ const startOwner = async () => {
   throw new Error("the owner ended without a word")
 }
 
-describe.skipIf(!requireEngine("rqlite", "engines of a killed owner").available)(
-  "engines of a killed owner",
-  () => {
-    it.effect("end with it, and the next start removes their folder", () =>
-      Effect.gen(function* () {
-        const { owned, owner } = yield* Effect.promise(startOwner)
-        assert.isTrue(owned.pids.every(isRunning))
-        assert.isTrue(existsSync(owned.directory))
-        // Until its end has been noticed here the owner is a zombie, which counts as a running process.
-        const ended = once(owner, "exit")
-        owner.kill("SIGKILL")
-        yield* Effect.promise(() => ended)
-        yield* Effect.promise(() => allGone(owned.pids))
-        yield* Effect.scoped(startRqliteCluster({ voters: 1 }))
-        assert.isFalse(existsSync(owned.directory))
-      })
-    )
-  }
-)
+describe.skipIf(!requireEngine("rqlite", "engines of a killed owner").available)("engines of a killed owner", () => {
+  it.effect("end with it, and the next start removes their folder", () =>
+    Effect.gen(function* () {
+      const { owned, owner } = yield* Effect.promise(startOwner)
+      assert.isTrue(owned.pids.every(isRunning))
+      assert.isTrue(existsSync(owned.directory))
+      // Until its end has been noticed here the owner is a zombie, which counts as a running process.
+      const ended = once(owner, "exit")
+      owner.kill("SIGKILL")
+      yield* Effect.promise(() => ended)
+      yield* Effect.promise(() => allGone(owned.pids))
+      yield* Effect.scoped(startRqliteCluster({ voters: 1 }))
+      assert.isFalse(existsSync(owned.directory))
+    })
+  )
+})

@@ -8,8 +8,7 @@ import { TestClock } from "effect/testing"
 
 import { withVirtualTime } from "../src/withVirtualTime.ts"
 
-const millisFor = (work: Effect.Effect<unknown>) =>
-  Effect.map(Effect.timed(work), ([took]) => Duration.toMillis(took))
+const millisFor = (work: Effect.Effect<unknown>) => Effect.map(Effect.timed(work), ([took]) => Duration.toMillis(took))
 
 it.effect("a stall, a file and the process's own socket take no time", () =>
   Effect.gen(function* () {

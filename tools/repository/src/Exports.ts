@@ -1,4 +1,7 @@
-/** Finds exported declarations and their doc comments in a TypeScript source, by its text (TypeScript 7 has no parser to import). */
+/**
+ * Finds exported declarations and their doc comments in a TypeScript source, by its text (TypeScript 7 has no parser to
+ * import).
+ */
 
 /** An exported declaration without a doc comment directly above it. */
 export interface UndocumentedExport {
@@ -9,7 +12,10 @@ export interface UndocumentedExport {
 const declaration =
   /^export (?:declare )?(?:abstract )?(?:async )?(?:const|let|function\*?|class|interface|type|namespace) (\w+)/
 
-/** Exported declarations of a source that lack a doc comment; re-exports and overloads of a documented name are left out. */
+/**
+ * Exported declarations of a source that lack a doc comment; re-exports and overloads of a documented name are left
+ * out.
+ */
 export const undocumentedExports = (source: string): ReadonlyArray<UndocumentedExport> => {
   const lines = source.split("\n")
   const documented = new Set<string>()

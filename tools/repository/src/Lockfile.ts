@@ -1,8 +1,9 @@
 /**
  * Completes package-lock.json for every platform.
  *
- * `npm install` leaves out optional platform packages that the registry in use does not hold, and then `npm ci` refuses the lockfile
- * ("Missing: @nx/nx-darwin-arm64@... from lock file"). The entries it wants carry nothing but what their name says.
+ * `npm install` leaves out optional platform packages that the registry in use does not hold, and then `npm ci` refuses
+ * the lockfile ("Missing: @nx/nx-darwin-arm64@... from lock file"). The entries it wants carry nothing but what their
+ * name says.
  */
 
 /** One package of a lockfile, as far as this module reads or writes it. */

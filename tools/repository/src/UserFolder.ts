@@ -53,8 +53,7 @@ export const installInto = (folder: string, dependencies: Readonly<Record<string
 
 /** Compiles TypeScript programs against the installed types and returns where they are then. */
 export const compile = (folder: string, sources: ReadonlyArray<string>): ReadonlyArray<string> => {
-  for (const [index, source] of sources.entries())
-    writeFileSync(join(folder, "src", `program${index}.ts`), source)
+  for (const [index, source] of sources.entries()) writeFileSync(join(folder, "src", `program${index}.ts`), source)
   run(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-p", folder], folder)
   return sources.map((_, index) => join(folder, "out", `program${index}.js`))
 }

@@ -14,11 +14,13 @@ const bundled: Readonly<Record<string, ReadonlyArray<string>>> = {
 /** A release makes the links absolute. */
 const withoutLinks = (page: string): string => page.replaceAll(/\]\([^)]*\)/g, "]")
 
-/** Throws unless the package has its README, the licence, its changelog, the notices of what it bundles, and types for every export. */
+/**
+ * Throws unless the package has its README, the licence, its changelog, the notices of what it bundles, and types for
+ * every export.
+ */
 export const checkPacked = (name: string, userFolder: string): void => {
   const cwd = join(userFolder, "node_modules/@coterie", name)
-  const packed = (file: string) =>
-    existsSync(join(cwd, file)) ? readFileSync(join(cwd, file), "utf8") : undefined
+  const packed = (file: string) => (existsSync(join(cwd, file)) ? readFileSync(join(cwd, file), "utf8") : undefined)
   const originals = {
     "README.md": `packages/${name}/README.md`,
     LICENSE: "LICENSE",
@@ -26,9 +28,7 @@ export const checkPacked = (name: string, userFolder: string): void => {
   }
   const { exports } = JSON.parse(packed("package.json") ?? "") as { exports: ExportMap }
   const hasTypes = (target: ExportMap[string]) =>
-    typeof target === "string"
-      ? target.endsWith(".json")
-      : packed(declarationsOf(target.default)) !== undefined
+    typeof target === "string" ? target.endsWith(".json") : packed(declarationsOf(target.default)) !== undefined
   const missing = [
     ...Object.entries(originals).flatMap(([file, original]) =>
       withoutLinks(packed(file) ?? "") === withoutLinks(read(original)) ? [] : [file]

@@ -1,6 +1,7 @@
 /**
- * The JavaScript of a library; tsc writes only its declarations. Node spends more on finding and linking a small module than on running it, so
- * sources that are always loaded together share a file. Each source is in exactly one file, which gives every service one identity.
+ * The JavaScript of a library; tsc writes only its declarations. Node spends more on finding and linking a small module
+ * than on running it, so sources that are always loaded together share a file. Each source is in exactly one file,
+ * which gives every service one identity.
  */
 import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, isAbsolute, join, posix, relative } from "node:path"
@@ -11,7 +12,10 @@ import { lightImports } from "./lightImports.ts"
 import { entryPoints, oldPaths } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
-/** Folders of cores that are loaded as a whole. Each of their files has a public path, and would otherwise get a chunk of its own. */
+/**
+ * Folders of cores that are loaded as a whole. Each of their files has a public path, and would otherwise get a chunk
+ * of its own.
+ */
 const groups = [
   { name: "planner", test: /src.planner.core.(?!leaders)/ },
   { name: "shards", test: /src.shards.((host|coordinator).)?core.(?!shardOfKey)/ },
@@ -22,10 +26,16 @@ const groups = [
 const chunkFileNames = ({ moduleIds }: PreRenderedChunk): string =>
   `${moduleIds.some((file) => file.endsWith("PlannerThread.ts")) ? "planner" : "chunks"}/[name]-[hash].js`
 
-/** At each import, Node copies the nearest `package.json` with all its `exports`. This short one saves `runShards` over 10 MB. */
+/**
+ * At each import, Node copies the nearest `package.json` with all its `exports`. This short one saves `runShards` over
+ * 10 MB.
+ */
 const nearestManifest = `${JSON.stringify({ type: "module", sideEffects: false })}\n`
 
-/** Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both re-export only the path's own names. */
+/**
+ * Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both re-export only
+ * the path's own names.
+ */
 const emitOldPaths = (folder: string, dir: string, { output }: RolldownOutput): void => {
   rmSync(join(dir, "old"), { recursive: true, force: true })
   const values = new Map(output.map((file) => [file.fileName, file.type === "chunk" ? file.exports : []]))
@@ -54,9 +64,7 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
   for (const file of globSync("**/*.{js,js.map}", { cwd: dir })) rmSync(join(dir, file))
   const built = await build({
     cwd,
-    input: Object.fromEntries(
-      entries.map((file) => [file.slice("src/".length, -".ts".length), join(cwd, file)])
-    ),
+    input: Object.fromEntries(entries.map((file) => [file.slice("src/".length, -".ts".length), join(cwd, file)])),
     tsconfig: join(cwd, "tsconfig.src.json"),
     platform: "node",
     // Syntax that this Node lacks, such as `await using`, would import a helper that users do not have. A test finds that.

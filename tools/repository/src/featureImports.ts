@@ -19,9 +19,7 @@ const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
 
 /** Each directory of the feature `replicas` imports only from those before it. */
 const replicasLayers =
-  "model registry node state health backups scheduler reconciler operations findings coordinator api cli".split(
-    " "
-  )
+  "model registry node state health backups scheduler reconciler operations findings coordinator api cli".split(" ")
 
 const layerOf = (path: string): number =>
   replicasLayers.findIndex((name) => path.startsWith(`features/replicas/${name}/`))

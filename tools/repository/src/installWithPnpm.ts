@@ -23,10 +23,6 @@ export const installWithPnpm = (
     `hoist: false\noverrides: ${JSON.stringify(Object.fromEntries(files))}\n`
   )
   const registry = run("npm", ["config", "get", "registry"], folder).stdout.trim()
-  run(
-    pnpm,
-    ["install", "--prefer-offline", "--registry", registry, "--store-dir", join(folder, ".store")],
-    folder
-  )
+  run(pnpm, ["install", "--prefer-offline", "--registry", registry, "--store-dir", join(folder, ".store")], folder)
   return folder
 }

@@ -1,6 +1,6 @@
 /**
- * Rewrites the imports that would make a program load much that it never uses. Node evaluates every module of a barrel, and an import of one of
- * its own modules reads every member, also those that it would load on demand.
+ * Rewrites the imports that would make a program load much that it never uses. Node evaluates every module of a barrel,
+ * and an import of one of its own modules reads every member, also those that it would load on demand.
  */
 import { readFileSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
@@ -12,7 +12,10 @@ import { type ESTree, parseSync } from "rolldown/utils"
 import { entryPoints, namesByPath } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
-/** A name that a barrel passes on: the module to import instead, and the name there. Without a name, it is the whole module. */
+/**
+ * A name that a barrel passes on: the module to import instead, and the name there. Without a name, it is the whole
+ * module.
+ */
 interface Origin {
   readonly module: string
   readonly name: string | undefined
@@ -24,12 +27,14 @@ const barrel = /^(effect(\/[a-z-]+)?|@coterie\/[a-z-]+)$/
 /** To read `WebSocket` of `node:http` loads Node's copy of undici, and to read `stdin` of `node:process` opens it. */
 const withLazyMembers = new Set(["node:http", "node:process"])
 
-const statementsOf = (file: string, source = readFileSync(file, "utf8")) =>
-  parseSync(file, source).program.body
+const statementsOf = (file: string, source = readFileSync(file, "utf8")) => parseSync(file, source).program.body
 
 const nameOf = (node: ESTree.ModuleExportName): string => (node.type === "Literal" ? node.value : node.name)
 
-/** The public path of a file that exports this name, or the whole module. Not all of our files have one, and an old path lacks newer names. */
+/**
+ * The public path of a file that exports this name, or the whole module. Not all of our files have one, and an old path
+ * lacks newer names.
+ */
 type PathOf = (file: string, name?: string) => string | undefined
 
 /** The file of a barrel, and the public paths of the files that it names. */
@@ -45,9 +50,7 @@ const locate = (specifier: string): { index: string; pathOf: PathOf } => {
   return {
     index: join(root, folder, "src/index.ts"),
     pathOf: (file, name = "") =>
-      paths.findLast(
-        ([path, source]) => join(root, source) === file && names.get(path)?.includes(name) === true
-      )?.[0]
+      paths.findLast(([path, source]) => join(root, source) === file && names.get(path)?.includes(name) === true)?.[0]
   }
 }
 
@@ -102,9 +105,7 @@ const lightenImports = (file: string, source: string): string =>
     if (!barrel.test(module) && !withLazyMembers.has(module)) return text
     const values = specifiers.filter((part) => part.type !== "ImportSpecifier" || part.importKind !== "type")
     const lineBreaks = text.slice(start, end).replace(/[^\n]/g, "")
-    return (
-      text.slice(0, start) + values.map((part) => bind(part, module)).join(" ") + lineBreaks + text.slice(end)
-    )
+    return text.slice(0, start) + values.map((part) => bind(part, module)).join(" ") + lineBreaks + text.slice(end)
   }, source)
 
 /** Applies `lightenImports` to every source of a build. */

@@ -1,6 +1,7 @@
 /**
- * Which failures get a second try. A lost write or a second leader may occur only once, and can show as any assertion or as a poll that times
- * out. And any failure, even of an engine's start, may end a test before its audit. So only files without audits run again.
+ * Which failures get a second try. A lost write or a second leader may occur only once, and can show as any assertion
+ * or as a poll that times out. And any failure, even of an engine's start, may end a test before its audit. So only
+ * files without audits run again.
  */
 
 const ofTheMachine =

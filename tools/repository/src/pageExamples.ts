@@ -19,13 +19,16 @@ export const examplesOf = (page: string): ReadonlyArray<PageExample> =>
     source: match[1] ?? ""
   }))
 
-/** The programs that editors show, from the packages' `@example` tags. They need servers or arguments, so they are only compiled. */
+/**
+ * The programs that editors show, from the packages' `@example` tags. They need servers or arguments, so they are only
+ * compiled.
+ */
 export const editorExamples = (): ReadonlyArray<PageExample> =>
   repositoryFiles()
     .filter((path) => /^packages\/[^/]+\/src\/\w+\.ts$/.test(path))
     .flatMap((name) =>
-      [...read(name).matchAll(/@example\n +\* ```ts\n([^]*?)^ +\* ```/gm)].map(([, lines = ""]) => ({
+      [...read(name).matchAll(/@example\n([^]*?)^ +\*\//gm)].map(([, lines = ""]) => ({
         name,
-        source: lines.replaceAll(/^ +\* ?/gm, "")
+        source: lines.replaceAll(/^ +\* {0,3}/gm, "")
       }))
     )

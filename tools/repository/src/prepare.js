@@ -1,7 +1,8 @@
 /**
  * Makes the `coterie` program when npm packs this repository, as it does for `npm install git+...`.
  *
- * npm runs `prepare` at the end of `npm ci` in a checkout too, where this does nothing. It is JavaScript, so that it does so on any Node.
+ * npm runs `prepare` at the end of `npm ci` in a checkout too, where this does nothing. It is JavaScript, so that it
+ * does so on any Node.
  */
 import { execSync } from "node:child_process"
 

@@ -1,4 +1,7 @@
-/** Everything that users can import from a package, read from its `package.json`, its `old-paths.json` and the text of its sources. */
+/**
+ * Everything that users can import from a package, read from its `package.json`, its `old-paths.json` and the text of
+ * its sources.
+ */
 import { existsSync } from "node:fs"
 import { join } from "node:path"
 
@@ -21,15 +24,19 @@ export interface OldPath {
   readonly names: ReadonlyArray<string>
 }
 
-/** The paths that programs written for earlier releases import, such as `core/swim/mix`. The manifest names those that another package needs too. */
+/**
+ * The paths that programs written for earlier releases import, such as `core/swim/mix`. The manifest names those that
+ * another package needs too.
+ */
 export const oldPaths = (folder: string): ReadonlyArray<readonly [string, OldPath]> => {
   const table = `${folder}/old-paths.json`
-  return existsSync(join(root, table))
-    ? Object.entries(JSON.parse(read(table)) as Record<string, OldPath>)
-    : []
+  return existsSync(join(root, table)) ? Object.entries(JSON.parse(read(table)) as Record<string, OldPath>) : []
 }
 
-/** The source file behind each path that users can import from the package in this folder. The manifest's paths come last. */
+/**
+ * The source file behind each path that users can import from the package in this folder. The manifest's paths come
+ * last.
+ */
 export const entryPoints = (folder: string): ReadonlyMap<string, string> => {
   const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
   return new Map([
@@ -50,9 +57,7 @@ export const namesByPath = (folder: string): ReadonlyMap<string, ReadonlyArray<s
       .filter(([path]) => !(`./${path}` in exports))
       .map(([path, { names }]) => [`${name}/${path}`, names])
   )
-  return new Map(
-    Array.from(entryPoints(folder), ([path, file]) => [path, old.get(path) ?? exportedNames(read(file))])
-  )
+  return new Map(Array.from(entryPoints(folder), ([path, file]) => [path, old.get(path) ?? exportedNames(read(file))]))
 }
 
 /** One sorted line `PATH NAME` for each export of the package in this folder, and `PATH` for a path without exports. */
@@ -68,7 +73,10 @@ const declaration =
   /^export (?:declare )?(?:abstract )?(?:async )?(?:const|let|function\*?|class|interface|type|namespace) (\w+)/
 const list = /^export (?:type )?\{([^}]*)\}/
 
-/** The names that a source exports, types included. Throws for a form of export that it cannot read, so that none is missed. */
+/**
+ * The names that a source exports, types included. Throws for a form of export that it cannot read, so that none is
+ * missed.
+ */
 export const exportedNames = (source: string): ReadonlyArray<string> => {
   const names = [...source.matchAll(/^export /gm)].flatMap(({ index }) => {
     const rest = source.slice(index)

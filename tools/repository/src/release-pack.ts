@@ -1,15 +1,9 @@
-/** Builds the commit that is checked out, and writes to `release` the packages' archives, the executable, the chart, licences and checksums. */
+/**
+ * Builds the commit that is checked out, and writes to `release` the packages' archives, the executable, the chart,
+ * licences and checksums.
+ */
 import { spawnSync } from "node:child_process"
-import {
-  cpSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  writeFileSync
-} from "node:fs"
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { basename, dirname, join } from "node:path"
 
@@ -46,8 +40,7 @@ const stagePackage = ({ address, folder }: Package, commit: string, staging: str
 
 /** The compiler never removes the output of a source that is gone, and nx's cache would bring it back. */
 const buildAnew = (): void => {
-  for (const folder of packageFolders)
-    rmSync(join(root, "packages", folder, "dist"), { recursive: true, force: true })
+  for (const folder of packageFolders) rmSync(join(root, "packages", folder, "dist"), { recursive: true, force: true })
   runVisibly("npm", ["run", "build", "--", "--projects=packages/*", "--skip-nx-cache"])
 }
 

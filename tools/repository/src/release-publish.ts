@@ -1,5 +1,6 @@
 /**
- * Publishes the archives in `release` whose versions the registry lacks, and tags them. It pushes nothing. After a failure, run it again.
+ * Publishes the archives in `release` whose versions the registry lacks, and tags them. It pushes nothing. After a
+ * failure, run it again.
  *
  * `--registry URL` takes the place of the registry that npm is configured with.
  */
@@ -30,16 +31,11 @@ const flagsFor = (registry: string): ReadonlyArray<string> => [
 
 /** The checksum of this version at the registry, if it is there. */
 const publishedIntegrity = ({ tag }: Package, registry: string): string | undefined => {
-  const { status, stderr, stdout } = spawnSync(
-    "npm",
-    ["view", tag, "dist.integrity", ...flagsFor(registry)],
-    {
-      cwd: root,
-      encoding: "utf8"
-    }
-  )
-  if (status !== 0 && !stderr.includes("E404"))
-    throw new Refusal(`Cannot tell whether ${tag} is published:\n${stderr}`)
+  const { status, stderr, stdout } = spawnSync("npm", ["view", tag, "dist.integrity", ...flagsFor(registry)], {
+    cwd: root,
+    encoding: "utf8"
+  })
+  if (status !== 0 && !stderr.includes("E404")) throw new Refusal(`Cannot tell whether ${tag} is published:\n${stderr}`)
   return stdout.trim() === "" ? undefined : stdout.trim()
 }
 
@@ -70,9 +66,7 @@ await runScript(() => {
   const packages = packageFolders.map(readPackage)
   for (const { address } of packages) requirePublicAddress(address, registry)
   if (!holdsRelease(releaseFolder(root), releasableCommit(root)))
-    throw new Refusal(
-      "The folder `release` is incomplete, changed or from another commit. Run `npm run release:pack`."
-    )
+    throw new Refusal("The folder `release` is incomplete, changed or from another commit. Run `npm run release:pack`.")
   // One after the other, so that no package is ever published without those that it depends on.
   for (const one of packages) publish(one, registry)
   console.log("All packages are published and tagged. Push the tags with `git push --follow-tags`.")

@@ -1,6 +1,6 @@
 /**
- * Rehearses a release. It runs `release:publish` on the files in `release` against a registry on loopback, and installs from there as a new
- * user would. It packs first if those files are not of this commit.
+ * Rehearses a release. It runs `release:publish` on the files in `release` against a registry on loopback, and installs
+ * from there as a new user would. It packs first if those files are not of this commit.
  */
 import assert from "node:assert/strict"
 import { spawnSync } from "node:child_process"
@@ -30,24 +30,20 @@ const makeClone = (): void => {
   cpSync(releaseFolder(root), releaseFolder(clone), { recursive: true })
 }
 
-/** Runs the owner's command in the clone, without the owner's settings, variables and logins. Returns its outcome and the clone's tags. */
+/**
+ * Runs the owner's command in the clone, without the owner's settings, variables and logins. Returns its outcome and
+ * the clone's tags.
+ */
 const publish = (registry: string) => {
   const account = mkdtempSync(join(home, "account-"))
   // npm publishes only with a token. The registry ignores it.
-  writeFileSync(
-    join(account, ".npmrc"),
-    `registry=${registry}\n${registry.replace("http:", "")}:_authToken=none\n`
-  )
+  writeFileSync(join(account, ".npmrc"), `registry=${registry}\n${registry.replace("http:", "")}:_authToken=none\n`)
   writeFileSync(join(account, ".gitconfig"), "[user]\nname = Rehearsal\nemail = rehearsal@example.invalid\n")
-  const { status, stderr, stdout } = spawnSync(
-    "npm",
-    ["run", "release:publish", "--", "--registry", registry],
-    {
-      cwd: clone,
-      env: { PATH: process.env["PATH"], HOME: account, npm_config_globalconfig: join(account, "none") },
-      encoding: "utf8"
-    }
-  )
+  const { status, stderr, stdout } = spawnSync("npm", ["run", "release:publish", "--", "--registry", registry], {
+    cwd: clone,
+    env: { PATH: process.env["PATH"], HOME: account, npm_config_globalconfig: join(account, "none") },
+    encoding: "utf8"
+  })
   return {
     status,
     output: stdout + stderr,
@@ -88,10 +84,7 @@ const installAlone = ({ archive, folder, name, version }: Package, registry: str
   }
   for (const [lockfile, installed] of Object.entries(lockfiles)) {
     const integrity = integrityOf(join(releaseFolder(root), archive))
-    assert.ok(
-      readFileSync(join(installed, lockfile), "utf8").includes(integrity),
-      `${lockfile} lacks ${archive}`
-    )
+    assert.ok(readFileSync(join(installed, lockfile), "utf8").includes(integrity), `${lockfile} lacks ${archive}`)
     checkPacked(folder, installed)
     run(process.execPath, ["--input-type=module", "--eval", `import "${name}"`], installed)
   }
@@ -110,9 +103,7 @@ const tryProgram = (registry: string): void => {
 const tryExecutable = (): void => {
   run("sha256sum", ["--check", "SHA256SUMS"], releaseFolder(root))
   const executable = join(releaseFolder(root), `coterie-${agent.version}-linux-${process.arch}`)
-  console.log(
-    `the checksums match; the executable: ${requireVersion(run(executable, ["--version"], home).stdout)}`
-  )
+  console.log(`the checksums match; the executable: ${requireVersion(run(executable, ["--version"], home).stdout)}`)
 }
 
 const requireVersion = (output: string): string => {

@@ -5,8 +5,8 @@ import { spawnSync } from "node:child_process"
 const digits = 7
 
 /**
- * `chosen` if it is set; else a number from the hash of the commit's tree, which a rebase or a new message leaves alone; else 1, outside git.
- * Throws when `chosen` is no seed.
+ * `chosen` if it is set; else a number from the hash of the commit's tree, which a rebase or a new message leaves
+ * alone; else 1, outside git. Throws when `chosen` is no seed.
  */
 export const runSeed = (chosen: string | undefined, folder: string): number => {
   if (chosen !== undefined && chosen !== "") {

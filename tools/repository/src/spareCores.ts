@@ -1,4 +1,7 @@
-/** Holds a test with real processes back while the machine has no room for it. Starved processes lose their leases, and their tests fail. */
+/**
+ * Holds a test with real processes back while the machine has no room for it. Starved processes lose their leases, and
+ * their tests fail.
+ */
 import { cpus } from "node:os"
 import { setTimeout as sleep } from "node:timers/promises"
 
@@ -24,8 +27,9 @@ const admittedMillis = 15_000
 export const waitMillisMax = 90_000
 
 /**
- * Makes what a file calls before it starts anything, and before each of its tests. A call first looks back at the time since the previous
- * admission, or since the file began to load, so a machine that has had room all along costs no wait.
+ * Makes what a file calls before it starts anything, and before each of its tests. A call first looks back at the time
+ * since the previous admission, or since the file began to load, so a machine that has had room all along costs no
+ * wait.
  */
 export const makeAdmission = (cores: number, machine: Machine): (() => Promise<void>) => {
   const read = () => ({ atMillis: machine.nowMillis(), spareMillis: machine.spareMillis() })

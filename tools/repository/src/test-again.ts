@@ -1,8 +1,9 @@
 /**
- * Runs the failed files with real processes a second time, alone and with the same seed. A test that then passes depends on something it shouldn't,
- * most often on how busy the machine is. `test-summary.ts` names it as a bug to mend, but it does not hold up everybody's work.
- * Fails without a second run when a failure could be a broken promise (see `mayRunAgain.ts`),
- * an error was unhandled, or more than three files failed. Its arguments name the runs that failed: each must have reported a failed test.
+ * Runs the failed files with real processes a second time, alone and with the same seed. A test that then passes
+ * depends on something it shouldn't, most often on how busy the machine is. `test-summary.ts` names it as a bug to
+ * mend, but it does not hold up everybody's work. Fails without a second run when a failure could be a broken promise
+ * (see `mayRunAgain.ts`), an error was unhandled, or more than three files failed. Its arguments name the runs that
+ * failed: each must have reported a failed test.
  */
 import { spawnSync } from "node:child_process"
 
@@ -18,8 +19,7 @@ const reports = readFirstReports()
 const failed = reports.flatMap(({ files }) =>
   files.flatMap(({ failures, file }) => (failures.length > 0 ? [file] : []))
 )
-const isExplained = (run: string) =>
-  readReport(run)?.files.some(({ failures }) => failures.length > 0) === true
+const isExplained = (run: string) => readReport(run)?.files.some(({ failures }) => failures.length > 0) === true
 const runsAgain =
   process.argv.slice(2).every(isExplained) &&
   failed.length > 0 &&

@@ -1,6 +1,7 @@
 /**
- * Runs before each test file. Gives the run's seed to fast-check and to `Math.random`, from which Effect's `Random` and `it.prop` draw.
- * Also measures the file's processor time for the report. With `COTERIE_SPARE_CORES`, the file's hooks and tests wait until so many cores are free.
+ * Runs before each test file. Gives the run's seed to fast-check and to `Math.random`, from which Effect's `Random` and
+ * `it.prop` draw. Also measures the file's processor time for the report. With `COTERIE_SPARE_CORES`, the file's hooks
+ * and tests wait until so many cores are free.
  */
 import { createHash } from "node:crypto"
 import { existsSync, readFileSync } from "node:fs"

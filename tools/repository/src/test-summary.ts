@@ -1,7 +1,8 @@
 /**
- * Sums up the test runner's reports: the slowest files, each skip with its reason, each failure, the seed, and last `N passed, N failed, N skipped`.
- * What failed first and passed in the second run (see `test-again.ts`) is named too, and counts as passed.
- * An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip without a reason. A run without a test fails.
+ * Sums up the test runner's reports: the slowest files, each skip with its reason, each failure, the seed, and last `N
+ * passed, N failed, N skipped`. What failed first and passed in the second run (see `test-again.ts`) is named too, and
+ * counts as passed. An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip without a
+ * reason. A run without a test fails.
  */
 import { type FileReport, readFirstReports, readReport, secondRun } from "./TestReport.ts"
 

@@ -1,7 +1,8 @@
 /**
  * Tries every package as a new user gets it, from the files that npm would publish. Run after a build.
  *
- * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
+ * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of
+ *   an embedded agent.
  * - The declarations of every export, without `skipLibCheck`.
  * - `lead` and `runShards` in one file of esbuild, and on Bun; a custom agent in one file too.
  * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
@@ -9,9 +10,11 @@
  * - `examples/kv.ts` as a cluster that loses its leader, and as agents.
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
- * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one; `coterie --help` is timed.
+ * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one;
+ *   `coterie --help` is timed.
  *
- * An argument runs only one of the parts `pack`, `alone` and `together`. Packing rewrites the bundle, but the other two can run at once.
+ * An argument runs only one of the parts `pack`, `alone` and `together`. Packing rewrites the bundle, but the other two
+ * can run at once.
  */
 import { execFile, spawnSync } from "node:child_process"
 import {
@@ -76,7 +79,10 @@ const pack = (): void => {
   writeFileSync(join(packed, "list.json"), stdout)
 }
 
-/** Copies the files out of the checkout, because the Dockerfile's trial installs beside them. Returns them by package name. */
+/**
+ * Copies the files out of the checkout, because the Dockerfile's trial installs beside them. Returns them by package
+ * name.
+ */
 const fetchPacked = (): ReadonlyMap<string, string> => {
   cpSync(packed, home, { recursive: true })
   const list = JSON.parse(readFileSync(join(packed, "list.json"), "utf8")) as
@@ -114,11 +120,7 @@ const dependenciesOf = (
 })
 
 /** Installs them with npm. Trials that need the same packages share a folder. */
-const install = (
-  packages: ReadonlyArray<string>,
-  effect: string,
-  files: ReadonlyMap<string, string>
-): string => {
+const install = (packages: ReadonlyArray<string>, effect: string, files: ReadonlyMap<string, string>): string => {
   const folder = join(home, `${floorsOf(packages).toSorted().join("-")}-${effect}`)
   return existsSync(folder) ? folder : installInto(folder, dependenciesOf(packages, effect, files))
 }
@@ -126,14 +128,15 @@ const install = (
 /** Node 22 prints this in every program that uses `node:sqlite`. */
 const sqliteNotice = /^\(node:\d+\) ExperimentalWarning: SQLite .*\n\(Use .*\n/
 
-/** Runs what the READMEs of these packages show, and the agent's own trial; a program that warns or complains is a failure. */
+/**
+ * Runs what the READMEs of these packages show, and the agent's own trial; a program that warns or complains is a
+ * failure.
+ */
 const runExamples = (packages: ReadonlyArray<string>, folder: string, node = process.execPath): void => {
   const sources = packages.flatMap((name) => [
     ...examplesOf(`packages/${name}/README.md`).map(({ source }) => source),
     ...(name === "node-agent"
-      ? ["embedded", "missingService"].map((example) =>
-          read(`packages/node-agent/test/${example}.example.ts`)
-        )
+      ? ["embedded", "missingService"].map((example) => read(`packages/node-agent/test/${example}.example.ts`))
       : [])
   ])
   for (const program of compile(folder, sources)) {
@@ -168,7 +171,10 @@ const installTools = () => {
   }
 }
 
-/** Runs the programs four at a time, because they mostly wait. Each has a folder of its own, for the files that it writes. */
+/**
+ * Runs the programs four at a time, because they mostly wait. Each has a folder of its own, for the files that it
+ * writes.
+ */
 const runPages = async (node: string, programs: ReadonlyArray<string>, pageNames: ReadonlyArray<string>) => {
   const waiting = programs.entries()
   const work = async () => {
@@ -199,22 +205,16 @@ const tryEachAlone = (files: ReadonlyMap<string, string>): void => {
     const folder = install([name], effectRange(name), files)
     checkPacked(name, folder)
     runExamples([name], folder)
-    console.log(
-      `@coterie/${name}: installs alone with its README and licence, types resolve, its examples run`
-    )
+    console.log(`@coterie/${name}: installs alone with its README and licence, types resolve, its examples run`)
   }
 }
 
 const tryAlone = (files: ReadonlyMap<string, string>, tools: Tools): void => {
   tryEachAlone(files)
   tryBundles(install(["rebalancer"], effectRange("rebalancer"), files), home, tools)
-  console.log(
-    "lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun"
-  )
+  console.log("lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun")
   tryApplications(dependenciesOf(["rebalancer"], effectRange("rebalancer"), files), home)
-  console.log(
-    "CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit"
-  )
+  console.log("CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit")
   for (const [range, packages] of Map.groupBy(names, effectRange)) {
     const oldest = range.replace("^", "")
     runExamples(packages, install(packages, oldest, files), tools.supported)
@@ -225,9 +225,7 @@ const tryAlone = (files: ReadonlyMap<string, string>, tools: Tools): void => {
 const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Promise<void> => {
   const { supported } = tools
   const folder = install(names, effectRange("node-agent"), files)
-  console.log(
-    `all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`
-  )
+  console.log(`all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`)
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
@@ -244,9 +242,7 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
     programs.slice(0, shown.length),
     shown.map(({ name }) => name)
   )
-  console.log(
-    `all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`
-  )
+  console.log(`all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`)
   await tryKv(supported, kv)
   const strict = installWithPnpm(
     tools.pnpm,
@@ -281,19 +277,13 @@ const tryAgents = async (folder: string, compiled: { custom: string; withSql: st
     await withDaemon([program], {}, (_, endpoint) => tryPage(endpoint))
   }
   await tryShardsPage(folder)
-  console.log(
-    "@coterie/node-agent: sql and /ui work in its program and in a custom agent; so does /ui of runShards"
-  )
+  console.log("@coterie/node-agent: sql and /ui work in its program and in a custom agent; so does /ui of runShards")
 }
 
 /** The console needs WebAssembly and a child process from beside its own files. The query asks no agent. */
 const trySql = (node: string, program: string): void => {
   process.env["XDG_CACHE_HOME"] = join(home, "cache")
-  const { stderr, stdout } = run(
-    node,
-    [program, "sql", "--csv", "-c", "SELECT 'members'::regclass AS found"],
-    home
-  )
+  const { stderr, stdout } = run(node, [program, "sql", "--csv", "-c", "SELECT 'members'::regclass AS found"], home)
   if (stdout !== "found\nmembers\n" || stderr !== "") throw new Error(`coterie sql wrote: ${stdout}${stderr}`)
 }
 
@@ -320,9 +310,7 @@ const tryProgram = async (file: string, { supported, unsupported }: Tools): Prom
   if (refused.status !== 1 || !refused.stderr.startsWith(`coterie: needs Node ${oldestNode} or later`))
     throw new Error(`on Node 20: ${refused.stdout}${refused.stderr}`)
   console.log(`on Node 20: ${refused.stderr.trim()}`)
-  console.log(
-    `coterie --help: median ${timeHelp(bin).toFixed(0)} ms of 11 (the bar is ${helpBudgetMillis} ms)`
-  )
+  console.log(`coterie --help: median ${timeHelp(bin).toFixed(0)} ms of 11 (the bar is ${helpBudgetMillis} ms)`)
 }
 
 try {

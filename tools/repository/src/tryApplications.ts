@@ -72,8 +72,7 @@ require("@coterie/election/lead").lead({ store: "sqlite::memory:" }, async ({ si
 
 /** `packages` are the rebalancer and what it needs. Jest's configuration is the one in the manual. */
 export const tryApplications = (packages: Readonly<Record<string, string>>, home: string): void => {
-  const [, jestConfig = ""] =
-    /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
+  const [, jestConfig = ""] = /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
   // In one folder, so that the second install only upgrades the first.
   for (const versions of generations) {
     const folder = installInto(join(home, "application"), {
@@ -93,10 +92,7 @@ export const tryApplications = (packages: Readonly<Record<string, string>>, home
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
     const flags = ["--runInBand", "--testTimeout=60000", `--cacheDirectory=${join(folder, "cache")}`]
-    assert.match(
-      run(process.execPath, ["node_modules/jest/bin/jest.js", ...flags], folder).stderr,
-      /3 passed/
-    )
+    assert.match(run(process.execPath, ["node_modules/jest/bin/jest.js", ...flags], folder).stderr, /3 passed/)
 
     const limits = { timeout: 60_000, killSignal: "SIGKILL" } as const
     const { signal, stdout } = spawnSync(process.execPath, ["stopped.js"], {

@@ -52,17 +52,14 @@ export const tryBundles = (folder: string, home: string, tools: { esbuild: strin
   assert.match(run(tools.bun, ["--no-install", program], mkdtempSync(join(home, "bun-"))).stdout, expected)
 }
 
-/** Bundles the example's agent, with all built-in features, by the manual's command. `folder` has the packages, and the bundle runs without them. */
+/**
+ * Bundles the example's agent, with all built-in features, by the manual's command. `folder` has the packages, and the
+ * bundle runs without them.
+ */
 export const tryBundledAgent = async (folder: string, home: string, esbuild: string): Promise<void> => {
   const [recipe = ""] = /(?<=^esbuild )[^`]+/m.exec(read("docs/developers/project-setup.md")) ?? []
-  const agent = read("examples/custom-agent.ts").replace(
-    "[members, greeter]",
-    "[...builtInFeatures, greeter]"
-  )
-  writeFileSync(
-    join(folder, "main.ts"),
-    `import { builtInFeatures } from "@coterie/node-agent/features"\n${agent}`
-  )
+  const agent = read("examples/custom-agent.ts").replace("[members, greeter]", "[...builtInFeatures, greeter]")
+  writeFileSync(join(folder, "main.ts"), `import { builtInFeatures } from "@coterie/node-agent/features"\n${agent}`)
   run("sh", ["-c", `"$0" ${recipe}`, esbuild], folder)
   const bundle = join(mkdtempSync(join(home, "bundle-")), "main.mjs")
   copyFileSync(join(folder, "main.mjs"), bundle)

@@ -12,10 +12,7 @@ const notChosen =
 export const tryCustomAgent = async (program: ReadonlyArray<string>): Promise<void> => {
   const modules = await withDaemon(program, { COTERIE_GREETER__WORD: "Ahoy" }, (command) => {
     assert.equal(command("greet", "Ann"), "Ahoy, Ann, from n1, which leads\n")
-    assert.match(
-      command("status"),
-      /^agent +0\.3\.0, up .*\nmembers +1 alive\nleader +n1 .*\ngreetings +1 so far$/m
-    )
+    assert.match(command("status"), /^agent +0\.3\.0, up .*\nmembers +1 alive\nleader +n1 .*\ngreetings +1 so far$/m)
     assert.equal(command("version"), "greeter v0.3.0\n")
     assert.match(command("members"), /n1 .*alive/)
     // Agents compare Coterie's version with each other, whatever their program's is.

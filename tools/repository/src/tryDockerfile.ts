@@ -1,4 +1,7 @@
-/** Does what deploy/Dockerfile says for its two images, each in an empty folder instead of a container. The stage that packs is left out. */
+/**
+ * Does what deploy/Dockerfile says for its two images, each in an empty folder instead of a container. The stage that
+ * packs is left out.
+ */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { cpSync, globSync, mkdtempSync } from "node:fs"
@@ -18,7 +21,10 @@ interface Image {
   command: ReadonlyArray<string>
 }
 
-/** Builds and starts both images from the packed packages in the folder `packed`. Throws unless each answers, and ends with 0 on SIGTERM. */
+/**
+ * Builds and starts both images from the packed packages in the folder `packed`. Throws unless each answers, and ends
+ * with 0 on SIGTERM.
+ */
 export const tryDockerfile = async (packed: string): Promise<void> => {
   const agent = build("agent", packed)
   const probes = await freePort()
@@ -63,9 +69,7 @@ const follow = (line: string, image: Image, packed: string): void => {
 const copy = (words: ReadonlyArray<string>, folder: string, packed: string): void => {
   const patterns = words.slice(0, -1).filter((word) => word !== "--from=packed")
   for (const pattern of patterns) {
-    const files = globSync(
-      pattern.startsWith("/packed/") ? join(packed, basename(pattern)) : join(root, pattern)
-    )
+    const files = globSync(pattern.startsWith("/packed/") ? join(packed, basename(pattern)) : join(root, pattern))
     if (files.length !== 1) throw new Error(`deploy/Dockerfile: ${pattern} matches ${files.length} files`)
     for (const file of files) cpSync(file, join(folder, basename(file)))
   }

@@ -29,10 +29,7 @@ type Start = (id: string, port: number, args: ReadonlyArray<string>, env?: NodeJ
 const keys = Array.from({ length: 48 }, (_, index) => `key-${index}`)
 
 /** Starts processes in a new folder, and kills them at the end. A failure gets their logs. */
-const withProcesses = async (
-  [node, ...program]: Program,
-  use: (start: Start, folder: string) => Promise<void>
-) => {
+const withProcesses = async ([node, ...program]: Program, use: (start: Start, folder: string) => Promise<void>) => {
   const cwd = mkdtempSync(join(tmpdir(), "coterie-kv-"))
   const started: Array<KvNode> = []
   const start: Start = (id, port, args, env = {}) => {
@@ -72,10 +69,7 @@ const eventually = async (check: () => unknown): Promise<void> => {
 
 /** A GET, or a PUT if there is a body. */
 const request = async ({ port }: KvNode, key: string, body?: string): Promise<Record<string, unknown>> => {
-  const response = await fetch(
-    `http://127.0.0.1:${port}/${key}`,
-    body === undefined ? {} : { method: "PUT", body }
-  )
+  const response = await fetch(`http://127.0.0.1:${port}/${key}`, body === undefined ? {} : { method: "PUT", body })
   if (!response.ok) throw new Error(await response.text())
   return (await response.json()) as Record<string, unknown>
 }

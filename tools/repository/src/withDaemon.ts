@@ -19,8 +19,9 @@ export const listModules: ReadonlyArray<string> = [
 ]
 
 /**
- * Starts `node PROGRAM agent` as the only node of a cluster. Once it leads, calls `use` with a function that runs the program's commands against
- * it, and with its address. Then stops it, and returns the URLs of the modules that it loaded. Throws unless it ends with exit code 0.
+ * Starts `node PROGRAM agent` as the only node of a cluster. Once it leads, calls `use` with a function that runs the
+ * program's commands against it, and with its address. Then stops it, and returns the URLs of the modules that it
+ * loaded. Throws unless it ends with exit code 0.
  */
 export const withDaemon = async (
   program: ReadonlyArray<string>,
@@ -42,8 +43,7 @@ export const withDaemon = async (
     while (!(await fetch(`${endpoint}/leader`)).ok) await setTimeout(50)
     await use(
       (...words) =>
-        run(process.execPath, [...program, ...words, "--endpoint", endpoint, "--timeout", "60s"], folder)
-          .stdout,
+        run(process.execPath, [...program, ...words, "--endpoint", endpoint, "--timeout", "60s"], folder).stdout,
       endpoint
     )
   } finally {

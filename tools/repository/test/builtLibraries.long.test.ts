@@ -1,4 +1,7 @@
-/** The libraries as the build emits them, installed in a folder of their own. Modules are counted, because time depends on the machine. */
+/**
+ * The libraries as the build emits them, installed in a folder of their own. Modules are counted, because time depends
+ * on the machine.
+ */
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { SourceMap } from "node:module"
 import { dirname, join, resolve } from "node:path"

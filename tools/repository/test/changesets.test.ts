@@ -48,26 +48,17 @@ const releasedBy = (folder, bump) => {
   writeFileSync(join(copy, ".changeset/config.json"), JSON.stringify(config))
   writeFileSync(join(copy, ".changeset/change.md"), changeset(folder, bump, "It works."))
   run(process.execPath, [join(root, "node_modules/.bin/changeset"), "version"], copy)
-  const versionOf = (one) =>
-    JSON.parse(readFileSync(join(copy, "packages", one, "package.json"), "utf8")).version
+  const versionOf = (one) => JSON.parse(readFileSync(join(copy, "packages", one, "package.json"), "utf8")).version
   return packageFolders.filter((one) => versionOf(one) !== readPackage(one).version)
 }
 
 describe("a release", () => {
-  it.each(packageFolders)(
-    "of a fix in %s includes only the agent besides, whose program bundles it",
-    (folder) => {
-      assert.deepStrictEqual(releasedBy(folder, "patch"), [...new Set([folder, "node-agent"])])
-    }
-  )
+  it.each(packageFolders)("of a fix in %s includes only the agent besides, whose program bundles it", (folder) => {
+    assert.deepStrictEqual(releasedBy(folder, "patch"), [...new Set([folder, "node-agent"])])
+  })
 
   it("of a breaking change includes the packages above it", () => {
-    assert.deepStrictEqual(releasedBy("election", "major"), [
-      "election",
-      "locality",
-      "rebalancer",
-      "node-agent"
-    ])
+    assert.deepStrictEqual(releasedBy("election", "major"), ["election", "locality", "rebalancer", "node-agent"])
   })
 
   it("has given each package a changelog entry, and the chart the agent's version", () => {

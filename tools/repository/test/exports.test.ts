@@ -1,6 +1,7 @@
 /**
- * An export is a promise, so each one shows in the diff. After adding one on purpose: `npx vitest run tools/repository/test/exports.test.ts -u`.
- * A line that disappears breaks users: keep the path in package.json or old-paths.json, or the name as a deprecated alias.
+ * An export is a promise, so each one shows in the diff. After adding one on purpose: `npx vitest run
+ * tools/repository/test/exports.test.ts -u`. A line that disappears breaks users: keep the path in package.json or
+ * old-paths.json, or the name as a deprecated alias.
  */
 import { assert, describe, expect, it } from "vitest"
 
@@ -12,9 +13,7 @@ const packages = files.flatMap((path) => /^packages\/([^/]+)\/package\.json$/.ex
 const paths = packages.flatMap((name) => Array.from(entryPoints(`packages/${name}`).keys()))
 
 const libraries = packages.filter((name) => name !== "node-agent")
-const shown = files.filter((path) =>
-  /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path)
-)
+const shown = files.filter((path) => /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path))
 
 /** The manual, with each path of a family such as `engine/{rqlite,etcd,nats}` written out. */
 const manual = shown
@@ -55,26 +54,19 @@ describe("what users can import", () => {
       String
     )
     // These numbers never change. A new module gets a path outside these folders, or a line in index.ts.
-    assert.deepStrictEqual(
-      Object.fromEntries(Object.entries(kept).map(([folder, found]) => [folder, found.length])),
-      {
-        "@coterie/election/core/": 37,
-        "@coterie/election/lead/": 8,
-        "@coterie/locality/core/": 52,
-        "@coterie/membership/core/": 66,
-        "@coterie/rebalancer/core/": 91
-      }
-    )
+    assert.deepStrictEqual(Object.fromEntries(Object.entries(kept).map(([folder, found]) => [folder, found.length])), {
+      "@coterie/election/core/": 37,
+      "@coterie/election/lead/": 8,
+      "@coterie/locality/core/": 52,
+      "@coterie/membership/core/": 66,
+      "@coterie/rebalancer/core/": 91
+    })
   })
 
   it.each(libraries)("from an old path of %s is neither less nor more than old-paths.json says", (name) => {
     const offered = namesByPath(`packages/${name}`)
     for (const [path, { names, source }] of oldPaths(`packages/${name}`)) {
-      assert.includeMembers(
-        exportedNames(read(`packages/${name}/${source}`)),
-        names,
-        `${path} has lost a name`
-      )
+      assert.includeMembers(exportedNames(read(`packages/${name}/${source}`)), names, `${path} has lost a name`)
       assert.sameMembers(
         offered.get(`@coterie/${name}/${path}`),
         names,

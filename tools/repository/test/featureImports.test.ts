@@ -4,18 +4,11 @@ import { featureImportFaults } from "../src/featureImports.ts"
 
 const faultsOf = (files: Record<string, string>) =>
   featureImportFaults(
-    new Map(
-      Object.entries(files).map(([path, target]) => [
-        `packages/node-agent/src/${path}`,
-        `import("${target}")`
-      ])
-    )
+    new Map(Object.entries(files).map(([path, target]) => [`packages/node-agent/src/${path}`, `import("${target}")`]))
   )
 
 it("lets a feature import the base", () =>
-  expect(faultsOf({ "features/a/one.ts": "../drain/two.ts", "features/drain/two.ts": "./three.ts" })).toEqual(
-    []
-  ))
+  expect(faultsOf({ "features/a/one.ts": "../drain/two.ts", "features/drain/two.ts": "./three.ts" })).toEqual([]))
 
 it("finds a feature that imports another one", () =>
   expect(faultsOf({ "features/a/one.ts": "../b/two.ts" })).toEqual([

@@ -1,4 +1,7 @@
-/** Runs the program of "Build a clustered service" from the sources. CI leaves this file out: `packages:try` runs it from the packed packages. */
+/**
+ * Runs the program of "Build a clustered service" from the sources. CI leaves this file out: `packages:try` runs it
+ * from the packed packages.
+ */
 import { join } from "node:path"
 
 import { describe, expect, it } from "vitest"

@@ -1,4 +1,7 @@
-/** An agent loads what its features and its configuration ask for, and a command loads no agent. `packages:try` runs the example once more, packed. */
+/**
+ * An agent loads what its features and its configuration ask for, and a command loads no agent. `packages:try` runs the
+ * example once more, packed.
+ */
 import { join } from "node:path"
 
 import { assert, expect, it } from "vitest"

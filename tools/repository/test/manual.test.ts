@@ -5,14 +5,13 @@ import { read } from "../src/Sources.ts"
 
 /** A service, or an object with a `layer` for one. */
 const isService = (value) =>
-  (typeof value === "function" || typeof value === "object") &&
-  (typeof value.key === "string" || "layer" in value)
+  (typeof value === "function" || typeof value === "object") && (typeof value.key === "string" || "layer" in value)
 
 describe("the manual", () => {
   it.each(["membership", "election", "locality", "rebalancer"])(
     "names every service that %s exports from its root and has not deprecated",
     async (library) => {
-      const marked = read(`packages/${library}/src/index.ts`).matchAll(/@deprecated .*\n\s*(\w+)/g)
+      const marked = read(`packages/${library}/src/index.ts`).matchAll(/@deprecated [^]*?\*\/\n\s*(\w+)/g)
       const deprecated = new Set(Array.from(marked, ([, name]) => name))
       const services = Object.entries(await import(`../../../packages/${library}/src/index.ts`))
         .filter(([name, value]) => isService(value) && !deprecated.has(name))

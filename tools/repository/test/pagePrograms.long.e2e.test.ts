@@ -1,4 +1,7 @@
-/** Runs the pages' programs from the sources, for a quick check of a page. CI leaves this file out: `packages:try` compiles and runs them all. */
+/**
+ * Runs the pages' programs from the sources, for a quick check of a page. CI leaves this file out: `packages:try`
+ * compiles and runs them all.
+ */
 import { execFile } from "node:child_process"
 import { mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -11,7 +14,10 @@ import { root } from "../src/Sources.ts"
 
 const run = promisify(execFile)
 
-/** Inside the checkout, so that the packages are found by their names; each program has a folder of its own for the files that it writes. */
+/**
+ * Inside the checkout, so that the packages are found by their names; each program has a folder of its own for the
+ * files that it writes.
+ */
 const folder = join(root, ".cache/page-examples")
 const examples = pages()
   .flatMap(examplesOf)
@@ -27,18 +33,14 @@ describe("the pages' programs", () => {
   })
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  it.concurrent.each(examples)(
-    "$name runs and prints what it shows",
-    { timeout: 180_000 },
-    async ({ home }) => {
-      const running = run(process.execPath, ["--conditions=@coterie/source", "program.ts"], {
-        cwd: home,
-        timeout: 170_000
-      })
-      // A program that reads what a person types ends with that.
-      running.child.stdin?.end()
-      const { stdout } = await running
-      assert.notStrictEqual(stdout.trim(), "")
-    }
-  )
+  it.concurrent.each(examples)("$name runs and prints what it shows", { timeout: 180_000 }, async ({ home }) => {
+    const running = run(process.execPath, ["--conditions=@coterie/source", "program.ts"], {
+      cwd: home,
+      timeout: 170_000
+    })
+    // A program that reads what a person types ends with that.
+    running.child.stdin?.end()
+    const { stdout } = await running
+    assert.notStrictEqual(stdout.trim(), "")
+  })
 })

@@ -12,8 +12,7 @@ const page = readBeside("PROTOCOL.md")
 it("each rule's code is in the file that the page links to", () => {
   const links = [...page.matchAll(/\[`(\w+)`\]\((.+?)\)/g)]
   assert.isNotEmpty(links)
-  for (const [, name, path] of links)
-    assert.match(readBeside(path), new RegExp(`(const|class) ${name}\\b`), path)
+  for (const [, name, path] of links) assert.match(readBeside(path), new RegExp(`(const|class) ${name}\\b`), path)
 })
 
 it("each quoted test exists", () => {

@@ -79,9 +79,7 @@ describe("the pages", () => {
   })
 
   it("tell of earlier releases only in the guides to upgrading", () => {
-    const telling = pages().filter((page) =>
-      /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page))
-    )
+    const telling = pages().filter((page) => /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page)))
     assert.deepStrictEqual(
       telling.filter((page) => !page.startsWith("docs/upgrading")),
       []
@@ -89,9 +87,7 @@ describe("the pages", () => {
   })
 
   it("list every built-in feature for custom agents", () => {
-    const features = repositoryFiles().flatMap(
-      (path) => /features\/(\w+)\/feature\.ts$/.exec(path)?.[1] ?? []
-    )
+    const features = repositoryFiles().flatMap((path) => /features\/(\w+)\/feature\.ts$/.exec(path)?.[1] ?? [])
     const page = read("docs/reference/features.md")
     assert.deepStrictEqual(
       features.filter((name) => !page.includes(`| \`${name}\` `)),

@@ -54,18 +54,12 @@ describe("the folder of a release", () => {
 })
 
 describe("the repository's address", () => {
-  const [address, placeholder] = [
-    "git+https://git.example/us/coterie.git",
-    "git+https://example.invalid/coterie.git"
-  ]
+  const [address, placeholder] = ["git+https://git.example/us/coterie.git", "git+https://example.invalid/coterie.git"]
 
   it("may be the placeholder only for a registry on loopback", () => {
     requirePublicAddress(address, "https://registry.example/")
     requirePublicAddress(placeholder, "http://127.0.0.1:4873/")
-    assert.throws(
-      () => requirePublicAddress(placeholder, "https://registry.example/"),
-      /placeholder.*npm pkg set/
-    )
+    assert.throws(() => requirePublicAddress(placeholder, "https://registry.example/"), /placeholder.*npm pkg set/)
   })
 
   it.each(["git@git.example:us/coterie.git", "git+https://me:token@git.example/us/coterie.git"])(

@@ -1,6 +1,6 @@
 /**
- * A service's key is a promise: it joins a user's layer to our code, also across two installed versions. So a key stays when its file moves.
- * After adding a service: `npx vitest run tools/repository/test/serviceKeys.test.ts -u`.
+ * A service's key is a promise: it joins a user's layer to our code, also across two installed versions. So a key stays
+ * when its file moves. After adding a service: `npx vitest run tools/repository/test/serviceKeys.test.ts -u`.
  */
 import { assert, expect, it } from "vitest"
 

@@ -90,9 +90,7 @@ describe("repository", () => {
 
   it("exports by name only, from one index.ts per package and testing folder", () => {
     const stars = sources.filter((path) => /^export \*/m.test(read(path)))
-    const barrels = sources.filter(
-      (path) => path.endsWith("/index.ts") && !/\/src\/(testing\/)?index\.ts$/.test(path)
-    )
+    const barrels = sources.filter((path) => path.endsWith("/index.ts") && !/\/src\/(testing\/)?index\.ts$/.test(path))
     assert.deepStrictEqual([...stars, ...barrels], [])
   })
 
@@ -100,9 +98,7 @@ describe("repository", () => {
     const code = sources.map(read)
     const missing = sources.flatMap((path) =>
       services(read(path)).flatMap(({ name }) => {
-        const makesLayer = new RegExp(
-          `Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`
-        )
+        const makesLayer = new RegExp(`Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`)
         const layered = sources.filter((_, index) => makesLayer.test(code[index] ?? ""))
         const contract = `${packageOf(path)}/src/testing/${name.charAt(0).toLowerCase()}${name.slice(1)}Contract.ts`
         return layered.length < 2 || files.includes(contract)
@@ -136,15 +132,12 @@ describe("repository", () => {
   })
 
   it("names no machine's paths and no package registry", () => {
-    const forbidden =
-      /\/(root|work|home\/\w+)\/|registry\.(npmjs|yarnpkg)|proxy\.golang|deb\.debian|crates\.io/
+    const forbidden = /\/(root|work|home\/\w+)\/|registry\.(npmjs|yarnpkg)|proxy\.golang|deb\.debian|crates\.io/
     const found = texts.flatMap((path) =>
       read(path)
         .split("\n")
         .flatMap((line, index) =>
-          forbidden.test(line) && !path.endsWith("tidy.test.ts")
-            ? [`${path}:${index + 1} ${line.trim()}`]
-            : []
+          forbidden.test(line) && !path.endsWith("tidy.test.ts") ? [`${path}:${index + 1} ${line.trim()}`] : []
         )
     )
     assert.deepStrictEqual(found, [])

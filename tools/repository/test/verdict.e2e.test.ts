@@ -126,10 +126,7 @@ it("a global setup that fails is red and named", () => {
 })
 
 it("four files that would pass the second time are red", () => {
-  const files = [1, 2, 3, 4].map((index) => [
-    `ui/e${index}.integration`,
-    failsOnce.replaceAll("failed", `f${index}`)
-  ])
+  const files = [1, 2, 3, 4].map((index) => [`ui/e${index}.integration`, failsOnce.replaceAll("failed", `f${index}`)])
   const { lastLine, passes, summary } = ci(8, Object.fromEntries(files))
   assert.deepStrictEqual([passes, lastLine], [[false, false], "0 passed, 4 failed, 0 skipped"], summary)
 })

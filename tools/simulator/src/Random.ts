@@ -1,4 +1,7 @@
-/** Seeded randomness: the same seed gives the same numbers on every machine (sfc32 by Chris Doty-Humphrey, public domain). */
+/**
+ * Seeded randomness: the same seed gives the same numbers on every machine (sfc32 by Chris Doty-Humphrey, public
+ * domain).
+ */
 export interface Random {
   /** Uniform in [0, 1). */
   next(): number

@@ -1,5 +1,6 @@
 /**
- * A seeded discrete-event world for cores: nodes with clocks and disks of their own, links with faults, pauses, crashes and restarts.
+ * A seeded discrete-event world for cores: nodes with clocks and disks of their own, links with faults, pauses, crashes
+ * and restarts.
  *
  * Nothing here knows what the nodes do. Time is real time in ms since the start; each node sees only its own clock.
  */
@@ -18,7 +19,10 @@ export interface NodeContext<M> {
   readonly random: Random
   /** What is on this node's disk; it survives a crash. */
   readonly disk: ReadonlyMap<string, number>
-  /** Writes with fsync and calls `done` after it; until then the node handles nothing else. A crash meanwhile may lose the write. */
+  /**
+   * Writes with fsync and calls `done` after it; until then the node handles nothing else. A crash meanwhile may lose
+   * the write.
+   */
   sync(key: string, value: number, done: () => void): void
   /** Reaches every process with this id: an answer may well end up at the other one. */
   send(to: string, message: M): void
@@ -128,7 +132,10 @@ export class World<M, N extends SimulatedNode<M>> {
     seat.node = this.#start(this.#context(seat, seat.life), this.#local(seat))
   }
 
-  /** Starts a second process with a node's id and a copy of its disk, at a place of its own, whose name is returned. Its links have no cuts. */
+  /**
+   * Starts a second process with a node's id and a copy of its disk, at a place of its own, whose name is returned. Its
+   * links have no cuts.
+   */
   clone(id: string): string {
     const place = `${id}'`
     const seat = this.#seatOf.get(place) ?? this.#place(place, id)
@@ -164,7 +171,10 @@ export class World<M, N extends SimulatedNode<M>> {
     })
   }
 
-  /** Sets a node's wall clock forward or back. Its own clock, which is monotonic and the only one that a node is given, stays. */
+  /**
+   * Sets a node's wall clock forward or back. Its own clock, which is monotonic and the only one that a node is given,
+   * stays.
+   */
   jumpWallClock(id: string, millis: number): void {
     this.#seat(id).wallJumpMillis += millis
   }

@@ -36,11 +36,7 @@ export const bothWays = (
   left.flatMap((a) => right.flatMap((b) => [[a, b] as const, [b, a] as const]))
 
 /** Crashes a node, which comes back after a while. */
-export const restart = <M, N extends SimulatedNode<M>>(
-  world: World<M, N>,
-  id: string,
-  downMillis: number
-): void => {
+export const restart = <M, N extends SimulatedNode<M>>(world: World<M, N>, id: string, downMillis: number): void => {
   world.crash(id)
   world.at(world.now + downMillis, () => world.start(id))
 }
@@ -58,11 +54,7 @@ export const slowLinks = <M, N extends SimulatedNode<M>>(
 }
 
 /** A second process with a node's id, for a while. It reaches every node; its original may be cut off, paused or down. */
-export const cloneFor = <M, N extends SimulatedNode<M>>(
-  world: World<M, N>,
-  id: string,
-  forMillis: number
-): void => {
+export const cloneFor = <M, N extends SimulatedNode<M>>(world: World<M, N>, id: string, forMillis: number): void => {
   // A node on its own has nobody who could tell it of its clone: both lead.
   if (world.members.length === 1) return
   const clone = world.clone(id)

@@ -1,9 +1,11 @@
 /**
- * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and `system ...`; without a valid command it says how it is called.
+ * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and
+ * `system ...`; without a valid command it says how it is called.
  *
- * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an invariant or fooled a fenced
- * resource; when agents moved a leader as they must not; when the membership core broke an invariant or gave up who it must not; when a
- * read was older than its bound; when a shard ran in two processes or in none; or when the real code broke a promise.
+ * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an
+ * invariant or fooled a fenced resource; when agents moved a leader as they must not; when the membership core broke an
+ * invariant or gave up who it must not; when a read was older than its bound; when a shard ran in two processes or in
+ * none; or when the real code broke a promise.
  */
 import {
   readCommand as readElection,
@@ -132,16 +134,7 @@ if (args[0] === "membership") {
 } else {
   const command = readElection(args)
   if (typeof command === "string")
-    refuse(
-      command,
-      electionUsage,
-      localityUsage,
-      membershipUsage,
-      readsUsage,
-      sizeUsage,
-      shardUsage,
-      systemUsage
-    )
+    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, sizeUsage, shardUsage, systemUsage)
   else {
     const { json } = command
     await print(electionReport(command), { json, table: electionTable, replay: replayElection })

@@ -1,6 +1,6 @@
 /**
- * Each simulation's wildest faults from the run's seed, so that every commit tries new courses. Only what must never happen is checked here. The
- * other files keep their seeds, because they also compare measured figures.
+ * Each simulation's wildest faults from the run's seed, so that every commit tries new courses. Only what must never
+ * happen is checked here. The other files keep their seeds, because they also compare measured figures.
  */
 import { assert, it } from "vitest"
 
@@ -41,11 +41,7 @@ const searches: ReadonlyArray<Search> = [
   ]),
   ...shardScenarios
     .filter(({ isWild }) => isWild)
-    .map((scenario): Search => [
-      `shards, ${scenario.name}`,
-      3,
-      (seed) => runShards({ scenario, seed }).broken
-    ]),
+    .map((scenario): Search => [`shards, ${scenario.name}`, 3, (seed) => runShards({ scenario, seed }).broken]),
   [
     "membership",
     1,
@@ -64,6 +60,5 @@ const searches: ReadonlyArray<Search> = [
 ]
 
 it.each(searches)("%s: no violation with %i seeds", (_, runs, violation) => {
-  for (let seed = firstSeed; seed < firstSeed + runs; seed++)
-    assert.isUndefined(violation(seed), `seed ${seed}`)
+  for (let seed = firstSeed; seed < firstSeed + runs; seed++) assert.isUndefined(violation(seed), `seed ${seed}`)
 })

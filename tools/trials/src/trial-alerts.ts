@@ -1,4 +1,7 @@
-/** `npm run trial:alerts [-- --job leaders|slots|shards] [--only PATTERN]`: the shipped alerts and dashboard against real faults; needs root and ip netns. */
+/**
+ * `npm run trial:alerts [-- --job leaders|slots|shards] [--only PATTERN]`: the shipped alerts and dashboard against
+ * real faults; needs root and ip netns.
+ */
 import { parseArgs } from "node:util"
 
 import { Effect } from "effect"

@@ -1,19 +1,13 @@
 /**
- * `npm run trial:deployments -- --engine E --seed N`: Coterie stops, restarts and hands over on a real cluster with the settings of a seed,
- * and the servers show what it has done. Needs root. Ends with 1 if a demand is broken.
+ * `npm run trial:deployments -- --engine E --seed N`: Coterie stops, restarts and hands over on a real cluster with the
+ * settings of a seed, and the servers show what it has done. Needs root. Ends with 1 if a demand is broken.
  */
 import { existsSync } from "node:fs"
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
 
 import { allSteps, type Plan, planSeed } from "./deployments/core/planSeed.ts"
-import {
-  type EngineName,
-  fits,
-  seedsPerRound,
-  type Setting,
-  settingsOf
-} from "./deployments/core/settings.ts"
+import { type EngineName, fits, seedsPerRound, type Setting, settingsOf } from "./deployments/core/settings.ts"
 import { describeSeed, tableOf } from "./deployments/report.ts"
 import { hasPassed, runSeeds, serversOf, type TrialOptions } from "./deployments/runSeeds.ts"
 import { oneOf, orUsage, requireNamespaces } from "./harness/commandLine.ts"
@@ -61,9 +55,7 @@ const readCommand = (): TrialOptions => {
       isThrottled: values.throttle
     }
     const ranges = values.seed ?? [values.with === undefined ? `1-${seedsPerRound[engine]}` : "0"]
-    return ranges
-      .flatMap((range) => seedsOf(range, 0))
-      .map((seed) => Object.assign(planSeed(engine, seed), chosen))
+    return ranges.flatMap((range) => seedsOf(range, 0)).map((seed) => Object.assign(planSeed(engine, seed), chosen))
   }
   return {
     plans: namesIn("engine", values.engine.join(), all).flatMap(plansOf),

@@ -1,7 +1,7 @@
 /**
- * `npm run trial:diagnosis -- --engine E --seed N`: a real cluster goes through the faults of a seed, and a checker compares what Coterie
- * says with what a client meets. Needs root. Ends with 1 if a demand is broken. With `--record PATTERN`, it records the scenes whose names
- * match for the tests of the diagnosis instead.
+ * `npm run trial:diagnosis -- --engine E --seed N`: a real cluster goes through the faults of a seed, and a checker
+ * compares what Coterie says with what a client meets. Needs root. Ends with 1 if a demand is broken. With `--record
+ * PATTERN`, it records the scenes whose names match for the tests of the diagnosis instead.
  */
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
@@ -54,18 +54,13 @@ const readCommand = (): TrialOptions => {
     seeds: values.seed.flatMap((range) => seedsOf(range)),
     parallel: wholeNumber("parallel", values.parallel),
     program: values.program === undefined ? undefined : resolve(values.program),
-    record:
-      values.record === undefined
-        ? undefined
-        : { scenes: patternOf(values.record, chosen), folder: recordings }
+    record: values.record === undefined ? undefined : { scenes: patternOf(values.record, chosen), folder: recordings }
   }
 }
 
 const options = orUsage(readCommand, usage)
 if (options.engines.includes("nats") && locateCompanion("nats", "nats") === undefined)
   console.log("The program `nats` is not installed, so the own tool of NATS is only /healthz.")
-const results = await untilSignal(
-  runSeeds({ ...options, onResult: (result) => console.log(describeSeed(result)) })
-)
+const results = await untilSignal(runSeeds({ ...options, onResult: (result) => console.log(describeSeed(result)) }))
 if (options.record === undefined) console.log(`\n${tableOf(results)}`)
 process.exitCode = results.every(({ failures }) => failures.length === 0) ? 0 : 1

@@ -1,6 +1,7 @@
 /**
- * `npm run trial:disks`, as root: a node with a small disk joins three that run five etcd groups. By count it would take three replicas, but only two
- * small ones fit. Then another file fills the disk: at 93 % nothing may move, and at 97 % one replica must leave, and stay away.
+ * `npm run trial:disks`, as root: a node with a small disk joins three that run five etcd groups. By count it would
+ * take three replicas, but only two small ones fit. Then another file fills the disk: at 93 % nothing may move, and at
+ * 97 % one replica must leave, and stay away.
  */
 import { appendFileSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -20,7 +21,10 @@ const largeMebibytes = 120
 /** Ten rounds of the planner. */
 const watchMillis = 20_000
 
-/** Moves the node's directory to a disk of this size. The mount is private to the agent and its replicas, and ends with them. */
+/**
+ * Moves the node's directory to a disk of this size. The mount is private to the agent and its replicas, and ends with
+ * them.
+ */
 const onDisk = (mebibytes: number): ReadonlyArray<string> => [
   "unshare",
   "--mount",
@@ -33,8 +37,7 @@ const grow = async (platform: Platform, url: string): Promise<void> => {
   const file = join(platform.directory, "put.json")
   writeFileSync(file, JSON.stringify({ key: btoa("k"), value: Buffer.alloc(2 ** 20).toString("base64") }))
   // etcd keeps every revision of the key.
-  for (let count = 0; count < largeMebibytes; count++)
-    await platform.curl("-d", `@${file}`, `${url}/v3/kv/put`)
+  for (let count = 0; count < largeMebibytes; count++) await platform.curl("-d", `@${file}`, `${url}/v3/kv/put`)
 }
 
 const shareUsed = (disk: string): number => {
@@ -43,10 +46,7 @@ const shareUsed = (disk: string): number => {
 }
 
 const fillUpTo = (disk: string, share: number): void =>
-  appendFileSync(
-    join(disk, "other"),
-    Buffer.alloc(Math.round((share - shareUsed(disk)) * diskMebibytes * 2 ** 20))
-  )
+  appendFileSync(join(disk, "other"), Buffer.alloc(Math.round((share - shareUsed(disk)) * diskMebibytes * 2 ** 20)))
 
 const groupsOn = (disk: string): ReadonlyArray<string> =>
   readdirSync(disk).flatMap((name) => (name.endsWith(".replica") ? name.replace(/@.*/, "") : []))
@@ -60,17 +60,14 @@ const nodes = [...firstNodes, small]
 await runTrial(
   nodes.map(() => nodes.map(() => 1)),
   async (platform) => {
-    const large = (await platform.bootstrap(groups, onDisk(4096))).groups.find(
-      ({ group }) => group === "large"
-    )
+    const large = (await platform.bootstrap(groups, onDisk(4096))).groups.find(({ group }) => group === "large")
     await grow(platform, large?.replicas[0]?.url ?? "")
     platform.start(small, onDisk(diskMebibytes))
     const [disk, homes] = [platform.homeOf(small), nodes.map((node) => platform.homeOf(node))]
 
     /** Returns the broken demands. `moves` counts all since the join. */
     const expect = async (when: string, replicas: number, moves: number): Promise<ReadonlyArray<string>> => {
-      const has = () =>
-        groupsOn(disk).length === replicas ? undefined : `${id} has ${groupsOn(disk).join()}`
+      const has = () => (groupsOn(disk).length === replicas ? undefined : `${id} has ${groupsOn(disk).join()}`)
       await pollUntil(has, { timeoutMillis: 120_000 })
       await platform.restWith(nodes.length)
       await pause(watchMillis)

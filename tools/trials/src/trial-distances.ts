@@ -1,6 +1,6 @@
 /**
- * `npm run trial:distances`, as root: two nodes that are 150 ms away join three near ones, which run seven etcd groups. The distant nodes must take
- * replicas, and every group must keep two near voters and fast writes.
+ * `npm run trial:distances`, as root: two nodes that are 150 ms away join three near ones, which run seven etcd groups.
+ * The distant nodes must take replicas, and every group must keep two near voters and fast writes.
  */
 import { pollUntil } from "@coterie/tools-engines"
 
@@ -35,8 +35,7 @@ await runTrial(rttMillis, async (platform) => {
   // `locality` needs some seconds to bring back a leadership that a move has handed over.
   const look = async () => {
     const next = []
-    for (const group of (await platform.restWith(rttMillis.length)).groups)
-      next.push(await measure(platform, group))
+    for (const group of (await platform.restWith(rttMillis.length)).groups) next.push(await measure(platform, group))
     results = next
     return results.every(({ isFast }) => isFast) ? undefined : "a group is slow"
   }

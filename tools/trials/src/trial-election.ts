@@ -1,9 +1,11 @@
 /**
- * `npm run trial:election [-- --rounds 100] [--stop 10] [--json]`: three real processes elect a leader that keeps writing a fenced SQLite row
- * and a fenced key of etcd; each round stops, kills or cuts off the leader, or restarts each node. Needs etcd, and root for the network
- * namespaces of the partitions. Fails when a resource took an older token after a newer one; ends cleanly on SIGINT and SIGTERM.
+ * `npm run trial:election [-- --rounds 100] [--stop 10] [--json]`: three real processes elect a leader that keeps
+ * writing a fenced SQLite row and a fenced key of etcd; each round stops, kills or cuts off the leader, or restarts
+ * each node. Needs etcd, and root for the network namespaces of the partitions. Fails when a resource took an older
+ * token after a newer one; ends cleanly on SIGINT and SIGTERM.
  *
- * With `--over SETUP`, which may be repeated, the election is in Redis or Valkey and the faults are the servers': see `redisTrial.ts`.
+ * With `--over SETUP`, which may be repeated, the election is in Redis or Valkey and the faults are the servers': see
+ * `redisTrial.ts`.
  */
 import { parseArgs } from "node:util"
 
@@ -55,15 +57,11 @@ type Command = ReturnType<typeof readCommand>
 const say = (line: string) => console.error(line)
 
 const runOnRedis = async ({ json, rounds, setups }: Command) => {
-  const results = (
-    await untilSignal(Effect.forEach(setups, (setup) => redisTrial(setup, rounds, say)))
-  ).flat()
+  const results = (await untilSignal(Effect.forEach(setups, (setup) => redisTrial(setup, rounds, say)))).flat()
   console.log(json ? JSON.stringify(results, null, 2) : redisTables(results))
   const broken = brokenOnRedis(results)
   for (const round of broken) console.error(`VIOLATION: ${JSON.stringify(round)}`)
-  say(
-    `Coterie kept its promises in ${setups.length * rounds - broken.length} of ${setups.length * rounds} rounds`
-  )
+  say(`Coterie kept its promises in ${setups.length * rounds - broken.length} of ${setups.length * rounds} rounds`)
   if (broken.length > 0) process.exitCode = 1
 }
 

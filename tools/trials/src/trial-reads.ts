@@ -1,4 +1,7 @@
-/** `npm run trial:reads [-- --engine rqlite|etcd] [--json]`: bounded reads at a far node of real engines, under faults; needs root, ip netns and HAProxy. */
+/**
+ * `npm run trial:reads [-- --engine rqlite|etcd] [--json]`: bounded reads at a far node of real engines, under faults;
+ * needs root, ip netns and HAProxy.
+ */
 import { parseArgs } from "node:util"
 
 import { Effect } from "effect"

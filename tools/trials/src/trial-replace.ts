@@ -1,7 +1,8 @@
 /**
- * `npm run trial:replace [-- rqlite|etcd|nats|nats-leaf|valkey ...]`: replaces every member of each engine with its agent, then a dead member under
- * its own name, and then makes the classic mistakes. Prints three Markdown tables. Fails when an acknowledged write is lost, a replacement does not
- * end or asks for an edit, the agents have two leaders or none for 10 s, or Coterie lets a mistake pass.
+ * `npm run trial:replace [-- rqlite|etcd|nats|nats-leaf|valkey ...]`: replaces every member of each engine with its
+ * agent, then a dead member under its own name, and then makes the classic mistakes. Prints three Markdown tables.
+ * Fails when an acknowledged write is lost, a replacement does not end or asks for an edit, the agents have two leaders
+ * or none for 10 s, or Coterie lets a mistake pass.
  */
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -29,10 +30,7 @@ const tryEngine = Effect.fnUntraced(function* (program: string, asked: Engine) {
   const engine = hasLeaves ? "nats" : asked
   const name = `${engine} ${version(engine)}${hasLeaves ? " with a leaf cluster" : ""}`
   if (engine === "valkey") return { name, ...(yield* replacePrimaries(program)), lostByName: 0, made: [] }
-  const cluster = yield* startChangingCluster(
-    engine,
-    hasLeaves ? { extraConfiguration: hubConfiguration } : {}
-  )
+  const cluster = yield* startChangingCluster(engine, hasLeaves ? { extraConfiguration: hubConfiguration } : {})
   if (hasLeaves) yield* startLeafCluster(cluster)
   const agents = yield* makeAgents(program, cluster.directory)
   writeFileSync(join(cluster.directory, "sys.password"), "sys", { mode: 0o600 })

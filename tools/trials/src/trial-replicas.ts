@@ -1,7 +1,8 @@
 /**
- * `npm run trial:replicas -- --engine E --seed N`: `examples/platform.ts` moves the replicas of real groups while nodes come, go and fail, and
- * the engines show what it has done. With `--built-in`, the single executable runs the groups' whole life, and with `--applications`,
- * real applications use a group. Needs root. Ends with 1 if a promise is broken.
+ * `npm run trial:replicas -- --engine E --seed N`: `examples/platform.ts` moves the replicas of real groups while nodes
+ * come, go and fail, and the engines show what it has done. With `--built-in`, the single executable runs the groups'
+ * whole life, and with `--applications`, real applications use a group. Needs root. Ends with 1 if a promise is
+ * broken.
  */
 import { parseArgs } from "node:util"
 
@@ -91,17 +92,12 @@ const withExample = (flags: Flags): Trial => {
     rounds: wholeNumber("rounds", flags.rounds ?? "3"),
     accidents: flags.accidents === "none" ? [] : kindsOf("accidents", accidentKinds, flags.accidents)
   }
-  if (new Set(size.accidents).size < (size.accidents?.length ?? 0))
-    throw new Error("--accidents takes each kind once")
+  if (new Set(size.accidents).size < (size.accidents?.length ?? 0)) throw new Error("--accidents takes each kind once")
   if (size.groups % 4 !== 0)
-    throw new Error(
-      `--groups is a multiple of 4, so that the first four nodes begin in balance, not ${size.groups}`
-    )
+    throw new Error(`--groups is a multiple of 4, so that the first four nodes begin in balance, not ${size.groups}`)
   const options = optionsOf(flags, (engine, seed) => planSeed(engine, seed, size))
   return async () => {
-    const results = await untilSignal(
-      runSeeds({ ...options, onResult: (one) => console.log(describeSeed(one)) })
-    )
+    const results = await untilSignal(runSeeds({ ...options, onResult: (one) => console.log(describeSeed(one)) }))
     console.log(`\n${tablesOf(results)}`)
     return results
   }
@@ -120,8 +116,7 @@ const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
 const sizeOf = (flags: Flags): Size => {
   const possible = possibleSteps(flags)
   const steps =
-    kindsOf("steps", possible, flags.steps) ??
-    ("noise" in flags || "confined" in flags ? possible : undefined)
+    kindsOf("steps", possible, flags.steps) ?? ("noise" in flags || "confined" in flags ? possible : undefined)
   return {
     groups: wholeNumber(
       "groups",
@@ -171,9 +166,7 @@ const withApplications = (flags: Flags): Trial => {
   }))
   const programs = { program: flags.program, isOldest: flags.oldest }
   return () =>
-    untilSignal(
-      runApplications({ ...options, ...programs, onResult: (one) => console.log(describeApplications(one)) })
-    )
+    untilSignal(runApplications({ ...options, ...programs, onResult: (one) => console.log(describeApplications(one)) }))
 }
 
 const readCommand = (): Trial => {
@@ -186,9 +179,7 @@ const readCommand = (): Trial => {
   if (other !== undefined) throw new Error(`--${mode} excludes --${other}`)
   if (flags.applications === true) return withApplications(flags)
   const isBuiltIn = flags["built-in"] === true
-  const foreign = isBuiltIn
-    ? ["rounds", "accidents"]
-    : ["unattended", "steps", "megabytes", "oldest", "program"]
+  const foreign = isBuiltIn ? ["rounds", "accidents"] : ["unattended", "steps", "megabytes", "oldest", "program"]
   const wrong = foreign.find((flag) => flag in flags)
   if (wrong !== undefined) throw new Error(`--${wrong} ${isBuiltIn ? "excludes" : "needs"} --built-in`)
   return isBuiltIn ? withBuiltIn(flags) : withExample(flags)

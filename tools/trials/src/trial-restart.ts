@@ -1,7 +1,7 @@
 /**
- * `npm run trial:restart -- [--seed N] [PART ...]`: restarts all nodes of each cluster under a writer: with Coterie, with and without agents,
- * and with the usual script. The part `handovers` moves the primary under Sentinel instead. Prints Markdown tables, and ends with 1 if Coterie
- * has broken a demand.
+ * `npm run trial:restart -- [--seed N] [PART ...]`: restarts all nodes of each cluster under a writer: with Coterie,
+ * with and without agents, and with the usual script. The part `handovers` moves the primary under Sentinel instead.
+ * Prints Markdown tables, and ends with 1 if Coterie has broken a demand.
  */
 import { parseArgs } from "node:util"
 

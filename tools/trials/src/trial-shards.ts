@@ -1,7 +1,8 @@
 /**
- * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over PostgreSQL and over
- * `peers` at once, or `--over` Kubernetes, Redis or Valkey. With `--bad-days` the faults are long outages of the store and a broken release.
- * Needs PostgreSQL, and root for network namespaces. Fails when the checker finds a broken promise or too little happened.
+ * `npm run trial:shards -- --seed N`: real processes that use only `runShards` go through the faults of a seed, over
+ * PostgreSQL and over `peers` at once, or `--over` Kubernetes, Redis or Valkey. With `--bad-days` the faults are long
+ * outages of the store and a broken release. Needs PostgreSQL, and root for network namespaces. Fails when the checker
+ * finds a broken promise or too little happened.
  */
 import { parseArgs } from "node:util"
 
@@ -29,8 +30,7 @@ const readCommand = () => {
     }
   })
   const known: ReadonlyArray<Place> = ["postgres", "peers", "kubernetes", ...redisSetups]
-  const places =
-    values.over === undefined ? (["postgres", "peers"] as const) : [oneOf("over", values.over, known)]
+  const places = values.over === undefined ? (["postgres", "peers"] as const) : [oneOf("over", values.over, known)]
   const badDays = values["bad-days"]
   if (badDays && values.over === "peers") throw new Error("--bad-days needs a store")
   return {
@@ -53,12 +53,7 @@ const runAndPrint = (options: ShardsTrialOptions) =>
     return failure.length === 0
   })
 
-const runSeeds = Effect.fnUntraced(function* ({
-  badDays,
-  calmSeconds,
-  places,
-  seeds
-}: ReturnType<typeof readCommand>) {
+const runSeeds = Effect.fnUntraced(function* ({ badDays, calmSeconds, places, seeds }: ReturnType<typeof readCommand>) {
   const program = yield* bundleHost
   const failed: Array<number> = []
   for (const seed of seeds) {

@@ -1,4 +1,7 @@
-/** `npm run trial:stores -- --seed N`: a leader, shards and up to 100 jobs share a real store, and a machine dies. Fails when a demand is broken. */
+/**
+ * `npm run trial:stores -- --seed N`: a leader, shards and up to 100 jobs share a real store, and a machine dies. Fails
+ * when a demand is broken.
+ */
 import { resolve } from "node:path"
 import { parseArgs } from "node:util"
 
@@ -31,22 +34,14 @@ const readCommand = () => {
   return { ...values, plans, parallel: wholeNumber("parallel", values.parallel) }
 }
 
-const runSeeds = Effect.fnUntraced(function* ({
-  log,
-  mixed,
-  other,
-  parallel,
-  plans
-}: ReturnType<typeof readCommand>) {
+const runSeeds = Effect.fnUntraced(function* ({ log, mixed, other, parallel, plans }: ReturnType<typeof readCommand>) {
   const first = yield* bundleProgram(replicaModule, other === undefined ? undefined : resolve(other))
   const second = mixed ? yield* bundleProgram(replicaModule) : first
   const runAndPrint = Effect.fnUntraced(function* (plan: Plan) {
     const result = yield* runStoresTrial(plan, [first, second, first])
     const { broken, openTransactions, slowest } = result
     const resumed = slowest
-      .map(
-        ({ kind, millis }) => `${kind} ${millis === Infinity ? "never" : `${(millis / 1000).toFixed(1)} s`}`
-      )
+      .map(({ kind, millis }) => `${kind} ${millis === Infinity ? "never" : `${(millis / 1000).toFixed(1)} s`}`)
       .join(", ")
     const head = `seed ${plan.seed} over ${plan.store} (${describePlan(plan)}) ${broken.length === 0 ? "passed" : "FAILED"}: ${openTransactions} transactions left open; resumed: ${resumed}`
     console.log([head, ...broken, ...(log ? result.log : [])].join("\n  "))

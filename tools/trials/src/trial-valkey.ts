@@ -1,8 +1,9 @@
 /**
- * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an agent that balances by
- * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST] [--jobs N]`: three agents
- * under seeded faults. With `--scenario hosts`: two hosts fail one after the other, with and without agents.
- * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
+ * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an
+ * agent that balances by load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N |
+ * --seed FIRST-LAST] [--jobs N]`: three agents under seeded faults. With `--scenario hosts`: two hosts fail one after
+ * the other, with and without agents. With `--scenario scale-out`: a fourth shard joins three, and the slots that move
+ * are counted; about a minute.
  */
 
 import { orUsage } from "./harness/commandLine.ts"

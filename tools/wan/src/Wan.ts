@@ -1,11 +1,11 @@
 /**
- * A wide area network in one machine, in user space: a network namespace per node and a hub process that
- * delays, loses and blocks the packets between them, per direction and changed while running. Programs in
- * the namespaces see real packets: handshakes, retransmissions, pings and UDP all take the time they would.
+ * A wide area network in one machine, in user space: a network namespace per node and a hub process that delays, loses
+ * and blocks the packets between them, per direction and changed while running. Programs in the namespaces see real
+ * packets: handshakes, retransmissions, pings and UDP all take the time they would.
  *
- * Each node has two addresses. The overlay one (`address`, 10.77.0.x) is how nodes reach each other, with
- * delay. The underlay one (`underlayAddress`, 10.99.x.2) is how the root namespace, hence the test, reaches
- * a program in the node, without delay; the program must listen on it too (0.0.0.0 does).
+ * Each node has two addresses. The overlay one (`address`, 10.77.0.x) is how nodes reach each other, with delay. The
+ * underlay one (`underlayAddress`, 10.99.x.2) is how the root namespace, hence the test, reaches a program in the node,
+ * without delay; the program must listen on it too (0.0.0.0 does).
  */
 import { missingFor } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
@@ -22,8 +22,8 @@ export interface WanOptions {
   /** Number of nodes, 1 to 250. */
   readonly nodes: number
   /**
-   * Round trip in milliseconds between node i and node j: `rttMillis[i][j]`, of which the direction from i
-   * to j takes half. One number for all pairs, or a matrix of `nodes` rows and columns; its diagonal is not used.
+   * Round trip in milliseconds between node i and node j: `rttMillis[i][j]`, of which the direction from i to j takes
+   * half. One number for all pairs, or a matrix of `nodes` rows and columns; its diagonal is not used.
    */
   readonly rttMillis: number | ReadonlyArray<ReadonlyArray<number>>
   /** Jitter of every direction in milliseconds: uniform in [0, jitter). Default 0. */
@@ -66,8 +66,8 @@ export interface Wan {
 }
 
 /**
- * Starts a WAN; takes about 0.1 s per node. When the scope closes, the processes in its namespaces are killed
- * and all of it is removed; so it is when this process dies. Several may run at once, also in several processes.
+ * Starts a WAN; takes about 0.1 s per node. When the scope closes, the processes in its namespaces are killed and all
+ * of it is removed; so it is when this process dies. Several may run at once, also in several processes.
  */
 export const startWan = (options: WanOptions): Effect.Effect<Wan, WanUnavailable, Scope.Scope> =>
   Effect.gen(function* () {

@@ -2,8 +2,8 @@
 import { Schema } from "effect"
 
 /**
- * The emulator cannot run here. `NotSupported`: the machine lacks Linux, root, iproute2, ethtool or the
- * kernel's VXLAN device. `HubFailed`: the hub process could not make the namespaces, or ended.
+ * The emulator cannot run here. `NotSupported`: the machine lacks Linux, root, iproute2, ethtool or the kernel's VXLAN
+ * device. `HubFailed`: the hub process could not make the namespaces, or ended.
  */
 export class WanUnavailable extends Schema.TaggedError<WanUnavailable>()("WanUnavailable", {
   reason: Schema.Literals(["NotSupported", "HubFailed"]),

@@ -1,6 +1,6 @@
 /**
- * The hub process: makes the namespaces, moves the packets, and takes everything away again when its owner
- * says so or dies (the channel closes), or on SIGTERM, SIGINT or SIGHUP.
+ * The hub process: makes the namespaces, moves the packets, and takes everything away again when its owner says so or
+ * dies (the channel closes), or on SIGTERM, SIGINT or SIGHUP.
  */
 import { setPriority } from "node:os"
 

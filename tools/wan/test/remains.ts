@@ -9,10 +9,7 @@ import type { WanNode } from "../src/index.ts"
 export const remainsOf = (node: WanNode): ReadonlyArray<string> => {
   const run = node.namespace.replace(/-n\d+$/, "")
   const device = run.replace("coterie-wan", "cwan")
-  const names = [
-    ...(existsSync("/run/netns") ? readdirSync("/run/netns") : []),
-    ...readdirSync("/sys/class/net")
-  ]
+  const names = [...(existsSync("/run/netns") ? readdirSync("/run/netns") : []), ...readdirSync("/sys/class/net")]
   return names.filter((name) => name.startsWith(`${run}-n`) || name.startsWith(`${device}n`))
 }
 

@@ -1,5 +1,6 @@
 /**
- * HTTP to an engine's nodes: pooled, bounded in time and size, and counted. Which calls there are is for the driver's own client to say.
+ * HTTP to an engine's nodes: pooled, bounded in time and size, and counted. Which calls there are is for the driver's
+ * own client to say.
  *
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
@@ -55,7 +56,10 @@ export interface HttpAnswer {
 export interface EngineHooks {
   /** Called for each request before it is sent, with a path without its query. Must not throw. */
   readonly onRequest?: (method: string, path: string, origin: string) => void
-  /** For rqlite and etcd: further groups, which may come and go, each with the URL of its local node. Return the same array until they change. */
+  /**
+   * For rqlite and etcd: further groups, which may come and go, each with the URL of its local node. Return the same
+   * array until they change.
+   */
   readonly localGroups?: (() => ReadonlyArray<{ readonly name: string; readonly url: string }>) | undefined
 }
 
@@ -64,7 +68,10 @@ export type Silence = TimedOut | Unavailable | ProtocolViolation
 
 export interface EngineHttp {
   readonly ask: (node: HttpNode, question: HttpQuestion) => Effect.Effect<HttpAnswer, Silence>
-  /** Time and answer of one request over a connection that is already open; timed requests to one origin go one at a time. */
+  /**
+   * Time and answer of one request over a connection that is already open; timed requests to one origin go one at a
+   * time.
+   */
   readonly time: (
     node: HttpNode,
     question: HttpQuestion
@@ -109,9 +116,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       use: (line: Line) => Effect.Effect<A, Silence>
     ) =>
       RcMap.get(lines, { origin, tls, purpose }).pipe(
-        Effect.mapError(
-          () => new Unavailable({ detail: `already connected to ${linesMax} ${options.engine} nodes` })
-        ),
+        Effect.mapError(() => new Unavailable({ detail: `already connected to ${linesMax} ${options.engine} nodes` })),
         Effect.flatMap(use),
         Effect.scoped
       )
@@ -171,8 +176,9 @@ export const within =
 const linesMax = 4096
 
 /**
- * With more local groups than this, a client starts one request in each turn of the event loop; urgent and timed requests don't wait. On a
- * busy machine, a turn that sends dozens takes seconds, and a lease expires while its heartbeats wait.
+ * With more local groups than this, a client starts one request in each turn of the event loop; urgent and timed
+ * requests don't wait. On a busy machine, a turn that sends dozens takes seconds, and a lease expires while its
+ * heartbeats wait.
  */
 const unpacedGroupsMax = 8
 

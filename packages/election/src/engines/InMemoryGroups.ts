@@ -1,8 +1,9 @@
 /**
  * A simulated engine in memory: several nodes and their groups behind `ConsensusGroups`, with faults on demand.
  *
- * Nothing takes time, except for `transferDuration`. A probe immediately returns the link's configured round trip, and a call to a hung
- * replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next leader.
+ * Nothing takes time, except for `transferDuration`. A probe immediately returns the link's configured round trip, and
+ * a call to a hung replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next
+ * leader.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Duration, Effect, Layer, Schema } from "effect"
@@ -42,8 +43,8 @@ export interface InMemoryGroupsOptions {
   /** How long a handover appears to be in progress to readers and to a second handover. Default 0. */
   readonly transferDuration?: Duration.Input
   /**
-   * Simulates an engine that cannot name a target: `stepDown` replaces transfers, and the next responding voter by name becomes the leader.
-   * Default false.
+   * Simulates an engine that cannot name a target: `stepDown` replaces transfers, and the next responding voter by name
+   * becomes the leader. Default false.
    */
   readonly untargeted?: boolean
   /** The engine itself measures the round trips between all responding replicas. Default false. */
@@ -77,7 +78,10 @@ export class InMemoryGroups extends Context.Service<
     leadership(group: string): Effect.Effect<{ readonly leader: string | undefined; readonly term: number }>
     /** Ends the term, and makes this voter the leader of the next one. With undefined, the group has no leader. */
     elect(group: string, leader: string | undefined): Effect.Effect<void>
-    /** The replica's process stops answering while its kernel still takes connections. Groups that it led have no leader. */
+    /**
+     * The replica's process stops answering while its kernel still takes connections. Groups that it led have no
+     * leader.
+     */
     hang(replica: string): Effect.Effect<void>
     /** The replica is gone. Groups that it led have no leader. */
     kill(replica: string): Effect.Effect<void>
@@ -97,9 +101,7 @@ export class InMemoryGroups extends Context.Service<
   static readonly layer = (options: InMemoryGroupsOptions): Layer.Layer<InMemoryGroups> =>
     Layer.effect(
       InMemoryGroups,
-      Effect.map(checkLayerOptions("InMemoryGroups", Options, options, otherOptions), () =>
-        makeWorld(options)
-      )
+      Effect.map(checkLayerOptions("InMemoryGroups", Options, options, otherOptions), () => makeWorld(options))
     )
 
   /** The `ConsensusGroups` of one simulated node. */
@@ -198,8 +200,7 @@ const makeNode = (world: World, self: string): ConsensusGroups["Service"] => {
     },
     list: Effect.sync(() => ownGroups(node).map((group) => group.name)),
     status: (name) => Effect.map(locate(node, "status", name), (group) => statusOf(group, self)),
-    reachability: (name) =>
-      Effect.map(locate(node, "reachability", name), (group) => reachabilityOf(node, group)),
+    reachability: (name) => Effect.map(locate(node, "reachability", name), (group) => reachabilityOf(node, group)),
     probe: (name, replica) => probe(node, name, replica),
     transferLeadership: (name, target, options) => transfer(node, name, { target, term: options?.term }),
     rttRows: world.ownRtt
@@ -282,9 +283,7 @@ const stepDown = (node: Node): StepDown =>
     if (refusal !== undefined) return yield* failWith("stepDown", name, refusedTransfer(refusal))
     const ids = group.voters.toSorted()
     const after = ids.indexOf(node.self) + 1
-    const next = [...ids.slice(after), ...ids.slice(0, after - 1)].find(
-      (voter) => silenceOf(node, voter) === undefined
-    )
+    const next = [...ids.slice(after), ...ids.slice(0, after - 1)].find((voter) => silenceOf(node, voter) === undefined)
     if (next === undefined) {
       return yield* failWith("stepDown", name, new Unavailable({ detail: "no other voter answers" }))
     }
@@ -308,9 +307,7 @@ const move = Effect.fnUntraced(function* (
   const scripted = group.script.shift()
   if (scripted?._tag === "Fails") return yield* failWith(operation, group.name, scripted.reason)
   group.transferring = true
-  yield* Effect.sleep(world.transferDuration).pipe(
-    Effect.ensuring(Effect.sync(() => (group.transferring = false)))
-  )
+  yield* Effect.sleep(world.transferDuration).pipe(Effect.ensuring(Effect.sync(() => (group.transferring = false))))
   elect(group, scripted === undefined ? next : winnerOf(scripted, self))
 })
 
@@ -371,5 +368,4 @@ const statusOf = (group: Group, self: string): GroupStatus => ({
   electing: group.transferring || group.leader === undefined
 })
 
-const replicaList = (ids: ReadonlyArray<string>) =>
-  ids.toSorted().map((id) => ({ id, address: `${id}.memory:0` }))
+const replicaList = (ids: ReadonlyArray<string>) => ids.toSorted().map((id) => ({ id, address: `${id}.memory:0` }))

@@ -1,8 +1,9 @@
 /**
  * Several engines as one `ConsensusGroups`. Each group's id starts with its engine's name, as in `jobs/stream/ORDERS`.
  *
- * A failing engine does not hide the others. While it cannot list its groups, its last known groups stay listed and `<name>/*` stands for the rest.
- * Calls to it fail at once, so that a hung engine delays no caller. They are tried again after `rest`, or when a late list arrives.
+ * A failing engine does not hide the others. While it cannot list its groups, its last known groups stay listed and
+ * `<name>/*` stands for the rest. Calls to it fail at once, so that a hung engine delays no caller. They are tried
+ * again after `rest`, or when a late list arrives.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, Fiber, Layer, Option, type Scope } from "effect"
@@ -33,8 +34,8 @@ const knownShown = 20
 const unlisted = "*"
 
 /**
- * Combines the engines under their names, which must stay the same across restarts. A name with a slash is a defect. `capabilities` are those that
- * all engines share; `engineOf` gives those of one group.
+ * Combines the engines under their names, which must stay the same across restarts. A name with a slash is a defect.
+ * `capabilities` are those that all engines share; `engineOf` gives those of one group.
  */
 export const combineGroups = <E, R>(
   engines: Readonly<Record<string, Layer.Layer<ConsensusGroups, E, R>>>
@@ -100,8 +101,7 @@ const combine = (engines: ReadonlyMap<string, Groups>): Groups => {
       on("transfer", group, (engine) => engine.transferLeadership(group, target, options)),
     confirmed: (group) =>
       on("confirmed", group, (engine) => engine.confirmed?.(group) ?? unsupported("confirmed", group)),
-    readable: (group) =>
-      on("readable", group, (engine) => engine.readable?.(group) ?? unsupported("readable", group)),
+    readable: (group) => on("readable", group, (engine) => engine.readable?.(group) ?? unsupported("readable", group)),
     engineOf
   })
   return withStatuses(combined, statusesOf(all))

@@ -47,8 +47,7 @@ export const makeGrpcChannel = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(() => current?.destroy()))
 
   const acquire = (): Connection => {
-    if (current === undefined || current.session.closed || current.session.destroyed)
-      current = open(origin, tls)
+    if (current === undefined || current.session.closed || current.session.destroyed) current = open(origin, tls)
     current.calls += 1
     return current
   }
@@ -81,9 +80,7 @@ const open = (origin: string, tls: ConnectionOptions | undefined): Connection =>
 
 /** Node reports a failed connection as a canceled stream, with the real error as its cause. */
 const reasonOf = (error: unknown): unknown =>
-  error instanceof Error && "code" in error && error.code === "ERR_HTTP2_STREAM_CANCEL"
-    ? (error.cause ?? error)
-    : error
+  error instanceof Error && "code" in error && error.code === "ERR_HTTP2_STREAM_CANCEL" ? (error.cause ?? error) : error
 
 const call = (session: ClientHttp2Session, { answerBytesMax, body, headers, path }: GrpcRequest) =>
   Effect.tryPromise({

@@ -30,7 +30,10 @@ export const EngineTls = Schema.Struct({
 })
 export type EngineTls = typeof EngineTls.Type
 
-/** Groups of an engine, at most 1000, each with credentials and TLS of its own when it needs others than the rest. Default none. */
+/**
+ * Groups of an engine, at most 1000, each with credentials and TLS of its own when it needs others than the rest.
+ * Default none.
+ */
 export const engineGroups = <Auth extends Schema.Top>(auth: Auth) =>
   withDefault(
     Schema.Array(

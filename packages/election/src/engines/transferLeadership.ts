@@ -1,10 +1,11 @@
 /**
  * A leadership transfer on any engine: check, probe the target, check again, send once, then watch who leads.
  *
- * The engine's own answer never decides the outcome. Engines report success for transfers that went elsewhere or nowhere, and failure for some that
- * took place.
+ * The engine's own answer never decides the outcome. Engines report success for transfers that went elsewhere or
+ * nowhere, and failure for some that took place.
  *
- * If the target hangs after it was probed, the group may lose an election timeout, and the target may still take over when it wakes up.
+ * If the target hangs after it was probed, the group may lose an election timeout, and the target may still take over
+ * when it wakes up.
  */
 import { Clock, Duration, Effect } from "effect"
 
@@ -55,9 +56,10 @@ export interface TransferSteps<Reading extends { readonly status: GroupStatus }>
 }
 
 /** Transfers the group's leadership to the target, or to a voter that the engine chooses. */
-export const transferLeadership = Effect.fnUntraced(function* <
-  Reading extends { readonly status: GroupStatus }
->(group: TransferSteps<Reading>, wish: TransferWish | StepDownWish) {
+export const transferLeadership = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
+  group: TransferSteps<Reading>,
+  wish: TransferWish | StepDownWish
+) {
   yield* readAndCheck(group, wish)
   const { target } = wish
   yield* group.probe.pipe(
@@ -89,7 +91,10 @@ const readAndCheck = Effect.fnUntraced(function* <Reading extends { readonly sta
   return reason === undefined ? reading : yield* reason
 })
 
-/** Polls the leader until the outcome is certain or the window ends. A failed read is ignored: the node may be busy electing. */
+/**
+ * Polls the leader until the outcome is certain or the window ends. A failed read is ignored: the node may be busy
+ * electing.
+ */
 const watch = Effect.fnUntraced(function* <Reading extends { readonly status: GroupStatus }>(
   group: TransferSteps<Reading>,
   before: Reading,

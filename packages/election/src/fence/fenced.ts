@@ -1,7 +1,8 @@
 /**
  * The guard at a resource that only the leader may change: a write with an older token than one seen before is refused.
  *
- * It closes the last gap of every election: a leader that stood still between its check and its write. The token comes from `LeaderLease`.
+ * It closes the last gap of every election: a leader that stood still between its check and its write. The token comes
+ * from `LeaderLease`.
  */
 import { Effect, Ref, Schema, Semaphore } from "effect"
 
@@ -16,10 +17,16 @@ export class FencedOut extends Schema.TaggedError<FencedOut>()("FencedOut", {
   }
 }
 
-/** A resource that stores the highest token that it has seen, in the same place and as durably as the data that it guards. */
+/**
+ * A resource that stores the highest token that it has seen, in the same place and as durably as the data that it
+ * guards.
+ */
 export interface FencedResource<E = never> {
   readonly name: string
-  /** Runs an effect alone, and undoes what it did to the resource and its token when it fails: a transaction, where there are any. */
+  /**
+   * Runs an effect alone, and undoes what it did to the resource and its token when it fails: a transaction, where
+   * there are any.
+   */
   atomically<A, E2, R>(effect: Effect.Effect<A, E2, R>): Effect.Effect<A, E | E2, R>
   /** Highest token so far, 0 for none; called inside `atomically`. */
   readonly highest: Effect.Effect<number, E>
@@ -28,8 +35,8 @@ export interface FencedResource<E = never> {
 }
 
 /**
- * Guards writes to a resource: `fenced(resource)(token, write)` runs the write unless the resource has seen a higher token. An equal token
- * is accepted.
+ * Guards writes to a resource: `fenced(resource)(token, write)` runs the write unless the resource has seen a higher
+ * token. An equal token is accepted.
  */
 export const fenced =
   <E>(resource: FencedResource<E>) =>

@@ -1,8 +1,9 @@
 /**
- * A PostgreSQL database as a resource for `fenced`. Only the leader can write, because the database itself rejects deposed leaders.
+ * A PostgreSQL database as a resource for `fenced`. Only the leader can write, because the database itself rejects
+ * deposed leaders.
  *
- * It works with the fencing tokens of any election. A leader that stalls in the middle of a write blocks the next leader for `timeout`;
- * then the server ends its transaction.
+ * It works with the fencing tokens of any election. A leader that stalls in the middle of a write blocks the next
+ * leader for `timeout`; then the server ends its transaction.
  */
 import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Effect, Schema, Semaphore } from "effect"
@@ -19,21 +20,25 @@ export { FenceFailed } from "./sqlFence.ts"
 /** The second argument of `postgresFence(pool, options)` in `@coterie/election/fence/postgres`. */
 export const PostgresFenceOptions = Schema.Struct({
   /**
-   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens start again. Default
-   * `leader`.
+   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens
+   * start again. Default `leader`.
    */
   election: ElectionName,
   /** The schema of the table `coterie_fence`, and of the election's lease when it is in this database. Default `public`. */
   schema: Schema.optionalKey(Schema.NonEmptyString.check(Schema.isMaxLength(63))),
-  /** How long a write waits for another one. PostgreSQL also rolls back a write that pauses this long between two statements. Default 5 s. */
+  /**
+   * How long a write waits for another one. PostgreSQL also rolls back a write that pauses this long between two
+   * statements. Default 5 s.
+   */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /** A PostgreSQL database that accepts writes only from the leader. */
 export interface PostgresFence extends FencedResource<FenceFailed> {
   /**
-   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. A failed statement fails
-   * the whole write, even if you catch its error, unless you roll back to a savepoint. Once the transaction has ended, `query` throws.
+   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. A
+   * failed statement fails the whole write, even if you catch its error, unless you roll back to a savepoint. Once the
+   * transaction has ended, `query` throws.
    */
   use<A>(statements: (client: PoolClient) => Promise<A>): Effect.Effect<A, FenceFailed>
 }
@@ -41,25 +46,19 @@ export interface PostgresFence extends FencedResource<FenceFailed> {
 /** The first row that a statement finds. */
 const query = (client: Pick<PoolClient, "query">, { parameters, sql }: SqlStatement) =>
   Effect.map(
-    attempt(() =>
-      client.query<Readonly<Record<string, unknown>>>(sql.replaceAll(/\?(\d)/g, "$$$1"), [...parameters])
-    ),
+    attempt(() => client.query<Readonly<Record<string, unknown>>>(sql.replaceAll(/\?(\d)/g, "$$$1"), [...parameters])),
     ({ rows: [row] }) => row
   )
 
 /**
- * Guards the database behind a `pg` pool, which may serve other work too: `fenced(yield* postgresFence(pool))(token, write)`. Creates the
- * table `coterie_fence` if it is missing. An invalid option is a defect (`OptionInvalid`).
+ * Guards the database behind a `pg` pool, which may serve other work too: `fenced(yield* postgresFence(pool))(token,
+ * write)`. Creates the table `coterie_fence` if it is missing. An invalid option is a defect (`OptionInvalid`).
  */
 export const postgresFence = Effect.fn("postgresFence")(function* (
   pool: Pool,
   options: (typeof PostgresFenceOptions)["~type.make.in"] = {}
 ): Effect.fn.Return<PostgresFence, FenceFailed> {
-  const { election, schema, timeout } = yield* checkLayerOptions(
-    "fence/postgres",
-    PostgresFenceOptions,
-    options
-  )
+  const { election, schema, timeout } = yield* checkLayerOptions("fence/postgres", PostgresFenceOptions, options)
   const turn = yield* Semaphore.make(1)
   const table = `${escapeIdentifier(schema ?? "public")}.coterie_fence`
   const transact = makeTransact(pool, timeout)
@@ -94,7 +93,10 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
   }
 })
 
-/** Reads the epoch of the election's lease, or 0 if there is none. Until the transaction ends, the lease can be renewed but not taken over. */
+/**
+ * Reads the epoch of the election's lease, or 0 if there is none. Until the transaction ends, the lease can be renewed
+ * but not taken over.
+ */
 const makeReadEpoch = (election: string, schema: string | undefined) => {
   const inSchema = `to_regclass('${escapeIdentifier(schema ?? "public").replaceAll("'", "''")}.${leaseTable}')`
   // Where the store looks as well: without a schema, the search path comes first.

@@ -1,4 +1,7 @@
-/** A transaction on a pool of `pg` that succeeds only if it committed, and whose connection takes no statement after its end. */
+/**
+ * A transaction on a pool of `pg` that succeeds only if it committed, and whose connection takes no statement after its
+ * end.
+ */
 import { Duration, Effect } from "effect"
 import type { Pool, PoolClient } from "pg"
 
@@ -18,9 +21,7 @@ export const makeTransact = (pool: Pool, timeout: Duration.Duration) => {
   // Under a stricter default isolation, a statement that waited for another process would fail.
   const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL coterie.in_transaction = true;
     SET LOCAL lock_timeout = ${millis}; SET LOCAL idle_in_transaction_session_timeout = ${millis}`
-  return <A, E, R>(
-    write: (client: PoolClient) => Effect.Effect<A, E, R>
-  ): Effect.Effect<A, E | FenceFailed, R> =>
+  return <A, E, R>(write: (client: PoolClient) => Effect.Effect<A, E, R>): Effect.Effect<A, E | FenceFailed, R> =>
     Effect.acquireUseRelease(
       Effect.map(connect(pool, timeout), hold),
       (held) =>
@@ -34,8 +35,8 @@ export const makeTransact = (pool: Pool, timeout: Duration.Duration) => {
 }
 
 /**
- * `COMMIT` alone reports no error when the transaction was aborted or has ended. The statement before it does: an aborted transaction refuses
- * every query, and outside our transaction the setting is empty, which is no boolean.
+ * `COMMIT` alone reports no error when the transaction was aborted or has ended. The statement before it does: an
+ * aborted transaction refuses every query, and outside our transaction the setting is empty, which is no boolean.
  */
 const commit = "SELECT current_setting('coterie.in_transaction')::boolean; COMMIT"
 
@@ -62,19 +63,19 @@ const connect = (pool: Pool, timeout: Duration.Duration): Effect.Effect<PoolClie
     return attempt(() => connecting).pipe(
       Effect.timeoutOrElse({
         duration: timeout,
-        orElse: () =>
-          Effect.fail(new FenceFailed({ resource, cause: new Error("no connection before the deadline") }))
+        orElse: () => Effect.fail(new FenceFailed({ resource, cause: new Error("no connection before the deadline") }))
       }),
       Effect.onError(() => giveBack)
     )
   }).pipe(Effect.interruptible)
 
-/** Why a write failed whose connection broke before its commit was sent. `pg` itself only says that the client is not queryable. */
+/**
+ * Why a write failed whose connection broke before its commit was sent. `pg` itself only says that the client is not
+ * queryable.
+ */
 const explainLoss = (cause: Error): Error => {
   const remedy =
-    stateOf(cause) === states.idleTooLong
-      ? "; pause less between its statements, or raise the fence's timeout"
-      : ""
+    stateOf(cause) === states.idleTooLong ? "; pause less between its statements, or raise the fence's timeout" : ""
   return new Error(`the write was rolled back: ${cause.message}${remedy}`, { cause })
 }
 

@@ -1,8 +1,9 @@
 /**
  * `fenced` over a SQL database: the write, the check of its token and the token itself are one transaction.
  *
- * Table `coterie_fence` keeps the highest token that a write came with. Where the election's lease is in the same database, a leader is
- * refused as soon as the lease has gone to another one, even before that one has written anything.
+ * Table `coterie_fence` keeps the highest token that a write came with. Where the election's lease is in the same
+ * database, a leader is refused as soon as the lease has gone to another one, even before that one has written
+ * anything.
  */
 import { withDefault } from "@coterie/membership/options"
 import { Context, Effect, Schema } from "effect"
@@ -27,7 +28,10 @@ export const ElectionName = withDefault(Schema.NonEmptyString.check(Schema.isMax
 export const createFenceTable = (table: string): string =>
   `CREATE TABLE IF NOT EXISTS ${table}(name TEXT PRIMARY KEY, token BIGINT NOT NULL)`
 
-/** Creates the election's row, which its writes lock. `ON CONFLICT` alone would wait for a write that is changing the row. */
+/**
+ * Creates the election's row, which its writes lock. `ON CONFLICT` alone would wait for a write that is changing the
+ * row.
+ */
 export const createFence = (table: string, election: string): SqlStatement => ({
   sql: `INSERT INTO ${table}(name, token) SELECT ?1, 0 WHERE NOT EXISTS(SELECT 1 FROM ${table} WHERE name = ?1)
         ON CONFLICT(name) DO NOTHING`,
@@ -44,9 +48,7 @@ export interface FenceDatabase<Connection> {
   /** The higher one of the last token and the lease's epoch; both stay as they are until the transaction ends. */
   highest(connection: Connection): Effect.Effect<number, FenceFailed>
   /** Runs the effect in a transaction on a connection of its own. Succeeds only if that transaction committed. */
-  transact<A, E, R>(
-    run: (connection: Connection) => Effect.Effect<A, E, R>
-  ): Effect.Effect<A, E | FenceFailed, R>
+  transact<A, E, R>(run: (connection: Connection) => Effect.Effect<A, E, R>): Effect.Effect<A, E | FenceFailed, R>
   run(connection: Connection, statement: SqlStatement): Effect.Effect<unknown, FenceFailed>
 }
 
@@ -96,8 +98,7 @@ export const makeSqlFence = <Connection extends object>(database: FenceDatabase<
         )
       ),
     highest: Effect.flatMap(connection, (current) => database.highest(current)),
-    raise: (token) =>
-      Effect.flatMap(connection, (current) => Effect.asVoid(database.run(current, raise(token))))
+    raise: (token) => Effect.flatMap(connection, (current) => Effect.asVoid(database.run(current, raise(token))))
   }
   return { fence, connection }
 }

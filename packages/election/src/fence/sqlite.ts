@@ -1,8 +1,9 @@
 /**
- * A SQLite file as a resource for `fenced`. Only the leader can write, because the database itself rejects deposed leaders.
+ * A SQLite file as a resource for `fenced`. Only the leader can write, because the database itself rejects deposed
+ * leaders.
  *
- * It works with the fencing tokens of any election. A process that is paused in the middle of a write keeps the file locked until it
- * resumes or exits.
+ * It works with the fencing tokens of any election. A process that is paused in the middle of a write keeps the file
+ * locked until it resumes or exits.
  */
 import type { DatabaseSync } from "node:sqlite"
 
@@ -12,24 +13,20 @@ import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 import { createLeaseTable, leaseTable } from "../stores/leaseSql.ts"
 import { attempt, numbered, openDatabase } from "../stores/sqlite/sqliteFile.ts"
 import type { FencedResource } from "./fenced.ts"
-import {
-  createFence,
-  createFenceTable,
-  ElectionName,
-  FenceFailed,
-  makeSqlFence,
-  transactionEnded
-} from "./sqlFence.ts"
+import { createFence, createFenceTable, ElectionName, FenceFailed, makeSqlFence, transactionEnded } from "./sqlFence.ts"
 
 export { FenceFailed } from "./sqlFence.ts"
 
 /** Options of the fence in `@coterie/election/fence/sqlite`. */
 export const SqliteFenceOptions = Schema.Struct({
-  /** The database file that the leader writes to. The fence creates the tables `coterie_fence` and `coterie_lease` in it. */
+  /**
+   * The database file that the leader writes to. The fence creates the tables `coterie_fence` and `coterie_lease` in
+   * it.
+   */
   path: Schema.NonEmptyString,
   /**
-   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens start again. Default
-   * `leader`.
+   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens
+   * start again. Default `leader`.
    */
   election: ElectionName,
   /** How long a write waits while the file is locked. Default 5 s. */
@@ -39,8 +36,8 @@ export const SqliteFenceOptions = Schema.Struct({
 /** A SQLite file that accepts writes only from the leader. */
 export interface SqliteFence extends FencedResource<FenceFailed> {
   /**
-   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. Once the transaction has
-   * ended, every statement throws.
+   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. Once
+   * the transaction has ended, every statement throws.
    */
   use<A>(statements: (database: DatabaseSync) => A): Effect.Effect<A, FenceFailed>
 }
@@ -50,7 +47,10 @@ const table = "coterie_fence"
 const selectHighest = `SELECT max(token, coalesce((SELECT epoch FROM ${leaseTable} WHERE name = ?1), 0)) AS highest
   FROM ${table} WHERE name = ?1`
 
-/** Opens the file until the scope closes: `fenced(yield* sqliteFence({ path }))(token, write)`. An invalid option is a defect (`OptionInvalid`). */
+/**
+ * Opens the file until the scope closes: `fenced(yield* sqliteFence({ path }))(token, write)`. An invalid option is a
+ * defect (`OptionInvalid`).
+ */
 export const sqliteFence = Effect.fn("sqliteFence")(function* (
   options: (typeof SqliteFenceOptions)["~type.make.in"]
 ): Effect.fn.Return<SqliteFence, FenceFailed, Scope.Scope> {
@@ -71,8 +71,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
     resource: path,
     election,
     table,
-    highest: (open) =>
-      run(() => Number(open.prepare(selectHighest).get(numbered([election]))?.["highest"] ?? 0)),
+    highest: (open) => run(() => Number(open.prepare(selectHighest).get(numbered([election]))?.["highest"] ?? 0)),
     transact: (write) =>
       Effect.acquireUseRelease(
         run(() => use(() => database.exec("BEGIN IMMEDIATE"))),
@@ -81,10 +80,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
             write(guarded),
             run(() => use(() => guarded.exec("COMMIT")))
           ),
-        () =>
-          Effect.sync(() =>
-            database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined
-          )
+        () => Effect.sync(() => (database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined))
       ).pipe(turn.withPermits(1)),
     run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(numbered(parameters)))
   })
@@ -104,8 +100,9 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
 const preparing: ReadonlySet<PropertyKey> = new Set(["prepare", "createTagStore"])
 
 /**
- * The database, or one of its prepared statements, with methods that throw outside a transaction. SQLite rolls back by itself on a full disk,
- * `OR ROLLBACK` and `RAISE(ROLLBACK)`. If the user's code catches that error, each further statement would commit alone, unfenced.
+ * The database, or one of its prepared statements, with methods that throw outside a transaction. SQLite rolls back by
+ * itself on a full disk, `OR ROLLBACK` and `RAISE(ROLLBACK)`. If the user's code catches that error, each further
+ * statement would commit alone, unfenced.
  */
 const insideTransaction = <Target extends object>(database: DatabaseSync, target: Target): Target =>
   new Proxy(target, {
@@ -115,9 +112,7 @@ const insideTransaction = <Target extends object>(database: DatabaseSync, target
       return (...parameters: ReadonlyArray<unknown>): unknown => {
         if (!database.isTransaction) throw transactionEnded()
         const result: unknown = Reflect.apply(member, target, parameters)
-        return preparing.has(key) && Predicate.isObjectKeyword(result)
-          ? insideTransaction(database, result)
-          : result
+        return preparing.has(key) && Predicate.isObjectKeyword(result) ? insideTransaction(database, result) : result
       }
     }
   })

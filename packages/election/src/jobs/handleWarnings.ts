@@ -35,7 +35,10 @@ export const makeHandleWatch = Effect.fnUntraced(function* ({ name, store }: Pla
   )
   const unsettled = new Set<Tick>()
 
-  /** The record shows a tick only until the next one, so one read at the end of the period could not tell whether it has run. */
+  /**
+   * The record shows a tick only until the next one, so one read at the end of the period could not tell whether it has
+   * run.
+   */
   const warnIfUnrecorded = Effect.fnUntraced(function* (tick: Tick) {
     for (let read = 0; read < readsPerPeriod && unsettled.has(tick); read++) {
       yield* Effect.sleep(tick.periodMillis / readsPerPeriod)

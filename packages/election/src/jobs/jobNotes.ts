@@ -1,4 +1,7 @@
-/** The two notes beside a lease that jobs use: `jobs` has the last tick of each job, and `outcomes` says how the last runs ended. */
+/**
+ * The two notes beside a lease that jobs use: `jobs` has the last tick of each job, and `outcomes` says how the last
+ * runs ended.
+ */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Schema } from "effect"
 
@@ -6,7 +9,10 @@ import { type Holder, LeaseStore, type LeaseStoreError } from "../stores/LeaseSt
 import type { Runs } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 
-/** Earlier releases replace this note if they cannot read it, and drop fields that they don't know. So it must stay as it is. */
+/**
+ * Earlier releases replace this note if they cannot read it, and drop fields that they don't know. So it must stay as
+ * it is.
+ */
 const TicksNote = Schema.Struct({
   version: Schema.Literal(1),
   ticks: Schema.Array(
@@ -43,17 +49,14 @@ const reader =
   (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
     Effect.gen(function* () {
       const { notes, system } = yield* LeaseStore
-      if (notes === undefined)
-        return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
+      if (notes === undefined) return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
       const found = yield* notes.read(name, note)
-      const unreadable = Effect.logWarning(
-        "the record of scheduled jobs cannot be read, and will be replaced",
-        { name, note }
-      ).pipe(logSeldom(`note unreadable: ${name} ${note}`), Effect.as(empty))
+      const unreadable = Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced", {
+        name,
+        note
+      }).pipe(logSeldom(`note unreadable: ${name} ${note}`), Effect.as(empty))
       const value =
-        found === undefined
-          ? empty
-          : yield* Schema.decodeEffect(json)(found.text).pipe(Effect.catch(() => unreadable))
+        found === undefined ? empty : yield* Schema.decodeEffect(json)(found.text).pipe(Effect.catch(() => unreadable))
       const replace = (next: A, by: Holder) =>
         Effect.flatMap(Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })), (text) =>
           notes.write(name, note, { by, from: found?.version ?? 0, text })
@@ -62,11 +65,9 @@ const reader =
     })
 
 /** Reads the last tick of each job beside the lease of this name. */
-export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>(
-  "jobs",
-  Schema.fromJsonString(TicksNote),
-  { ticks: [] }
-)
+export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>("jobs", Schema.fromJsonString(TicksNote), {
+  ticks: []
+})
 
 /** Reads the last runs of the job whose lease has this name. */
 export const readRuns = reader<Runs>("outcomes", Schema.fromJsonString(OutcomesNote), { recent: [] })

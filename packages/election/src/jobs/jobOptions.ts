@@ -21,8 +21,7 @@ import { isKubernetes, kubernetesLease } from "../lead/openStore.ts"
 
 const Name = Schema.String.check(
   Schema.makeFilter(
-    (name) =>
-      /^[A-Za-z0-9][\w.-]*$/.test(name) || "expected letters, digits and ._-, with a letter or a digit first"
+    (name) => /^[A-Za-z0-9][\w.-]*$/.test(name) || "expected letters, digits and ._-, with a letter or a digit first"
   )
 )
 
@@ -38,7 +37,10 @@ const Options = Schema.Struct({
   self: Schema.optionalKey(NodeId),
   /** How long the next run waits after a crash, 500 ms to 1 day. Default 10 s, and 15 s with `kubernetes:`. */
   lease: Schema.optionalKey(Time),
-  /** How long a stop waits for a running job before it aborts the job's `signal`. It then waits as long again. Default 10 s. */
+  /**
+   * How long a stop waits for a running job before it aborts the job's `signal`. It then waits as long again. Default
+   * 10 s.
+   */
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
@@ -76,11 +78,14 @@ const JobOptions = Schema.Struct({
   /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
   period: Time,
   /**
-   * How long a run may take. After that, its `signal` is aborted, the run counts as failed, and `runOnce` rejects with a `TimeoutError`. A job
-   * that ignores the signal loses its lease after `handOver`. By default there is no limit.
+   * How long a run may take. After that, its `signal` is aborted, the run counts as failed, and `runOnce` rejects with
+   * a `TimeoutError`. A job that ignores the signal loses its lease after `handOver`. By default there is no limit.
    */
   timeout: Schema.optionalKey(Time),
-  /** Runs the job now, outside its schedule. The run takes the job's lease and is recorded, but uses up no tick. Default false. */
+  /**
+   * Runs the job now, outside its schedule. The run takes the job's lease and is recorded, but uses up no tick. Default
+   * false.
+   */
   now: Schema.optionalKey(Schema.Boolean)
 }).check(Schema.makeFilter((options) => periodProblem(options) ?? timeProblem(options)))
 

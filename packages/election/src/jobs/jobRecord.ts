@@ -1,4 +1,7 @@
-/** The last tick of each scheduled job, in one note beside the lease. Only the leader writes it, and it does so before it runs the job. */
+/**
+ * The last tick of each scheduled job, in one note beside the lease. Only the leader writes it, and it does so before
+ * it runs the job.
+ */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
@@ -6,15 +9,7 @@ import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 import { Election } from "../Election.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
-import {
-  isOvertaken,
-  jobsMax,
-  judgeTick,
-  type Tick,
-  type Verdict,
-  wasMissed,
-  withTick
-} from "./core/ticks.ts"
+import { isOvertaken, jobsMax, judgeTick, type Tick, type Verdict, wasMissed, withTick } from "./core/ticks.ts"
 import { readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import { warnOfChangedPeriod } from "./warnOfPeriod.ts"
@@ -29,14 +24,23 @@ export const makeTick = Effect.fnUntraced(function* (job: string, period: Durati
   } satisfies Tick
 })
 
-/** `run`: the tick is recorded, and only the caller may run it. `done`: another process has run it. `skipped`: it must not run, and a warning says why. */
+/**
+ * `run`: the tick is recorded, and only the caller may run it. `done`: another process has run it. `skipped`: it must
+ * not run, and a warning says why.
+ */
 export type Claim = "run" | "done" | "skipped"
 
 /** The record of one election. */
 export interface JobRecord {
-  /** Whether another process has recorded this very tick. False while the store does not answer, and once a later tick is recorded. */
+  /**
+   * Whether another process has recorded this very tick. False while the store does not answer, and once a later tick
+   * is recorded.
+   */
   readonly isRecorded: (tick: Tick) => Effect.Effect<boolean>
-  /** One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. It warns if `replaced`, the tick before, has not run. Fails if the record is full. */
+  /**
+   * One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. It
+   * warns if `replaced`, the tick before, has not run. Fails if the record is full.
+   */
   readonly claim: (
     tick: Tick,
     wasLeading: boolean,
@@ -63,14 +67,10 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
 
   const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean, replaced: Tick | undefined) {
     const { term } = yield* LeaderLease
-    const [lease, { replace, ticks, verdict }] = yield* Effect.all([
-      store.read(name),
-      judge(tick, wasLeading)
-    ])
+    const [lease, { replace, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
     if (lease?.holder === undefined || lease.epoch !== term) return undefined
     if (verdict === "done") return yield* Effect.as(warnOfChangedPeriod(ticks, tick), "done" as const)
-    if (verdict === "expired" || verdict === "unknown")
-      return yield* Effect.as(warn(verdict, tick), "skipped" as const)
+    if (verdict === "expired" || verdict === "unknown") return yield* Effect.as(warn(verdict, tick), "skipped" as const)
     const next = withTick(ticks, tick)
     if (next === undefined) return yield* recordFull(name)
     if (!(yield* replace({ ticks: next }, { holder: lease.holder, epoch: term }))) return undefined
@@ -100,12 +100,10 @@ const warnings = {
   dueDespiteFuture:
     "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines",
   expired: "the job was skipped, because no leader could record its tick within a period",
-  unknown:
-    "the job is not caught up, because the store has no record of it; an earlier leader may have run it"
+  unknown: "the job is not caught up, because the store has no record of it; an earlier leader may have run it"
 } satisfies Partial<Record<Verdict, string>>
 
-const warn = (verdict: keyof typeof warnings, tick: Tick) =>
-  Effect.logWarning(warnings[verdict], fieldsOf(tick))
+const warn = (verdict: keyof typeof warnings, tick: Tick) => Effect.logWarning(warnings[verdict], fieldsOf(tick))
 
 const recordFull = (name: string) =>
   new OptionInvalid({

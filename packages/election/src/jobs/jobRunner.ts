@@ -128,10 +128,7 @@ const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<
 const report = (tick: Tick, notRun: NotRun): Effect.Effect<RunResult> =>
   notRun._tag === "Elsewhere"
     ? Effect.succeed("elsewhere")
-    : Effect.as(
-        Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: notRun.reason }),
-        "skipped"
-      )
+    : Effect.as(Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: notRun.reason }), "skipped")
 
 /** A scheduler goes on ticking while its process stops. Such a tick is left to the other processes. */
 const watchOthers = (tick: Tick): Effect.Effect<NotRun, never, LeaseStore> =>
@@ -188,31 +185,20 @@ const runJob = Effect.fnUntraced(function* ({ handOver, stopped }: Runner, call:
   const leading: Leading = { signal: controller.signal, token: term, check: () => runSync(check) }
   const run = Effect.gen(function* () {
     call.run = "running"
-    const [took, ended] = yield* Effect.timed(
-      Effect.exit(Effect.raceFirst(job(leading), timeOut(call, handOver)))
-    )
+    const [took, ended] = yield* Effect.timed(Effect.exit(Effect.raceFirst(job(leading), timeOut(call, handOver))))
     const exit = call.timedOut === undefined ? ended : Exit.die(call.timedOut)
     call.run = exit
     const fields = { ...fieldsOf(tick), token: term, durationMillis: Math.round(Duration.toMillis(took)) }
     if (controller.signal.aborted && call.timedOut === undefined)
       return yield* Effect.as(Effect.logWarning("the job was interrupted", fields), interrupted)
     if (Exit.isSuccess(exit)) return yield* Effect.as(Effect.logInfo("the job succeeded", fields), succeeded)
-    return yield* Effect.as(
-      Effect.logError("the job failed", fields, exit.cause),
-      failed(Cause.squash(exit.cause))
-    )
+    return yield* Effect.as(Effect.logError("the job failed", fields, exit.cause), failed(Cause.squash(exit.cause)))
   })
-  return yield* Effect.acquireUseRelease(
-    Effect.forkDetach(run, { startImmediately: true }),
-    Fiber.join,
-    (running) =>
-      Effect.suspend(() => {
-        if (call.run === "running") controller.abort()
-        return Effect.andThen(
-          Effect.raceFirst(Fiber.await(running), Deferred.await(stopped)),
-          Fiber.interrupt(running)
-        )
-      })
+  return yield* Effect.acquireUseRelease(Effect.forkDetach(run, { startImmediately: true }), Fiber.join, (running) =>
+    Effect.suspend(() => {
+      if (call.run === "running") controller.abort()
+      return Effect.andThen(Effect.raceFirst(Fiber.await(running), Deferred.await(stopped)), Fiber.interrupt(running))
+    })
   )
 })
 

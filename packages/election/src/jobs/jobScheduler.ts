@@ -1,6 +1,7 @@
 /**
- * Runs the fibers of `openJobs` in microtasks. Effect's own scheduler uses the global `setImmediate`, so under a test's fake timers `runOnce`
- * would never resolve. But a hundred jobs that start together would then block the event loop, and with it the renewals of this process.
+ * Runs the fibers of `openJobs` in microtasks. Effect's own scheduler uses the global `setImmediate`, so under a test's
+ * fake timers `runOnce` would never resolve. But a hundred jobs that start together would then block the event loop,
+ * and with it the renewals of this process.
  */
 import { performance } from "node:perf_hooks"
 import { setImmediate } from "node:timers"

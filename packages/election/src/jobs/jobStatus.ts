@@ -15,22 +15,31 @@ import { signerOf } from "./core/runs.ts"
 import { manualEntryOf } from "./core/ticks.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 
-/** Describes the last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
+/**
+ * Describes the last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is
+ * `null`.
+ */
 export const JobStatus = Schema.Struct({
   /** The name of the job's lease, `APPLICATION.JOB`. */
   name: Schema.String,
-  /** When the last scheduled run was due; `null` if the store has no record of one. The other fields count manual runs too. */
+  /**
+   * When the last scheduled run was due; `null` if the store has no record of one. The other fields count manual runs
+   * too.
+   */
   lastTick: Schema.NullOr(Schema.String),
   /** The `self` of the process that ran it. */
   ranOn: Schema.NullOr(Schema.String),
   /**
-   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot be read, or if the
-   * lease is too long to see a renewal in time.
+   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot
+   * be read, or if the lease is too long to see a renewal in time.
    */
   outcome: Schema.NullOr(Schema.Literals(["succeeded", "failed", "running", "interrupted", "unknown"])),
   /** How long it took. */
   durationMillis: Schema.NullOr(Schema.Finite),
-  /** Why it failed: the first line of the error's message, up to 200 characters. With `unknown`, it says that the record cannot be read. */
+  /**
+   * Why it failed: the first line of the error's message, up to 200 characters. With `unknown`, it says that the record
+   * cannot be read.
+   */
   error: Schema.NullOr(Schema.String),
   /** When the last successful run ended. */
   lastSuccess: Schema.NullOr(Schema.String)
@@ -47,7 +56,10 @@ const pollMillis = 200
 /** A holder renews after a third of its lease, and retries soon. The minimum allows for a busy machine. */
 const renewalMillisOf = ({ ttlMillis }: Lease): number => Math.max(2000, 0.6 * ttlMillis)
 
-/** Reads the status of the job with this lease. It waits up to `patience` for a slow store, and to see the lease of a run without an outcome renewed. */
+/**
+ * Reads the status of the job with this lease. It waits up to `patience` for a slow store, and to see the lease of a
+ * run without an outcome renewed.
+ */
 export const readJobStatus = Effect.fnUntraced(function* (
   name: string,
   patience: Duration.Duration
@@ -59,15 +71,17 @@ export const readJobStatus = Effect.fnUntraced(function* (
     const { held, status } = yield* readUntil(name, endMillis)
     if (held === undefined) return status
     if (first?.lease.epoch !== held.epoch) first = { lease: held, atMillis: yield* monotonicMillis }
-    if (held.seq !== first.lease.seq)
-      return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
+    if (held.seq !== first.lease.seq) return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
     if (atMillis - first.atMillis >= renewalMillisOf(held)) return status
     if (atMillis >= endMillis) return { ...status, outcome: "unknown" }
     yield* Effect.sleep(pollMillis)
   }
 })
 
-/** A store's own timeout is short, because it is meant for renewals. So a read that timed out is repeated while another one fits. */
+/**
+ * A store's own timeout is short, because it is meant for renewals. So a read that timed out is repeated while another
+ * one fits.
+ */
 const readUntil = Effect.fnUntraced(function* (name: string, endMillis: number) {
   for (;;) {
     const [took, read] = yield* Effect.timed(Effect.result(readOnce(name)))
@@ -102,8 +116,7 @@ const readOnce = Effect.fnUntraced(function* (name: string) {
     ...(lastSuccess && { lastSuccess: timeOf(lastSuccess.endedAtMillis) })
   }
   if (lacksOutcomes) return { status: { ...status, ...unreadable }, held: undefined }
-  const isRunnersLease =
-    lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
+  const isRunnersLease = lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
   return { status, held: run === undefined && isRunnersLease ? lease : undefined }
 })
 

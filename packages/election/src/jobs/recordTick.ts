@@ -62,7 +62,10 @@ export const recordTick = (
 const recordedInFuture =
   "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
 
-/** Tries for 10 s. Without the outcome, the run shows as interrupted. `known` saves a read, unless the runs have changed since. */
+/**
+ * Tries for 10 s. Without the outcome, the run shows as interrupted. `known` saves a read, unless the runs have changed
+ * since.
+ */
 export const recordOutcome = Effect.fnUntraced(function* (
   tick: Tick,
   lease: TickLease,
@@ -95,8 +98,7 @@ export const recordOutcome = Effect.fnUntraced(function* (
   }).pipe(
     Effect.timeoutOrElse({
       duration: "10 seconds",
-      orElse: () =>
-        Effect.logWarning("the job's outcome could not be recorded", { ...fieldsOf(tick), outcome })
+      orElse: () => Effect.logWarning("the job's outcome could not be recorded", { ...fieldsOf(tick), outcome })
     })
   )
 })

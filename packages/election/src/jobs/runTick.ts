@@ -37,7 +37,10 @@ interface TickRun<A extends Ending, E> {
   readonly nextPoll?: NextPoll
 }
 
-/** Runs the job if this process records the tick, in the election for the job's lease. The caller reports a skip, and releases the lease. `Lost` means that the job was interrupted when the lease was lost. */
+/**
+ * Runs the job if this process records the tick, in the election for the job's lease. The caller reports a skip, and
+ * releases the lease. `Lost` means that the job was interrupted when the lease was lost.
+ */
 export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: TickRun<A, E>) {
   const election = yield* Election
   // A tick that is being recorded must run, because no other process will run it. So nothing gives up during a claim.
@@ -88,10 +91,10 @@ const isLost = Schema.is(LeadershipLost)
 const pollMillis = { first: 100, max: 500 }
 
 /**
- * Ends once another process has recorded the tick, or the period is over. A lease that is expiring is waited for even then: each election
- * counts that time again, so with a short period no later tick would ever get the lease. So is a store that is not responding, as the period
- * may be over before the first call to it has returned. One tick of a process is enough for that. A manual run has no
- * period, so it waits about one lease.
+ * Ends once another process has recorded the tick, or the period is over. A lease that is expiring is waited for even
+ * then: each election counts that time again, so with a short period no later tick would ever get the lease. So is a
+ * store that is not responding, as the period may be over before the first call to it has returned. One tick of a
+ * process is enough for that. A manual run has no period, so it waits about one lease.
  */
 const watch = Effect.fnUntraced(function* <A extends Ending, E>(
   { isQueued, lease, nextPoll = Effect.sleep, tick }: TickRun<A, E>,

@@ -1,4 +1,7 @@
-/** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
+/**
+ * `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows
+ * it.
+ */
 import { checkOptions, OptionInvalid, Time, warnOfUnknown } from "@coterie/membership/options"
 import { type Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
@@ -15,9 +18,7 @@ import { fieldsOf } from "./tickFields.ts"
 const Options = Schema.Struct({
   /** The name of the job, the same in every process: 1 to 64 letters, digits, spaces and `._:/-`. */
   name: Schema.String.check(
-    Schema.makeFilter(
-      (name) => /^[\w .:/-]{1,64}$/.test(name) || "expected 1 to 64 letters, digits, spaces and ._:/-"
-    )
+    Schema.makeFilter((name) => /^[\w .:/-]{1,64}$/.test(name) || "expected 1 to 64 letters, digits, spaces and ._:/-")
   ),
   /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
   period: Time
@@ -51,7 +52,10 @@ interface Jobs {
   watch?: HandleWatch
 }
 
-/** `runOnce`, and the effect that runs its jobs in the election of this name. When that is interrupted, running jobs get `handOver` to end. */
+/**
+ * `runOnce`, and the effect that runs its jobs in the election of this name. When that is interrupted, running jobs get
+ * `handOver` to end.
+ */
 export const makeScheduledJobs = (store: unknown) => {
   const jobs: Jobs = { pending: new Map(), ticked: Latch.makeUnsafe(), isLeading: false, running: 0 }
 
@@ -115,7 +119,10 @@ const runPending = Effect.fnUntraced(function* (jobs: Jobs, record: JobRecord, h
   }
 })
 
-/** Waits for running jobs as long as the lease lasts. After a loss that is no time at all, so a long job never delays the next leadership. */
+/**
+ * Waits for running jobs as long as the lease lasts. After a loss that is no time at all, so a long job never delays
+ * the next leadership.
+ */
 const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.Duration) {
   const { check } = yield* LeaderLease
   jobs.isLeading = false
@@ -140,12 +147,7 @@ const warnOfSkip = (tick: Tick) =>
   )
 
 /** Starts the job if this process records its tick. False if the tick must be claimed again. */
-const claimAndStart = Effect.fnUntraced(function* (
-  jobs: Jobs,
-  record: JobRecord,
-  due: Pending,
-  leading: Leading
-) {
+const claimAndStart = Effect.fnUntraced(function* (jobs: Jobs, record: JobRecord, due: Pending, leading: Leading) {
   const { replaced, tick, wasLeading } = due
   // While the claim is in progress, so that a later leadership of this process cannot run the tick too.
   jobs.pending.delete(tick.job)
@@ -153,8 +155,7 @@ const claimAndStart = Effect.fnUntraced(function* (
     Effect.as(fail(due, full), "skipped")
   )
   if (claim === "run" || claim === "skipped") jobs.watch?.settled(tick)
-  if (claim === "run")
-    yield* Effect.forkDetach(counted(jobs, runJob(due, leading)), { startImmediately: true })
+  if (claim === "run") yield* Effect.forkDetach(counted(jobs, runJob(due, leading)), { startImmediately: true })
   else if (claim !== undefined || jobs.pending.has(tick.job)) release(due)
   else {
     jobs.pending.set(tick.job, due)

@@ -14,19 +14,16 @@ export const makeSharedPolls = (): NextPoll => {
     return Deferred.succeed(due, undefined)
   })
   return (withinMillis) =>
-    Effect.suspend(() =>
-      Effect.asVoid(Effect.raceFirst(Deferred.await(next), Effect.delay(begin, withinMillis)))
-    )
+    Effect.suspend(() => Effect.asVoid(Effect.raceFirst(Deferred.await(next), Effect.delay(begin, withinMillis))))
 }
 
 type Store = LeaseStore["Service"]
 
-/** The store for one election. Its first read of the lease is `first`, which has been sent already, and each later one waits for `poll`. */
-export const readingAt = (
-  first: ReturnType<Store["read"]>,
-  poll: Effect.Effect<void>,
-  store: Store
-): Store => {
+/**
+ * The store for one election. Its first read of the lease is `first`, which has been sent already, and each later one
+ * waits for `poll`.
+ */
+export const readingAt = (first: ReturnType<Store["read"]>, poll: Effect.Effect<void>, store: Store): Store => {
   let hasRead = false
   return {
     ...store,

@@ -1,8 +1,9 @@
 /**
  * The lease of a job, for the election of one tick.
  *
- * That election often ends while a takeover is in progress, because another process has recorded the tick. If the takeover then succeeded
- * unnoticed, the next tick would wait for a holder that is gone. So this watches the calls to the store, and releases whatever was taken.
+ * That election often ends while a takeover is in progress, because another process has recorded the tick. If the
+ * takeover then succeeded unnoticed, the next tick would wait for a holder that is gone. So this watches the calls to
+ * the store, and releases whatever was taken.
  */
 import { Deferred, type Duration, Effect, Schedule, Semaphore } from "effect"
 

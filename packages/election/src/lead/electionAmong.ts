@@ -19,7 +19,10 @@ interface Voters {
   readonly stateFile: string
 }
 
-/** Elects among processes that reach each other over HTTP, and offers what it stands on; this one listens where the others expect it. */
+/**
+ * Elects among processes that reach each other over HTTP, and offers what it stands on; this one listens where the
+ * others expect it.
+ */
 export const electionAmong = (voters: Voters) =>
   Layer.provide(electionOver(voters), HttpTransport.layerListening({ listen: listenAt(voters) }))
 

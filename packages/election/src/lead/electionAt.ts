@@ -2,13 +2,7 @@
 import { hostname } from "node:os"
 import process from "node:process"
 
-import {
-  checkOptions,
-  duration,
-  type OptionsInput,
-  timeProblem,
-  withDefault
-} from "@coterie/membership/options"
+import { checkOptions, duration, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
 import type { LoggerOption } from "@coterie/membership/programLogger"
 import { Effect, Layer, Schema } from "effect"
 
@@ -24,7 +18,10 @@ const Options = Schema.Struct({
   ...placeOptions,
   /** The name of the election: 1 to 64 letters, digits and `._-`. Give each program its own. Default `leader`. */
   name: withDefault(Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/)), "leader"),
-  /** How long the work may take to end when this process stops. After that, leadership is handed over anyway. Default 10 s. */
+  /**
+   * How long the work may take to end when this process stops. After that, leadership is handed over anyway. Default 10
+   * s.
+   */
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
@@ -44,7 +41,10 @@ type Store = LeaseStore["Service"]
 /** The store cannot be opened. Or, among peers, the port or the state file cannot. */
 type JoinFailure = LeaseStoreError | Layer.Error<ReturnType<typeof electionAmong>>
 
-/** The election that the options describe. With a store, the layer also provides that `LeaseStore`, passed through `wrap`. */
+/**
+ * The election that the options describe. With a store, the layer also provides that `LeaseStore`, passed through
+ * `wrap`.
+ */
 export const electionAt = (
   input: OptionsInput<typeof Options>,
   wrap = (store: Store): Store => store
@@ -57,7 +57,10 @@ export const electionAt = (
     Layer.provide(layerSuspendClock)
   )
 
-/** Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole settings object. */
+/**
+ * Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole
+ * settings object.
+ */
 const warnOfUnknown = (input: object): Effect.Effect<void> => {
   const known = [...Object.keys(Options.fields), "signal", "logger"]
   const unknown = Object.keys(input).filter((key) => !known.includes(key))
@@ -84,7 +87,5 @@ const choose = (
     ...(lease === undefined ? {} : { ttl: lease })
   })
   const wrapped = Layer.effect(LeaseStore, Effect.map(LeaseStore, wrap))
-  return Effect.map(openStore(store, lease), (opened) =>
-    Layer.provideMerge(election, Layer.provide(wrapped, opened))
-  )
+  return Effect.map(openStore(store, lease), (opened) => Layer.provideMerge(election, Layer.provide(wrapped, opened)))
 }

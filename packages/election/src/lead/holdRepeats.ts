@@ -1,4 +1,7 @@
-/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+/**
+ * One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own
+ * signal on.
+ */
 import { constants } from "node:os"
 import process from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
@@ -15,7 +18,10 @@ interface Hold {
   readonly onOwn: (signal: NodeJS.Signals) => void
 }
 
-/** Keeps these signals from ending the process for a moment, or until the result is called. Call it while they still have a listener. */
+/**
+ * Keeps these signals from ending the process for a moment, or until the result is called. Call it while they still
+ * have a listener.
+ */
 export const holdRepeats = (
   signals: ReadonlyArray<NodeJS.Signals>,
   { isHidden, needsListener, onOwn }: Hold
@@ -41,8 +47,7 @@ const listenWhile = (signals: ReadonlyArray<NodeJS.Signals>, isNeeded: Hold["nee
   const update = (): void => {
     for (const signal of signals)
       if (isOver || !isNeeded(signal)) process.off(signal, ignoreRepeat)
-      else if (process.listenerCount(signal, ignoreRepeat) === 0)
-        process.prependListener(signal, ignoreRepeat)
+      else if (process.listenerCount(signal, ignoreRepeat) === 0) process.prependListener(signal, ignoreRepeat)
   }
   const onRemoved = (): void => {
     update()
@@ -58,12 +63,12 @@ const listenWhile = (signals: ReadonlyArray<NodeJS.Signals>, isNeeded: Hold["nee
   }
 }
 
-const isListener = (value: unknown): value is (...event: Array<unknown>) => void =>
-  typeof value === "function"
+const isListener = (value: unknown): value is (...event: Array<unknown>) => void => typeof value === "function"
 
 /**
- * Many exit hooks end the process only if no other listener is left, so they would wait for ours forever. Node catches a signal until the event
- * `removeListener` tells it that the last listener is gone. This delays that event, and so needs no listener.
+ * Many exit hooks end the process only if no other listener is left, so they would wait for ours forever. Node catches
+ * a signal until the event `removeListener` tells it that the last listener is gone. This delays that event, and so
+ * needs no listener.
  */
 const catchUnseen = (signals: ReadonlyArray<string | symbol>) => {
   const emitter: NodeJS.EventEmitter = process
@@ -82,8 +87,8 @@ const catchUnseen = (signals: ReadonlyArray<string | symbol>) => {
 }
 
 /**
- * No public API names a signal's sender, so this watches the private `process._kill`. Wrapping `process.kill` would miss a program that
- * has kept a reference to it, and that program would never end.
+ * No public API names a signal's sender, so this watches the private `process._kill`. Wrapping `process.kill` would
+ * miss a program that has kept a reference to it, and that program would never end.
  */
 const watchOwn = (signals: ReadonlyArray<NodeJS.Signals>, onOwn: (signal: NodeJS.Signals) => void) => {
   const kill: unknown = Reflect.get(process, "_kill")

@@ -1,13 +1,14 @@
-/** `runShards` holds its lease as `node@address`, so that the others find it. `lead` holds it under the node's name alone. */
+/**
+ * `runShards` holds its lease as `node@address`, so that the others find it. `lead` holds it under the node's name
+ * alone.
+ */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Stream } from "effect"
 
 import type { Election } from "../Election.ts"
 
 /** The node and the address in the name of a holder; undefined for a holder that is not `runShards`. */
-export const holderAddress = (
-  holder: string
-): { readonly node: string; readonly address: string } | undefined => {
+export const holderAddress = (holder: string): { readonly node: string; readonly address: string } | undefined => {
   const [, node, address] = /^(.+)@((?:[\d.]+|\[[^\]]+\]):\d+)$/.exec(holder) ?? []
   return node === undefined || address === undefined ? undefined : { node, address }
 }

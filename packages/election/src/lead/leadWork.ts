@@ -19,8 +19,9 @@ export interface Patience {
 const isLost = Schema.is(LeadershipLost)
 
 /**
- * `run` runs the work in each leadership until it returns or throws. While the work of a lost leadership outlasts `handOver`, this process
- * cannot start it again, so it leaves the lease to the others. For that, the election's store must pass through `guardStore`.
+ * `run` runs the work in each leadership until it returns or throws. While the work of a lost leadership outlasts
+ * `handOver`, this process cannot start it again, so it leaves the lease to the others. For that, the election's store
+ * must pass through `guardStore`.
  */
 export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
   let isAside = false
@@ -38,10 +39,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
       })
   })
 
-  const standAsideUntil = Effect.fnUntraced(function* (
-    ended: Effect.Effect<unknown>,
-    pause: Duration.Duration
-  ) {
+  const standAsideUntil = Effect.fnUntraced(function* (ended: Effect.Effect<unknown>, pause: Duration.Duration) {
     const election = yield* Election
     const setAside = (aside: boolean) =>
       Effect.suspend(() => {
@@ -50,9 +48,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
       })
     // `standAside` alone waits for the election's cooldown. If no other peer can lead, this one is elected again, hence the pause.
     const resignEach = Stream.runForEach(election.changes, ({ leader }) =>
-      leader === election.self
-        ? Effect.andThen(Effect.ignore(election.resign), Effect.sleep(pause))
-        : Effect.void
+      leader === election.self ? Effect.andThen(Effect.ignore(election.resign), Effect.sleep(pause)) : Effect.void
     )
     yield* Effect.logWarning(
       "work has not ended within handOver; this process leaves the lease to the others until it does"
@@ -69,9 +65,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
     const leading = Effect.gen(function* () {
       // In the outer scope: the election must be able to resign while the work goes on.
       const fiber = (running = yield* Effect.forkIn(start(work, giveUp), scope, { startImmediately: true }))
-      return yield* Effect.onInterrupt(Fiber.join(fiber), () =>
-        Effect.timeoutOption(Fiber.interrupt(fiber), handOver)
-      )
+      return yield* Effect.onInterrupt(Fiber.join(fiber), () => Effect.timeoutOption(Fiber.interrupt(fiber), handOver))
     })
     return yield* Effect.tapError(election.whileLeader(leading), () =>
       running === undefined || running.pollUnsafe() !== undefined
@@ -83,10 +77,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
   return { guardStore, run: (patience: Patience) => Effect.retry(leadOnce(patience), { while: isLost }) }
 }
 
-const start = Effect.fnUntraced(function* <A>(
-  work: (leading: Leading) => Promise<A> | A,
-  giveUp: Effect.Effect<void>
-) {
+const start = Effect.fnUntraced(function* <A>(work: (leading: Leading) => Promise<A> | A, giveUp: Effect.Effect<void>) {
   const { check, term, token = term } = yield* LeaderLease
   const runSync = Effect.runSyncWith(yield* Effect.context())
   const controller = new AbortController()

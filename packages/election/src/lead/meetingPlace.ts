@@ -27,20 +27,28 @@ const leaseRange = { minimum: Duration.millis(500), maximum: Duration.days(1) }
 /** Where processes meet; `placeProblem` checks how the options fit together. */
 export const placeOptions = {
   /**
-   * The URL of a store that all processes reach. It begins with `redis:`, `postgres:`, `etcd:`, `rqlite:`, `kubernetes:` or `sqlite:`. For
-   * Redis, install `ioredis`; for PostgreSQL, install `pg`. It may also be your `pg` pool, or `{ pool, schema }`.
+   * The URL of a store that all processes reach. It begins with `redis:`, `postgres:`, `etcd:`, `rqlite:`,
+   * `kubernetes:` or `sqlite:`. For Redis, install `ioredis`; for PostgreSQL, install `pg`. It may also be your `pg`
+   * pool, or `{ pool, schema }`.
    */
   store: Schema.optionalKey(StoreOption),
   /**
-   * Instead of `store`: three or more processes that elect a leader among themselves, as in `{ a: "http://10.0.0.1:7070", b: ..., c: ...
-   * }`. Give each process the same list. They use plain HTTP, so the network must be trusted.
+   * Instead of `store`: three or more processes that elect a leader among themselves, as in `{ a:
+   * "http://10.0.0.1:7070", b: ..., c: ... }`. Give each process the same list. They use plain HTTP, so the network
+   * must be trusted.
    */
   peers: Schema.optionalKey(Schema.Record(NodeId, PeerUrl)),
-  /** The name of this process. With `peers` it is required, and must be one of them. Default: the host name and the process id. */
+  /**
+   * The name of this process. With `peers` it is required, and must be one of them. Default: the host name and the
+   * process id.
+   */
   self: Schema.optionalKey(NodeId),
   /** Required with `peers`: the file in which this process keeps its votes. If the file is lost, two processes can lead. */
   stateFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** How long the others wait for an unreachable leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s with `peers`. */
+  /**
+   * How long the others wait for an unreachable leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s
+   * with `peers`.
+   */
   lease: Schema.optionalKey(Time)
 }
 
@@ -54,11 +62,7 @@ export const placeProblem = (options: Place) => {
     return "set store to a database that all processes reach, such as sqlite:coterie.db, or peers to the processes themselves"
   }
   if (typeof store === "string" && !storeName.test(store.trim())) {
-    return wrongOption(
-      options,
-      "store",
-      "must begin with sqlite:, postgres:, redis:, rqlite:, etcd: or kubernetes:"
-    )
+    return wrongOption(options, "store", "must begin with sqlite:, postgres:, redis:, rqlite:, etcd: or kubernetes:")
   }
   if (lease !== undefined && !Duration.between(lease, leaseRange)) {
     return wrongOption(options, "lease", "must be 500 ms to 1 day")

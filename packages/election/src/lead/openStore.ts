@@ -6,12 +6,14 @@ import { readHttpStoreUrl } from "../stores/httpStoreUrl.ts"
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 import type { PgPool } from "../stores/postgres/postgresPool.ts"
 
-/** The type of the option `store`: a URL, or the application's `pg` pool, with or without a schema. Exported for Coterie's own packages. */
+/**
+ * The type of the option `store`: a URL, or the application's `pg` pool, with or without a schema. Exported for
+ * Coterie's own packages.
+ */
 export type Store = string | PgPool | { readonly pool: PgPool; readonly schema?: string | undefined }
 
 /** What a store's name looks like. */
-export const storeName =
-  /^(sqlite|postgres|postgresql|rediss?|valkeys?|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
+export const storeName = /^(sqlite|postgres|postgresql|rediss?|valkeys?|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
 
 /** Whether the store is a Lease of Kubernetes. Many accounts may read one, so it keeps no secret. */
 export const isKubernetes = (store: Store | undefined): boolean =>
@@ -20,7 +22,10 @@ export const isKubernetes = (store: Store | undefined): boolean =>
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
 
-/** Opens the store at this URL or pool. On Kubernetes, a call times out after a third of `lease`, but no sooner than 5 s. */
+/**
+ * Opens the store at this URL or pool. On Kubernetes, a call times out after a third of `lease`, but no sooner than 5
+ * s.
+ */
 export const openStore = (
   store: Store,
   lease: Duration.Duration = kubernetesLease
@@ -41,8 +46,7 @@ export const openStore = (
       })
     if (kind === "rqlite")
       return (await import("../stores/rqlite/rqlite.ts")).layerRqlite(readHttpStoreUrl(kind, place))
-    if (kind === "etcd")
-      return (await import("../stores/etcd/etcd.ts")).layerEtcd(readHttpStoreUrl(kind, place))
+    if (kind === "etcd") return (await import("../stores/etcd/etcd.ts")).layerEtcd(readHttpStoreUrl(kind, place))
     if (kind === "kubernetes")
       return (await import("../stores/kubernetes/kubernetes.ts")).layerKubernetes({
         ...accessIn(place),

@@ -1,7 +1,2 @@
 /** Only the old import path in `old-paths.json` leads here. */
-export {
-  checkLogger,
-  layerLogger,
-  type LoggerOption,
-  type ProgramLogger
-} from "@coterie/membership/programLogger"
+export { checkLogger, layerLogger, type LoggerOption, type ProgramLogger } from "@coterie/membership/programLogger"

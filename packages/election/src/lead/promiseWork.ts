@@ -7,9 +7,15 @@ import { LeadershipLost } from "../leadership/LeaderLease.ts"
 export interface Leading {
   /** Aborted when this process leads no more or is to stop. Hand it to everything that waits, and return soon after. */
   readonly signal: AbortSignal
-  /** Fencing token: higher than that of every leader before. A database that keeps the highest one can refuse those who come late. */
+  /**
+   * Fencing token: higher than that of every leader before. A database that keeps the highest one can refuse those who
+   * come late.
+   */
   readonly token: number
-  /** Throws `LeadershipLost` unless this process leads at this moment, by the clock. Call it right before what only a leader may do. */
+  /**
+   * Throws `LeadershipLost` unless this process leads at this moment, by the clock. Call it right before what only a
+   * leader may do.
+   */
   readonly check: () => void
 }
 
@@ -17,9 +23,9 @@ export interface Leading {
 const patience = "10 seconds"
 
 /**
- * Runs the function with a signal that is aborted on interruption, and then waits for the function to end, so that its successor never runs
- * beside it. What it throws after the abort is logged, unless that only reports the abort. The wait also ends when `giveUp` does, which
- * starts at the interruption; by default it never ends.
+ * Runs the function with a signal that is aborted on interruption, and then waits for the function to end, so that its
+ * successor never runs beside it. What it throws after the abort is logged, unless that only reports the abort. The
+ * wait also ends when `giveUp` does, which starts at the interruption; by default it never ends.
  */
 export const promiseWork = <A, E>(
   run: (signal: AbortSignal) => Promise<A> | A,

@@ -75,8 +75,9 @@ const isLeftToSignalExit = (signal: NodeJS.Signals): boolean =>
   signalExitListeners() > 0 && programListeners(signal) === 0
 
 /**
- * The listeners of the package `signal-exit` are not the program's: they end the process only when they are alone, so each of us would wait
- * for the other. Its versions 3 and 4 publish their number of listeners, to recognize each other.
+ * The listeners of the package `signal-exit` are not the program's: they end the process only when they are alone, so
+ * each of us would wait for the other. Its versions 3 and 4 publish their number of listeners, to recognize each
+ * other.
  */
 const programListeners = (signal: NodeJS.Signals): number =>
   process.listenerCount(signal) - process.listenerCount(signal, ignoreRepeat) - signalExitListeners()
@@ -85,8 +86,7 @@ const signalExitListeners = (): number =>
   countOf(Reflect.get(process, "__signal_exit_emitter__")) +
   countOf(Reflect.get(globalThis, Symbol.for("signal-exit emitter")))
 
-const countOf = (emitter: unknown): number =>
-  Predicate.hasProperty(emitter, "count") ? Number(emitter.count) : 0
+const countOf = (emitter: unknown): number => (Predicate.hasProperty(emitter, "count") ? Number(emitter.count) : 0)
 
 const abort = (hook: AbortController, signal: NodeJS.Signals): void =>
   hook.abort(new Error(`the process received ${signal}`))
@@ -129,7 +129,10 @@ export interface ShutdownHook {
 /** @deprecated Renamed to `ShutdownHook`. */
 export type Duty = ShutdownHook
 
-/** A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the other for the program. */
+/**
+ * A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the
+ * other for the program.
+ */
 const firstCopy = Symbol.for("@coterie/election/untilProcessStops")
 const shared: typeof globalThis & { [firstCopy]?: typeof addHook } = globalThis
 

@@ -1,8 +1,8 @@
 /**
  * The leadership that a leader's work relies on. `whileLeader` provides it.
  *
- * Work is interrupted when its leadership ends, but a process that was paused notices that late. So call `check` right before an action
- * that only the leader may take, and pass `token` to the resource so that it can reject late writes.
+ * Work is interrupted when its leadership ends, but a process that was paused notices that late. So call `check` right
+ * before an action that only the leader may take, and pass `token` to the resource so that it can reject late writes.
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
@@ -24,29 +24,46 @@ export class LeaderLease extends Context.Service<
   LeaderLease,
   {
     readonly term: number
-    /** Fencing token: no other leader ever has it, and each later leader's is higher. Undefined where the strategy has none. */
+    /**
+     * Fencing token: no other leader ever has it, and each later leader's is higher. Undefined where the strategy has
+     * none.
+     */
     readonly token: number | undefined
     /**
-     * The earliest term since which this node has led without a gap, if that is not the current term. The term can increase under the same
-     * leader. Work then restarts with a new lease, and state that it kept in `continues` or a later term is still valid.
+     * The earliest term since which this node has led without a gap, if that is not the current term. The term can
+     * increase under the same leader. Work then restarts with a new lease, and state that it kept in `continues` or a
+     * later term is still valid.
      */
     readonly continues?: number | undefined
     /**
-     * Allocates a number for tokens that only have room for a small one. It is higher than every number of earlier leaders, and equals
-     * `term` if terms are small. Undefined if there is no `token`. Fails if leadership ends before the number is allocated.
+     * Allocates a number for tokens that only have room for a small one. It is higher than every number of earlier
+     * leaders, and equals `term` if terms are small. Undefined if there is no `token`. Fails if leadership ends before
+     * the number is allocated.
      */
     readonly smallTerm?: Effect.Effect<number, LeadershipLost> | undefined
-    /** `smallTerm`, but also above a number that the strategy's store may have forgotten. Undefined where the strategy cannot record one. */
+    /**
+     * `smallTerm`, but also above a number that the strategy's store may have forgotten. Undefined where the strategy
+     * cannot record one.
+     */
     readonly smallTermAbove?: ((floor: number) => Effect.Effect<number, LeadershipLost>) | undefined
-    /** How long an earlier leader may still lead, from the start of the work, because the store has forgotten it. Undefined counts as zero. */
+    /**
+     * How long an earlier leader may still lead, from the start of the work, because the store has forgotten it.
+     * Undefined counts as zero.
+     */
     readonly overlap?: Duration.Duration | undefined
     /** The list of voters under which this term was won. Undefined where the strategy has none. */
     readonly voters?: ListedVoters | undefined
-    /** How long the cluster had been without a leader when this leadership began, as during a store outage. Undefined counts as zero. */
+    /**
+     * How long the cluster had been without a leader when this leadership began, as during a store outage. Undefined
+     * counts as zero.
+     */
     readonly vacancy?: Duration.Duration | undefined
     /** Fails once this leadership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, LeadershipLost>
-    /** How long this leadership lasts unless it is renewed. Zero once it has ended, and infinite if the strategy has no deadline. */
+    /**
+     * How long this leadership lasts unless it is renewed. Zero once it has ended, and infinite if the strategy has no
+     * deadline.
+     */
     readonly remaining: Effect.Effect<Duration.Duration>
   }
 >()("@coterie/election/LeaderLease") {}

@@ -15,7 +15,10 @@ export const LeadershipRule = Schema.Literals([
   "handingOver",
   /** The leader is unreachable, sees no majority or is gone, and its votes or its lease must expire first. */
   "waitingForExpiry",
-  /** This node does not see a majority of the members alive, so there is no leader, or will be none after the next decision. */
+  /**
+   * This node does not see a majority of the members alive, so there is no leader, or will be none after the next
+   * decision.
+   */
   "noQuorum",
   /** No leader: a candidate is waiting for votes. */
   "votesPending",
@@ -69,7 +72,10 @@ export type StandingReason = typeof StandingReason.Type
 /** Where one member stands, as far as the node that explains knows. */
 export const MemberStanding = Schema.Struct({
   id: Schema.String,
-  /** Whether it has granted its vote to the leader. Absent if that is unknown, there is no leader, or the strategy has no votes. */
+  /**
+   * Whether it has granted its vote to the leader. Absent if that is unknown, there is no leader, or the strategy has
+   * no votes.
+   */
   grants: Schema.optional(Schema.Boolean),
   reason: StandingReason,
   /** The reason as readable text, with the numbers. */
@@ -87,8 +93,8 @@ export const LeadershipExplanation = Schema.Struct({
   leader: Schema.optional(Schema.String),
   term: Schema.Int,
   /**
-   * How long the leader leads without another renewal: exact for this node, an upper bound for another. Absent when nobody leads, and for a
-   * strategy without leases.
+   * How long the leader leads without another renewal: exact for this node, an upper bound for another. Absent when
+   * nobody leads, and for a strategy without leases.
    */
   leaseLeftMillis: Schema.optional(Schema.Finite),
   rule: LeadershipRule,

@@ -1,8 +1,8 @@
 /**
  * How long this machine was suspended. Linux's monotonic clock stops during a suspend, but a lease must keep expiring.
  *
- * This is a separate port because the runtime has no such clock. It cannot detect a hypervisor that freezes a machine without telling it;
- * only fencing tokens protect against that.
+ * This is a separate port because the runtime has no such clock. It cannot detect a hypervisor that freezes a machine
+ * without telling it; only fencing tokens protect against that.
  */
 import { platform, uptime } from "node:os"
 
@@ -35,8 +35,8 @@ const readingMillisMax = 5
 const rereadMillis = 1000
 
 /**
- * Measures suspended time as the difference between a clock that counts it (`uptime`) and one that does not. A pair of readings that was
- * interrupted is ignored, because an acceptor whose clock jumps ahead would vote twice.
+ * Measures suspended time as the difference between a clock that counts it (`uptime`) and one that does not. A pair of
+ * readings that was interrupted is ignored, because an acceptor whose clock jumps ahead would vote twice.
  */
 export const makeSuspendClock = (clocks: {
   readonly uptimeMillis: () => number
@@ -71,8 +71,8 @@ export const makeSuspendClock = (clocks: {
 const systemClock = Clock.Clock.defaultValue()
 
 /**
- * Derives the suspended time from the operating system's uptime. It does so only on Linux: elsewhere, either the monotonic clock already
- * includes that time, or the uptime follows the wall clock, which may jump.
+ * Derives the suspended time from the operating system's uptime. It does so only on Linux: elsewhere, either the
+ * monotonic clock already includes that time, or the uptime follows the wall clock, which may jump.
  */
 export const layerSuspendClock: Layer.Layer<never> =
   platform() === "linux"

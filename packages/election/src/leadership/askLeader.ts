@@ -26,8 +26,8 @@ export interface AskLeaderOptions<Request, Reply, Failure> {
 const retryInterval = "200 millis"
 
 /**
- * Returns a function that makes the call to the current leader. It fails with the handler's error, or with `NoLeader`: then the leader may
- * or may not have handled the request.
+ * Returns a function that makes the call to the current leader. It fails with the handler's error, or with `NoLeader`:
+ * then the leader may or may not have handled the request.
  */
 export const askLeader =
   <Request, Reply, Failure>(

@@ -22,9 +22,9 @@ const backOffAfter = (failuresInARow: () => number) =>
 /**
  * Runs the effect whenever this node leads, until it succeeds. After losing leadership, it campaigns again immediately.
  *
- * When the effect fails, the failure is logged and counted, and the node resigns so that another member can lead. The next campaign waits
- * 1 s, doubling up to 1 min with jitter; a run of a minute resets the wait. `backOff` replaces this schedule; when it ends, the last
- * failure is the result. After a defect the node resigns and does not try again.
+ * When the effect fails, the failure is logged and counted, and the node resigns so that another member can lead. The
+ * next campaign waits 1 s, doubling up to 1 min with jitter; a run of a minute resets the wait. `backOff` replaces this
+ * schedule; when it ends, the last failure is the result. After a defect the node resigns and does not try again.
  */
 export const campaign = Effect.fn("campaign")(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,

@@ -16,7 +16,10 @@ export const LeaderHandOver = Schema.Struct({
   to: NodeId,
   /** The term that ends. The next leader has a later one. */
   term: Schema.Int,
-  /** Whether the old leader has released its lease. False while its work is still stopping; it releases the lease after that. */
+  /**
+   * Whether the old leader has released its lease. False while its work is still stopping; it releases the lease after
+   * that.
+   */
   released: Schema.Boolean
 })
 /** A leader was asked to hand leadership over. */
@@ -33,9 +36,9 @@ export interface ExplainedLeadership {
 /** Requests about the agents' leadership, which any node accepts. */
 export interface ClusterLeader {
   /**
-   * Makes the leader transfer leadership to a member. Returns when the leader has stepped down, or after 3 s if its work is still stopping. Fails
-   * with `TransferRefused` when the leader keeps leading. Fails with `NoLeader` when there is none or it did not answer; in the latter case the
-   * outcome is unknown.
+   * Makes the leader transfer leadership to a member. Returns when the leader has stepped down, or after 3 s if its
+   * work is still stopping. Fails with `TransferRefused` when the leader keeps leading. Fails with `NoLeader` when
+   * there is none or it did not answer; in the latter case the outcome is unknown.
    */
   transfer(to: NodeId): Effect.Effect<LeaderHandOver, NoLeader | TransferRefused>
   /** Why the leader leads: the leader's own explanation, or this node's view when the leader does not answer. */
@@ -56,7 +59,10 @@ const transferCall = PeerCall.make({
 /** Asks a node for its explanation. */
 export const explainCall = PeerCall.make({ name: "leader.explain", reply: LeadershipExplanation })
 
-/** Serves peers until the scope closes. A node without a vote serves no explanations, as it would have to ask a voter itself. */
+/**
+ * Serves peers until the scope closes. A node without a vote serves no explanations, as it would have to ask a voter
+ * itself.
+ */
 export const makeClusterLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
   calls: PeerCalls["Service"],

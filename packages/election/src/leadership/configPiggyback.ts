@@ -1,14 +1,11 @@
-/** Exchanges each node's election settings on heartbeats, so that differing lists of voters are noticed even when they have no voter in common. */
+/**
+ * Exchanges each node's election settings on heartbeats, so that differing lists of voters are noticed even when they
+ * have no voter in common.
+ */
 import { type Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Effect, Metric, Option, Schema } from "effect"
 
-import {
-  type ConfigNews,
-  disagrees,
-  hearConfig,
-  type HeardConfigs,
-  isOtherVersion
-} from "./core/otherConfigs.ts"
+import { type ConfigNews, disagrees, hearConfig, type HeardConfigs, isOtherVersion } from "./core/otherConfigs.ts"
 
 /** An `electionConfig` as it is sent. */
 export const ElectionConfig = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}[ -~]{1,48}$/))
@@ -60,8 +57,7 @@ export const piggybackConfig = Effect.fnUntraced(function* (
       return isFresh && !heartbeats.configured.includes(peer) ? undefined : sent
     }),
     onTick: Effect.void,
-    onBeat: (from, payload) =>
-      payload === undefined ? Effect.undefined : Effect.map(receive(from, payload), config),
+    onBeat: (from, payload) => (payload === undefined ? Effect.undefined : Effect.map(receive(from, payload), config)),
     onReply: Effect.fnUntraced(function* (from, payload) {
       if (payload === undefined) return
       if (sentAtMillis.size >= sentMax) sentAtMillis.clear()
@@ -71,7 +67,10 @@ export const piggybackConfig = Effect.fnUntraced(function* (
   })
 })
 
-/** `piggybackConfig` for an election whose core ignores other nodes' settings: warns about differences, and returns the settings received. */
+/**
+ * `piggybackConfig` for an election whose core ignores other nodes' settings: warns about differences, and returns the
+ * settings received.
+ */
 export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats["Service"], own: string) {
   let heard: HeardConfigs = { own, voters: heartbeats.configured, others: new Map() }
   yield* piggybackConfig(
@@ -90,8 +89,7 @@ export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats[
 /** Warns about a node whose settings differ from ours, and logs when they agree again. */
 export const reportConfigNews = Effect.fnUntraced(function* ({ count, from, other, own }: ConfigNews) {
   yield* Metric.update(metrics.others, count)
-  if (other === undefined)
-    return yield* Effect.logInfo("a node's election settings now match this node's", { from })
+  if (other === undefined) return yield* Effect.logInfo("a node's election settings now match this node's", { from })
   if (isOtherVersion(own, other.config))
     return yield* Effect.logInfo("a node has another version of the list of voters", { from })
   yield* Effect.logWarning(

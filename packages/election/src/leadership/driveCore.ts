@@ -1,5 +1,6 @@
 /**
- * Drives a pure core: passes it one event at a time with the current time, performs its effects in order, and wakes it at its deadline.
+ * Drives a pure core: passes it one event at a time with the current time, performs its effects in order, and wakes it
+ * at its deadline.
  *
  * The time comes from the lease clock, which keeps running while the machine is suspended.
  */
@@ -34,7 +35,10 @@ export interface CoreDriver<Event, Act> {
   readonly until: (holds: () => boolean) => Effect.Effect<void>
 }
 
-/** Drives the core until the scope closes. No tick comes before the first `apply`, so the core's functions may use what is defined after this call. */
+/**
+ * Drives the core until the scope closes. No tick comes before the first `apply`, so the core's functions may use what
+ * is defined after this call.
+ */
 export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Event, Act>) {
   const { nowMillis, settled = Effect.void } = core
   const turn = yield* Semaphore.make(1)
@@ -81,10 +85,7 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
     due.closeUnsafe()
     return core.deadlineMillis(now) <= now ? apply(core.tick) : Effect.andThen(setAlarm, due.await)
   })
-  yield* stepped.await.pipe(
-    Effect.andThen(Effect.forever(tickOrSleep).pipe(keepRunning("timer"))),
-    Effect.forkScoped
-  )
+  yield* stepped.await.pipe(Effect.andThen(Effect.forever(tickOrSleep).pipe(keepRunning("timer"))), Effect.forkScoped)
 
   return { apply, until } satisfies CoreDriver<Event, Act>
 })

@@ -1,4 +1,7 @@
-/** Metrics and logs that all strategies share. Each election is labelled with its name, so several can run in one process. */
+/**
+ * Metrics and logs that all strategies share. Each election is labelled with its name, so several can run in one
+ * process.
+ */
 import type { NodeId } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 
@@ -8,8 +11,7 @@ const metrics = {
     description: "The current term: the last that this node led or, with QuorumElection, has seen"
   }),
   quorum: Metric.gauge("election_quorum", {
-    description:
-      "1 while enough members are alive (QuorumElection), or while the store answers (LeaseElection)"
+    description: "1 while enough members are alive (QuorumElection), or while the store answers (LeaseElection)"
   }),
   changes: Metric.counter("election_changes_total", {
     description: "Changes of this node's leadership, by cause; with QuorumElection, every change of leader",

@@ -31,10 +31,5 @@ export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: 
     check(monotonicMillisOf(clock))
     return Effect.sync(alarm.clear)
   })
-  return yield* rest.pipe(
-    Effect.andThen(node.poll),
-    Effect.delay(interval),
-    Effect.forever,
-    keepRunning("election")
-  )
+  return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever, keepRunning("election"))
 })

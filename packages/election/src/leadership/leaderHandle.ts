@@ -26,28 +26,28 @@ export interface LeaderHandle {
   /** The leader's `self`, or `undefined` while no leader is known. */
   readonly leader: () => string | undefined
   /**
-   * Calls the listener with `{ isLeader, token, leader }`, now and after every change. Returns a function that removes it. A handover
-   * waits up to `handOver` for the listener's promise. What the listener throws is logged.
+   * Calls the listener with `{ isLeader, token, leader }`, now and after every change. Returns a function that removes
+   * it. A handover waits up to `handOver` for the listener's promise. What the listener throws is logged.
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
   /**
-   * Runs a scheduled job in one process. Every process calls it at each tick of its own scheduler. On the leader, the promise settles as
-   * the job does. Elsewhere it resolves at once, and the process runs the job if it becomes the leader within a period and finds the tick
-   * unrecorded; a failure is then logged.
+   * Runs a scheduled job in one process. Every process calls it at each tick of its own scheduler. On the leader, the
+   * promise settles as the job does. Elsewhere it resolves at once, and the process runs the job if it becomes the
+   * leader within a period and finds the tick unrecorded; a failure is then logged.
    *
    * @deprecated Use `openJobs` of `@coterie/election/jobs`. Here, a job runs only if the leader has it too.
    */
   readonly runOnce: (options: JobOptions, job: (leading: Leading) => unknown) => Promise<void>
   /**
-   * Leaves the election, and resolves once leadership is handed over. It first waits up to `handOver` for running jobs, and until a second
-   * has passed since `isLeader()` last returned true.
+   * Leaves the election, and resolves once leadership is handed over. It first waits up to `handOver` for running jobs,
+   * and until a second has passed since `isLeader()` last returned true.
    */
   readonly stop: () => Promise<void>
 }
 
 /**
- * The lease is kept this long after `isLeader()` last returned true. Otherwise a successor whose timer or clock is slightly late would run
- * the same job again.
+ * The lease is kept this long after `isLeader()` last returned true. Otherwise a successor whose timer or clock is
+ * slightly late would run the same job again.
  */
 const quietMillis = 1000
 
@@ -142,9 +142,7 @@ const makeListeners = (read: () => LeaderState, logError: LogError) => {
         {
           duration: handOver,
           orElse: () =>
-            Effect.logWarning(
-              "a listener of onChange has not ended within handOver, and is no longer waited for"
-            )
+            Effect.logWarning("a listener of onChange has not ended within handOver, and is no longer waited for")
         }
       )
     })

@@ -38,5 +38,4 @@ export const makeLeadershipNews = Effect.gen(function* () {
   }
 })
 
-const isSame = (one: Leadership, other: Leadership): boolean =>
-  one.leader === other.leader && one.term === other.term
+const isSame = (one: Leadership, other: Leadership): boolean => one.leader === other.leader && one.term === other.term

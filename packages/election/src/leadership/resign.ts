@@ -1,4 +1,7 @@
-/** What `resign` and `transfer` share across strategies: only the leader can step down, and stepping down cannot be interrupted. */
+/**
+ * What `resign` and `transfer` share across strategies: only the leader can step down, and stepping down cannot be
+ * interrupted.
+ */
 import type { NodeId } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { type Duration, Effect, Exit, Fiber, Scope } from "effect"
@@ -15,15 +18,18 @@ export const mustLead = ({ isLeader, leadership, self }: LeadershipView): Effect
     return yield* new NotLeading({ node: self, leader: (yield* leadership).leader })
   })
 
-/** Resigns in a fiber of the election's scope. Resigning interrupts the leader's work, which may be the caller, and must finish anyway. */
+/**
+ * Resigns in a fiber of the election's scope. Resigning interrupts the leader's work, which may be the caller, and must
+ * finish anyway.
+ */
 export const uninterrupted =
   (scope: Scope.Scope) =>
   <A, E>(resign: Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.flatMap(Effect.forkIn(resign, scope), Fiber.join)
 
 /**
- * When the election closes: steps down while the node in `scope` still renews its lease, waiting at most `within`. Then stops the node and announces
- * that no node leads, which ends the leader's work.
+ * When the election closes: steps down while the node in `scope` still renews its lease, waiting at most `within`. Then
+ * stops the node and announces that no node leads, which ends the leader's work.
  */
 export const stepDownAtClose = (
   stepDown: Effect.Effect<void, NotLeading>,

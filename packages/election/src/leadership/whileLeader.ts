@@ -1,9 +1,10 @@
 /**
- * Work that runs only while its node leads, for any election strategy that can tell who leads now and whenever that changes.
+ * Work that runs only while its node leads, for any election strategy that can tell who leads now and whenever that
+ * changes.
  *
- * An effect starts under one term and is interrupted when that term ends on this node, at its deadline at the latest. A resignation first
- * stops all running effects, waits for their finalizers, and only then releases leadership, so that the next leader does not start beside
- * this one's clean-up.
+ * An effect starts under one term and is interrupted when that term ends on this node, at its deadline at the latest. A
+ * resignation first stops all running effects, waits for their finalizers, and only then releases leadership, so that
+ * the next leader does not start beside this one's clean-up.
  */
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
@@ -31,7 +32,10 @@ export interface LeaderWorkOptions {
   readonly termIsFencingToken?: boolean
   /** `LeaderLease.continues` of this node's leadership of `term`. Default undefined. */
   readonly continues?: (term: number) => Effect.Effect<number | undefined>
-  /** One try at `LeaderLease.smallTerm` of this node's leadership of `term`; undefined to be asked again. Default: there is none. */
+  /**
+   * One try at `LeaderLease.smallTerm` of this node's leadership of `term`; undefined to be asked again. Default: there
+   * is none.
+   */
   readonly smallTerm?: (term: number) => Effect.Effect<number | undefined>
   /** One try at `LeaderLease.smallTermAbove`, likewise. */
   readonly smallTermAbove?: (term: number, floor: number) => Effect.Effect<number | undefined>
@@ -61,7 +65,10 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
     releasing ? { ...leadership, leader: undefined } : leadership
   )
 
-  /** Waits for leadership. If a leadership has expired without an announcement, it pauses and checks again, so that work does not restart in a loop. */
+  /**
+   * Waits for leadership. If a leadership has expired without an announcement, it pauses and checks again, so that work
+   * does not restart in a loop.
+   */
   const won: Effect.Effect<number> = Effect.gen(function* () {
     const { term } = yield* first(granted, ({ leader }) => leader === self)
     return Duration.isPositive(yield* remaining(term)) ? term : yield* Effect.delay(won, retryDelay)
@@ -117,17 +124,14 @@ const makeLeaseOf = (
 ) =>
   Effect.fnUntraced(function* (term: number) {
     const check = Effect.flatMap(remaining(term), (left) =>
-      Duration.isPositive(left)
-        ? Effect.void
-        : Effect.fail(new LeadershipLost({ node: self, term, leader: undefined }))
+      Duration.isPositive(left) ? Effect.void : Effect.fail(new LeadershipLost({ node: self, term, leader: undefined }))
     )
     return LeaderLease.of({
       term,
       token: termIsFencingToken ? term : undefined,
       continues: yield* continues?.(term) ?? Effect.undefined,
       smallTerm: smallTerm && untilKnown(Effect.andThen(check, smallTerm(term))),
-      smallTermAbove:
-        smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
+      smallTermAbove: smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
       overlap: yield* overlap ?? Effect.undefined,
       voters: voters?.(term),
       vacancy: yield* vacancy ?? Effect.undefined,
@@ -144,7 +148,10 @@ const untilDeadline = (lease: LeaderLease["Service"]): Effect.Effect<never, Lead
     Effect.forever
   )
 
-/** Waits for the first matching element. If the source ends without one, its owner is shutting down, so this waits for ever. */
+/**
+ * Waits for the first matching element. If the source ends without one, its owner is shutting down, so this waits for
+ * ever.
+ */
 const first = <A>(source: Stream.Stream<A>, matches: (value: A) => boolean): Effect.Effect<A> =>
   source.pipe(
     Stream.filter(matches),

@@ -1,20 +1,10 @@
 /**
- * The port for the leader's note: a small text that each leader passes on to the next, for state that must outlive a leader.
+ * The port for the leader's note: a small text that each leader passes on to the next, for state that must outlive a
+ * leader.
  *
  * A confirmed text is never lost. An unconfirmed text is either what the next leader finds, or it never appears again.
  */
-import {
-  Context,
-  Effect,
-  Exit,
-  Fiber,
-  Layer,
-  Ref,
-  type Scope,
-  Semaphore,
-  type Stream,
-  SubscriptionRef
-} from "effect"
+import { Context, Effect, Exit, Fiber, Layer, Ref, type Scope, Semaphore, type Stream, SubscriptionRef } from "effect"
 
 import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
 
@@ -23,9 +13,10 @@ export interface OpenNote {
   /** The current text, then every later one; a slow reader sees only the latest. Empty until a text is written. */
   readonly texts: Stream.Stream<string>
   /**
-   * Replaces the text with the result of `next`, and returns it once it is confirmed. An unchanged text is not written. Changes run one at
-   * a time, and each completes even if its caller is interrupted. Fails with `LeadershipLost` if leadership ends first; only the next
-   * leader then finds out whether the change took effect. A text has at most 32768 bytes in UTF-8.
+   * Replaces the text with the result of `next`, and returns it once it is confirmed. An unchanged text is not written.
+   * Changes run one at a time, and each completes even if its caller is interrupted. Fails with `LeadershipLost` if
+   * leadership ends first; only the next leader then finds out whether the change took effect. A text has at most 32768
+   * bytes in UTF-8.
    */
   change<E>(next: (text: string) => Effect.Effect<string, E>): Effect.Effect<string, E | LeadershipLost>
 }
@@ -35,8 +26,8 @@ export class LeaderNote extends Context.Service<
   LeaderNote,
   {
     /**
-     * Opens the note for the calling work's leadership, inside `whileLeader`, and waits until the text is known. The election must have
-     * fencing tokens.
+     * Opens the note for the calling work's leadership, inside `whileLeader`, and waits until the text is known. The
+     * election must have fencing tokens.
      */
     readonly open: Effect.Effect<OpenNote, LeadershipLost, LeaderLease | Scope.Scope>
   }
@@ -47,15 +38,16 @@ export class LeaderNote extends Context.Service<
     Effect.map(Ref.make(""), (kept) => ({
       open: Effect.gen(function* () {
         const { check } = yield* LeaderLease
-        return yield* makeOpenNote("memory", yield* Ref.get(kept), (text) =>
-          Effect.andThen(check, Ref.set(kept, text))
-        )
+        return yield* makeOpenNote("memory", yield* Ref.get(kept), (text) => Effect.andThen(check, Ref.set(kept, text)))
       })
     }))
   )
 }
 
-/** Makes the open note for leader `self`, starting from the text that it found. `write` returns once a text is confirmed. */
+/**
+ * Makes the open note for leader `self`, starting from the text that it found. `write` returns once a text is
+ * confirmed.
+ */
 export const makeOpenNote = Effect.fnUntraced(function* (
   self: string,
   found: string,

@@ -10,7 +10,10 @@ import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 
 /** The leader's note in the store of its lease. */
 export const StoreNote = {
-  /** `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect (`OptionInvalid`). */
+  /**
+   * `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect
+   * (`OptionInvalid`).
+   */
   layer: (options: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
     Layer.effect(
       LeaderNote,
@@ -46,9 +49,7 @@ const make = Effect.fnUntraced(function* (name: string) {
 
     const by = yield* untilKnown(
       Effect.map(ask(store.read(name)), (lease) =>
-        lease?.holder === undefined || lease.epoch !== token
-          ? undefined
-          : { holder: lease.holder, epoch: lease.epoch }
+        lease?.holder === undefined || lease.epoch !== token ? undefined : { holder: lease.holder, epoch: lease.epoch }
       )
     )
     const find = Effect.map(ask(notes.read(name, note)), (found) => found ?? { version: 0, text: "" })

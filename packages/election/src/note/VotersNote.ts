@@ -1,8 +1,9 @@
 /**
- * `LeaderNote` stored on the disks of the voters of a `LeasedQuorumElection`. It survives as long as a majority of those disks does.
+ * `LeaderNote` stored on the disks of the voters of a `LeasedQuorumElection`. It survives as long as a majority of
+ * those disks does.
  *
- * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases don't store the note, and it cannot be opened
- * until a majority does.
+ * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases don't store the note, and
+ * it cannot be opened until a majority does.
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
@@ -19,8 +20,8 @@ import { type NoteFileFailed, openNoteFile, WrittenNote } from "./noteFile.ts"
 /** The leader's note on the voters' disks. */
 export const VotersNote = {
   /**
-   * Stores this voter's copy in `file`, and creates its directory if necessary. A further note needs a `name` of lower-case letters, digits
-   * and hyphens, and its own file. Fails with `NoteFileFailed` if the file is damaged.
+   * Stores this voter's copy in `file`, and creates its directory if necessary. A further note needs a `name` of
+   * lower-case letters, digits and hyphens, and its own file. Fails with `NoteFileFailed` if the file is damaged.
    */
   layer: (options: {
     readonly file: string
@@ -32,7 +33,10 @@ export const VotersNote = {
 const Options = Schema.Struct({ file: Schema.String, name: Schema.optionalKey(Schema.String) })
 type Options = Parameters<typeof VotersNote.layer>[0]
 
-/** `list` is the version of the leader's list of voters, unless that is 0. The reply is null if the voter could not answer. */
+/**
+ * `list` is the version of the leader's list of voters, unless that is 0. The reply is null if the voter could not
+ * answer.
+ */
 const callFor = (name: string | undefined) =>
   PeerCall.make({
     name: name === undefined ? "leader.note" : `leader.note.${name}`,
@@ -54,7 +58,10 @@ const leaveUnanswered = (error: unknown) =>
 /** Longest pause between two rounds of questions without a majority: while voters are still to be upgraded. */
 const pauseMax = Duration.seconds(10)
 
-/** Serves this node's copy, and returns how a leader asks any voter. A voter answers only a leader with its own version of the list. */
+/**
+ * Serves this node's copy, and returns how a leader asks any voter. A voter answers only a leader with its own version
+ * of the list.
+ */
 const serveVoter = Effect.fnUntraced(function* ({ file, name }: Options, configured: ListedVoters) {
   const noteCall = callFor(name)
   const { intervalMillis, self } = yield* Heartbeats
@@ -64,9 +71,7 @@ const serveVoter = Effect.fnUntraced(function* ({ file, name }: Options, configu
   const answer = (leader: NodeId, question: NoteQuestion, list: number) =>
     Effect.suspend(() => {
       const listed = changing === undefined ? configured : changing.current()
-      return listed?.version === list && listed.ids.includes(leader)
-        ? own.answer(question)
-        : Effect.succeed(null)
+      return listed?.version === list && listed.ids.includes(leader) ? own.answer(question) : Effect.succeed(null)
     })
   yield* noteCall.serve(
     calls,

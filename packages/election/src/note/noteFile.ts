@@ -4,13 +4,7 @@ import { readFile } from "node:fs/promises"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Schema, Semaphore } from "effect"
 
-import {
-  answerLeader,
-  type KeptNote,
-  neverAsked,
-  type NoteAnswer,
-  type NoteQuestion
-} from "./core/noteVoter.ts"
+import { answerLeader, type KeptNote, neverAsked, type NoteAnswer, type NoteQuestion } from "./core/noteVoter.ts"
 
 /** The file with the leader's note could not be read or written; without it this node keeps no note. */
 export class NoteFileFailed extends Schema.TaggedError<NoteFileFailed>()("NoteFileFailed", {

@@ -1,8 +1,8 @@
 /**
  * The port for one lease per election. Every contender can reach the lease, and it changes only by compare-and-set.
  *
- * A store keeps no time, and never expires a lease. Contenders watch (epoch, seq) change, and measure expiry by their own clocks. So a
- * store needs nothing more than a linearizable compare-and-set.
+ * A store keeps no time, and never expires a lease. Contenders watch (epoch, seq) change, and measure expiry by their
+ * own clocks. So a store needs nothing more than a linearizable compare-and-set.
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
@@ -18,9 +18,7 @@ export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("Leas
 }) {
   override get message(): string {
     const { operation, reason, store } = this
-    const call = operation.endsWith("Note")
-      ? operation.replace("Note", " of a record")
-      : `${operation} of a lease`
+    const call = operation.endsWith("Note") ? operation.replace("Note", " of a record") : `${operation} of a lease`
     return `${call} in ${store}: ${describeReason(reason)}`
   }
 }
@@ -36,8 +34,8 @@ export interface TakeOver {
   /** The new epoch is at least this, in stores that choose epochs freely; must be above `from.epoch`. */
   readonly epochMin: number
   /**
-   * For stores that wait for a forgotten holder's lease to expire. If the store noticed the loss before `untilMillis` (by
-   * `monotonicMillis`), that holder leads for at most this `ttlMillis`, whatever its lease says.
+   * For stores that wait for a forgotten holder's lease to expire. If the store noticed the loss before `untilMillis`
+   * (by `monotonicMillis`), that holder leads for at most this `ttlMillis`, whatever its lease says.
    */
   readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number } | undefined
 }
@@ -66,8 +64,8 @@ export interface NoteChange {
 }
 
 /**
- * Notes, addressed by the name of their lease and their own name (1 to 64 lower-case letters). They are as linearizable and as durable as
- * the leases.
+ * Notes, addressed by the name of their lease and their own name (1 to 64 lower-case letters). They are as linearizable
+ * and as durable as the leases.
  */
 export interface LeaseNotes {
   /** The current note, or undefined if there is none. */
@@ -84,9 +82,15 @@ export class LeaseStore extends Context.Service<
     readonly system: string
     /** The current lease. If it is not held, the result is undefined or has no holder. */
     read(name: string): Effect.Effect<Lease | undefined, LeaseStoreError>
-    /** Takes the lease with an epoch above all earlier ones. Returns the epoch, or undefined if the lease is not in the expected state. */
+    /**
+     * Takes the lease with an epoch above all earlier ones. Returns the epoch, or undefined if the lease is not in the
+     * expected state.
+     */
     takeOver(name: string, claim: TakeOver): Effect.Effect<number | undefined, LeaseStoreError>
-    /** How much longer `takeOver` refuses such a claim because a forgotten holder may lead, in ms. Makes no call. Default 0. */
+    /**
+     * How much longer `takeOver` refuses such a claim because a forgotten holder may lead, in ms. Makes no call.
+     * Default 0.
+     */
     waitMillis?(name: string, claim: Pick<TakeOver, "cover" | "ttlMillis">): Effect.Effect<number>
     /** Changes `seq`. Returns false unless this holder still holds the lease in this epoch. */
     renew(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
@@ -96,9 +100,15 @@ export class LeaseStore extends Context.Service<
     readonly notes?: LeaseNotes
     /** Whether leases and notes are still there after all contenders were stopped. Default false. */
     readonly survivesRestarts?: boolean
-    /** Whether `read` still finds a lease after its release, so that a missing lease was never taken or was lost. Default false. */
+    /**
+     * Whether `read` still finds a lease after its release, so that a missing lease was never taken or was lost.
+     * Default false.
+     */
     readonly keepsReleased?: boolean
-    /** Whether a failover may lose a confirmed change, so that a lease that looks unchanged may have had another holder. Default false. */
+    /**
+     * Whether a failover may lose a confirmed change, so that a lease that looks unchanged may have had another holder.
+     * Default false.
+     */
     readonly mayLoseWrites?: boolean
   }
 >()("@coterie/election/LeaseStore") {

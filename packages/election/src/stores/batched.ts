@@ -16,14 +16,17 @@ interface Limits<Item> {
   readonly keyOf?: (item: Item) => string
 }
 
-/** Runs after the promises of this turn, so that calls which begin together are sent together. Fake timers leave it alone. */
+/**
+ * Runs after the promises of this turn, so that calls which begin together are sent together. Fake timers leave it
+ * alone.
+ */
 export const atEndOfTurn = (run: () => void): void => void Promise.resolve().then(() => process.nextTick(run))
 
 const endOfTurn = Effect.callback<void>((resume) => atEndOfTurn(() => resume(Effect.void)))
 
 /**
- * Runs one batch at a time; calls that come meanwhile form the next. `run` returns a result for each item, in their order. A batch is
- * interrupted when all its callers have given up.
+ * Runs one batch at a time; calls that come meanwhile form the next. `run` returns a result for each item, in their
+ * order. A batch is interrupted when all its callers have given up.
  */
 export const batched = <Item, Result, E>(
   run: (items: readonly [Item, ...ReadonlyArray<Item>]) => Effect.Effect<ReadonlyArray<Result>, E>,

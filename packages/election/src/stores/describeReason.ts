@@ -1,6 +1,9 @@
 import type { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
 
-/** Why a call to a lease store failed. The errors' own messages speak of an engine and of credentials, and neither need be involved. */
+/**
+ * Why a call to a lease store failed. The errors' own messages speak of an engine and of credentials, and neither need
+ * be involved.
+ */
 export const describeReason = (reason: ProtocolViolation | TimedOut | Unauthorized | Unavailable): string => {
   switch (reason._tag) {
     case "TimedOut":

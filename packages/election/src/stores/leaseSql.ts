@@ -1,8 +1,8 @@
 /**
  * Leases as rows of a SQL table, for SQLite, rqlite and PostgreSQL alike: each statement is a whole compare-and-set.
  *
- * Never delete a row: it keeps the epoch. Parameters are written `?1`, `?2`. `ON CONFLICT` names no key, because in PostgreSQL the loser of
- * a race may meet either of the two.
+ * Never delete a row: it keeps the epoch. Parameters are written `?1`, `?2`. `ON CONFLICT` names no key, because in
+ * PostgreSQL the loser of a race may meet either of the two.
  */
 import { Effect, Schema } from "effect"
 
@@ -21,7 +21,10 @@ export interface SqlStatement {
 /** The table of leases, as it is named in SQL where databases have no schemas. */
 export const leaseTable = "coterie_lease"
 
-/** Creates the table; does nothing when it is there. The second key has PostgreSQL tell a takeover from a renewal: see `leaseLock`. */
+/**
+ * Creates the table; does nothing when it is there. The second key has PostgreSQL tell a takeover from a renewal: see
+ * `leaseLock`.
+ */
 export const createLeaseTable = (table: string): SqlStatement => ({
   sql: `CREATE TABLE IF NOT EXISTS ${table}(
   name TEXT PRIMARY KEY,
@@ -59,35 +62,31 @@ export const takeLeaseOver = (
       }
 
 /** Changes one row when the holder holds the lease, else none. */
-export const renewLease = (
-  table: string,
-  name: string,
-  { epoch, holder }: Holder,
-  clause = ""
-): SqlStatement => ({
+export const renewLease = (table: string, name: string, { epoch, holder }: Holder, clause = ""): SqlStatement => ({
   sql: `UPDATE ${table} SET seq = seq + 1 WHERE name = ?1 AND holder = ?2 AND epoch = ?3 ${clause}`,
   parameters: [name, holder, epoch]
 })
 
 /** Changes one row when the holder holds the lease, else none. */
-export const releaseLease = (
-  table: string,
-  name: string,
-  { epoch, holder }: Holder,
-  clause = ""
-): SqlStatement => ({
+export const releaseLease = (table: string, name: string, { epoch, holder }: Holder, clause = ""): SqlStatement => ({
   sql: `UPDATE ${table} SET seq = seq + 1, holder = NULL WHERE name = ?1 AND holder = ?2 AND epoch = ?3 ${clause}`,
   parameters: [name, holder, epoch]
 })
 
-/** The row of a note, in the table of leases, so that users need no further permissions: its text is the `holder`, its version the `epoch`. */
+/**
+ * The row of a note, in the table of leases, so that users need no further permissions: its text is the `holder`, its
+ * version the `epoch`.
+ */
 export const noteRow = (name: string, note: string): string => `${name}#${note}`
 
 /** Reads the row of a note, of which `readNoteRow` makes a note. */
 export const readNote = (table: string, name: string, note: string): SqlStatement =>
   readLease(table, noteRow(name, note))
 
-/** Changes one row when the note is as supposed and its writer holds the lease, else none. `clause` ends the query for the lease. */
+/**
+ * Changes one row when the note is as supposed and its writer holds the lease, else none. `clause` ends the query for
+ * the lease.
+ */
 export const writeNote = (
   { clause = "", table }: { readonly table: string; readonly clause: string | undefined },
   name: string,
@@ -109,8 +108,9 @@ export const writeNote = (
 }
 
 /**
- * Returns an SQL condition that is true while the lease is held with the epoch `token`. It has `?` for its two parameters. Put it after `WHERE` or `AND`
- * in a statement on the same database, and a deposed leader's statement changes no rows.
+ * Returns an SQL condition that is true while the lease is held with the epoch `token`. It has `?` for its two
+ * parameters. Put it after `WHERE` or `AND` in a statement on the same database, and a deposed leader's statement
+ * changes no rows.
  */
 export const leaseGuard = (name: string, token: number): SqlStatement => ({
   sql: "EXISTS(SELECT 1 FROM coterie_lease WHERE name = ? AND epoch = ? AND holder IS NOT NULL)",

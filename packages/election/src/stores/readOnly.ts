@@ -4,12 +4,9 @@ import { Context } from "effect"
 import type { LeaseStoreError } from "./LeaseStore.ts"
 
 /** If it is true while a store is opened, the store creates no file and no table. */
-export const ReadOnly: Context.Reference<boolean> = Context.Reference(
-  "@coterie/election/store/readOnly/ReadOnly",
-  {
-    defaultValue: () => false
-  }
-)
+export const ReadOnly: Context.Reference<boolean> = Context.Reference("@coterie/election/store/readOnly/ReadOnly", {
+  defaultValue: () => false
+})
 
 /** How SQLite and rqlite say that the table of leases is missing. The store of PostgreSQL uses the same words. */
 export const noTable = "no such table"

@@ -65,8 +65,7 @@ export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"
   } = database
   return LeaseStore.of({
     system: database.system,
-    read: (name) =>
-      find((table) => readLease(table, name)).pipe(Effect.flatMap(readLeaseRow), during("read")),
+    read: (name) => find((table) => readLease(table, name)).pipe(Effect.flatMap(readLeaseRow), during("read")),
     takeOver: (name, claim) =>
       Effect.flatMap(database.table, (table) => takeOver({ ...claim, table, name })).pipe(
         Effect.map((taken) => (taken ? claim.epochMin : undefined)),

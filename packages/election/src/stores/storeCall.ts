@@ -1,4 +1,7 @@
-/** What the calls of lease stores have in common: a deadline, an error that says where it happened, and a first step done once. */
+/**
+ * What the calls of lease stores have in common: a deadline, an error that says where it happened, and a first step
+ * done once.
+ */
 import { Duration, Effect, Ref } from "effect"
 
 import { TimedOut } from "../ConsensusGroups.ts"
@@ -6,7 +9,10 @@ import { LeaseStoreError } from "./LeaseStore.ts"
 
 type Reason = LeaseStoreError["reason"]
 
-/** For a store that takes one call in each request: a hundred jobs that wait for their leases, 30 ms away, keep so many connections busy. */
+/**
+ * For a store that takes one call in each request: a hundred jobs that wait for their leases, 30 ms away, keep so many
+ * connections busy.
+ */
 export const connectionsMax = 32
 
 /** Makes the calls of a store: each ends within `timeout`, and fails with a `LeaseStoreError`. */
@@ -26,7 +32,5 @@ export const makeStoreCall =
 /** The effect until it has succeeded, and nothing from then on. */
 export const onceDone = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<Effect.Effect<void, E>> =>
   Effect.map(Ref.make(false), (done) =>
-    Effect.flatMap(Ref.get(done), (isDone) =>
-      isDone ? Effect.void : Effect.andThen(effect, Ref.set(done, true))
-    )
+    Effect.flatMap(Ref.get(done), (isDone) => (isDone ? Effect.void : Effect.andThen(effect, Ref.set(done, true))))
   )

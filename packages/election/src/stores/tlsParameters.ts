@@ -28,8 +28,7 @@ export const readTlsParameters = (
     }
   }
   const files = { ...read("ca"), ...read("cert"), ...read("key") }
-  if (files.ca?.includes("CERTIFICATE-----") === false)
-    throw wrong("has a caFile without a certificate in PEM format")
+  if (files.ca?.includes("CERTIFICATE-----") === false) throw wrong("has a caFile without a certificate in PEM format")
   try {
     createSecureContext(files)
   } catch (cause) {

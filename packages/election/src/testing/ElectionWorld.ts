@@ -1,6 +1,6 @@
 /**
- * The port that the election contract drives: a small cluster whose nodes start and crash, whose links are cut, and whose time passes on
- * request. Each strategy brings one.
+ * The port that the election contract drives: a small cluster whose nodes start and crash, whose links are cut, and
+ * whose time passes on request. Each strategy brings one.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect } from "effect"
@@ -21,8 +21,8 @@ export class ElectionWorld extends Context.Service<
     /** Stops a node without a goodbye. */
     crash(node: NodeId): Effect.Effect<void>
     /**
-     * Begins to end a node's program and returns; `runElection` makes such programs. A world without it does not try how a leader stops, and the
-     * contract warns of that.
+     * Begins to end a node's program and returns; `runElection` makes such programs. A world without it does not try
+     * how a leader stops, and the contract warns of that.
      */
     stop?(node: NodeId, how: ProgramEnd): Effect.Effect<void>
     /** Loses everything that one node sends to another, requests and answers. */

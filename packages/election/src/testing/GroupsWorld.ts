@@ -1,9 +1,15 @@
-/** The port that the contract of `ConsensusGroups` drives: one group on an engine whose nodes can be hung, killed and brought back. */
+/**
+ * The port that the contract of `ConsensusGroups` drives: one group on an engine whose nodes can be hung, killed and
+ * brought back.
+ */
 import { Context, type Effect } from "effect"
 
 import type { ConsensusGroups } from "../ConsensusGroups.ts"
 
-/** A group with three or more voters and, where the engine knows such, a non-voter, all up and led by a voter before each case. */
+/**
+ * A group with three or more voters and, where the engine knows such, a non-voter, all up and led by a voter before
+ * each case.
+ */
 export class GroupsWorld extends Context.Service<
   GroupsWorld,
   {

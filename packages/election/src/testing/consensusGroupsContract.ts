@@ -1,5 +1,6 @@
 /**
- * What every driver of `ConsensusGroups` must do. Cases leave the world as they found it, but for who leads, so they may share one.
+ * What every driver of `ConsensusGroups` must do. Cases leave the world as they found it, but for who leads, so they
+ * may share one.
  *
  * They wait by reading again every 50 ms: run them on the live clock unless the world answers at once.
  */
@@ -134,11 +135,7 @@ const transfers: ReadonlyArray<ContractCase<GroupsWorld>> = [
       const setting = yield* settled
       const { beside, follower, group, status } = setting
       if (!beside.capabilities.targeted) {
-        return void (yield* refusedWithoutTrace(
-          setting,
-          "Unsupported",
-          beside.transferLeadership(group, follower)
-        ))
+        return void (yield* refusedWithoutTrace(setting, "Unsupported", beside.transferLeadership(group, follower)))
       }
       const outcome = yield* beside.transferLeadership(group, follower, { term: status.term })
       const moved = outcome._tag === "Moved" && outcome.leader === follower
@@ -175,11 +172,7 @@ const transfers: ReadonlyArray<ContractCase<GroupsWorld>> = [
     run: Effect.gen(function* () {
       const setting = yield* settled
       const { beside, group } = setting
-      yield* refusedWithoutTrace(
-        setting,
-        "UnknownTarget",
-        beside.transferLeadership(group, "no such replica")
-      )
+      yield* refusedWithoutTrace(setting, "UnknownTarget", beside.transferLeadership(group, "no such replica"))
     })
   },
   {
@@ -238,8 +231,7 @@ const stepDowns: ReadonlyArray<ContractCase<GroupsWorld>> = [
       const { beside, besideFollower, group, leader, status } = setting
       const { stepDown } = beside
       const elsewhere = besideFollower.stepDown
-      if (stepDown === undefined || elsewhere === undefined)
-        return yield* notApplicable("the engine has no step-down")
+      if (stepDown === undefined || elsewhere === undefined) return yield* notApplicable("the engine has no step-down")
       const reason = yield* refusedWithoutTrace(setting, "NotLeader", elsewhere(group))
       yield* expect(reason.leader === leader, `the leader to be ${leader}`, reason)
       yield* refusal("UnknownGroup", stepDown("no such group"))

@@ -1,8 +1,8 @@
 /**
  * What every layer of `Election` must do. Run each case over a fresh `ElectionWorld`.
  *
- * A strategy that breaks a case by design names the case's id in its runner and asserts that the case fails, so that the exception stays
- * visible and true.
+ * A strategy that breaks a case by design names the case's id in its runner and asserts that the case fails, so that
+ * the exception stays visible and true.
  */
 import { broken, type ContractBroken, expect, notApplicable } from "@coterie/membership/testing"
 import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
@@ -90,9 +90,7 @@ const whoLeads: ReadonlyArray<ElectionContractCase> = [
       const { leader, others } = yield* elected
       const { failOver } = others[0]
       if (failOver === undefined) {
-        return yield* Effect.logWarning(
-          "not tried, as this Election has no `failOver`: how soon another leads"
-        )
+        return yield* Effect.logWarning("not tried, as this Election has no `failOver`: how soon another leads")
       }
       yield* world.crash(leader.self)
       yield* eventually("another leader", someLeads(others), failOver)
@@ -120,9 +118,7 @@ const whoLeads: ReadonlyArray<ElectionContractCase> = [
         Effect.sync(() => seen.length > 1)
       )
       const leaders = seen.filter((now) => now.leader !== undefined)
-      const rising = leaders.every(
-        ({ term }, index) => index === 0 || term > (leaders[index - 1]?.term ?? term)
-      )
+      const rising = leaders.every(({ term }, index) => index === 0 || term > (leaders[index - 1]?.term ?? term))
       yield* expect(rising, "rising terms", seen.map(show).join())
       yield* Fiber.interrupt(reader)
     })
@@ -165,11 +161,7 @@ const work: ReadonlyArray<ElectionContractCase> = [
       yield* separate(leader, others)
       const outcome = yield* lost
       yield* expect(cleanUps === 1, "one run of the finalizers", `${cleanUps}`)
-      yield* expect(
-        outcome.node === leader.self && outcome.term === term,
-        `the loss of term ${term}`,
-        outcome.message
-      )
+      yield* expect(outcome.node === leader.self && outcome.term === term, `the loss of term ${term}`, outcome.message)
     })
   },
   {
@@ -369,7 +361,10 @@ const safety: ReadonlyArray<ElectionContractCase> = [
   }
 ]
 
-/** Tests that a strategy keeps the contract of `Election`: who leads and why, how work runs, how leadership ends, and safety under faults. */
+/**
+ * Tests that a strategy keeps the contract of `Election`: who leads and why, how work runs, how leadership ends, and
+ * safety under faults.
+ */
 export const electionContract: ReadonlyArray<ElectionContractCase> = [
   ...whoLeads,
   ...work,

@@ -24,9 +24,7 @@ const resignation: ReadonlyArray<ElectionContractCase> = [
     run: Effect.gen(function* () {
       const { leader, others } = yield* elected
       yield* resigned(leader)
-      const steppedDown = Effect.flatMap(leader.isLeader, (leads) =>
-        expect(!leads, "the node not to lead", "it does")
-      )
+      const steppedDown = Effect.flatMap(leader.isLeader, (leads) => expect(!leads, "the node not to lead", "it does"))
       yield* steppedDown
       yield* eventually("another leader", followedBy(leader, [leader, ...others]))
       yield* always(1, steppedDown)
@@ -65,9 +63,7 @@ const resignation: ReadonlyArray<ElectionContractCase> = [
     name: "a follower cannot resign, and is told who leads",
     run: Effect.gen(function* () {
       const { leader, others } = yield* elected
-      const refusal = yield* Effect.flip(others[0].resign).pipe(
-        Effect.mapError(() => broken("NotLeading", "success"))
-      )
+      const refusal = yield* Effect.flip(others[0].resign).pipe(Effect.mapError(() => broken("NotLeading", "success")))
       yield* expect(refusal.leader === leader.self, `the hint ${leader.self}`, refusal.message)
     })
   }
@@ -97,11 +93,7 @@ const transfers: ReadonlyArray<ElectionContractCase> = [
       )
       yield* expect(!(yield* leader.isLeader), "the node not to lead", "it does")
       yield* lost
-      yield* expect(
-        ledAtEnd === leader.self,
-        "the old leader alone to lead while its work cleans up",
-        ledAtEnd
-      )
+      yield* expect(ledAtEnd === leader.self, "the old leader alone to lead while its work cleans up", ledAtEnd)
       const hasMoved = Effect.map(commonLeader(nodes), (now) => now === to.self)
       yield* eventually(`${to.self} to lead`, hasMoved)
     })

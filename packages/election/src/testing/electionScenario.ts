@@ -1,5 +1,6 @@
 /**
- * The moves that the cases of the election contract are made of: get a leader, cut it off, let time pass until something holds.
+ * The moves that the cases of the election contract are made of: get a leader, cut it off, let time pass until
+ * something holds.
  */
 import { broken, type ContractBroken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Duration, Effect, Fiber } from "effect"
@@ -73,10 +74,7 @@ export const eventually = Effect.fnUntraced(function* (
 })
 
 /** Lets `settlings` times the settling time pass, and checks at each step. */
-export const always = Effect.fnUntraced(function* (
-  settlings: number,
-  check: Effect.Effect<void, ContractBroken>
-) {
+export const always = Effect.fnUntraced(function* (settlings: number, check: Effect.Effect<void, ContractBroken>) {
   const world = yield* ElectionWorld
   for (let step = 0; step < settlings * steps; step++) {
     yield* world.advance(Duration.divideUnsafe(world.settling, steps))
@@ -90,8 +88,7 @@ export const atMostOneLeads = (nodes: ReadonlyArray<Node>, settlings: number): M
     settlings,
     Effect.flatMap(
       Effect.filter(nodes, (node) => node.isLeader),
-      (leaders) =>
-        expect(leaders.length <= 1, "at most one leader", leaders.map(({ self }) => self).join(" and "))
+      (leaders) => expect(leaders.length <= 1, "at most one leader", leaders.map(({ self }) => self).join(" and "))
     )
   )
 
@@ -101,11 +98,7 @@ export const separate = (node: Node, others: ReadonlyArray<Node>) => onLinks(nod
 /** Heals all links between a node and some others, both ways. */
 export const reunite = (node: Node, others: ReadonlyArray<Node>) => onLinks(node, others, "heal")
 
-const onLinks = Effect.fnUntraced(function* (
-  node: Node,
-  others: ReadonlyArray<Node>,
-  change: "cut" | "heal"
-) {
+const onLinks = Effect.fnUntraced(function* (node: Node, others: ReadonlyArray<Node>, change: "cut" | "heal") {
   const world = yield* ElectionWorld
   for (const other of others) {
     yield* world[change](node.self, other.self)

@@ -46,8 +46,8 @@ export const close = (server: Server): Effect.Effect<void> =>
   })
 
 /**
- * Closes a server that will listen on its port again. It first hangs up on a connection of its own: while that is in TIME_WAIT, for a minute, the
- * kernel gives the port to nobody who asks for a free one.
+ * Closes a server that will listen on its port again. It first hangs up on a connection of its own: while that is in
+ * TIME_WAIT, for a minute, the kernel gives the port to nobody who asks for a free one.
  */
 export const closeKeepingPort = (server: Server): Effect.Effect<void> =>
   Effect.callback<void>((resume) => {

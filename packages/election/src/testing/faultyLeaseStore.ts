@@ -4,7 +4,10 @@ import { type Duration, Effect } from "effect"
 import { Unavailable } from "../ConsensusGroups.ts"
 import { type LeaseNotes, type LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 
-/** What happens to calls: they are refused immediately, die immediately, hang without taking effect, hang after taking effect, or are delayed. */
+/**
+ * What happens to calls: they are refused immediately, die immediately, hang without taking effect, hang after taking
+ * effect, or are delayed.
+ */
 export type LeaseStoreFault =
   | { readonly _tag: "None" }
   | { readonly _tag: "Outage" }
@@ -23,8 +26,8 @@ export interface FaultyLeaseStore {
 }
 
 /**
- * Wraps a store so that a test can inject faults; there are none at first. To make contenders fail independently, give each its own wrapper
- * around one store.
+ * Wraps a store so that a test can inject faults; there are none at first. To make contenders fail independently, give
+ * each its own wrapper around one store.
  */
 export const makeFaultyLeaseStore = (store: LeaseStore["Service"]): FaultyLeaseStore => {
   let fault: LeaseStoreFault = { _tag: "None" }

@@ -49,9 +49,7 @@ export const groupMembersContract: ReadonlyArray<ContractCase<MembersWorld>> = [
       const { group, members } = yield* MembersWorld
       const { id, name } = followerIn((yield* healthy()).reading)
       yield* hang(name)
-      const read = Effect.map(members.read(group), ({ reading }) =>
-        reading.members.find((member) => member.id === id)
-      )
+      const read = Effect.map(members.read(group), ({ reading }) => reading.members.find((member) => member.id === id))
       const first = yield* read
       yield* expect(first?.answers === false && !first.isCaughtUp, `${name} to be silent`, first)
       const later = yield* read

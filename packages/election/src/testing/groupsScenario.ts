@@ -8,7 +8,10 @@ import { GroupsWorld } from "./GroupsWorld.ts"
 /** What a case needs and how it fails. */
 export type Step<A> = Effect.Effect<A, ContractBroken | ConsensusError, GroupsWorld>
 
-/** The group while all is well: who leads, a voter and another one that follow, and the driver beside each of the first two. */
+/**
+ * The group while all is well: who leads, a voter and another one that follow, and the driver beside each of the first
+ * two.
+ */
 export interface Setting {
   readonly group: string
   readonly leader: string
@@ -79,9 +82,7 @@ export const refusal = <Tag extends ConsensusError["reason"]["_tag"], A, R>(
   Effect.matchEffect(call, {
     onSuccess: (value) => Effect.fail(broken(tag, value)),
     onFailure: ({ reason }) =>
-      hasTag(reason, tag)
-        ? Effect.succeed(reason)
-        : Effect.fail(broken(tag, `${reason._tag}: ${reason.message}`))
+      hasTag(reason, tag) ? Effect.succeed(reason) : Effect.fail(broken(tag, `${reason._tag}: ${reason.message}`))
   })
 
 const hasTag = <Tag extends ConsensusError["reason"]["_tag"]>(

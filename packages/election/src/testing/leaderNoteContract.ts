@@ -81,10 +81,7 @@ export const leaderNoteContract: ReadonlyArray<ContractCase<LeaderNoteWorld>> = 
     run: Effect.gen(function* () {
       const note = yield* nextLeader
       const [begun, goOn] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
-      const next = Deferred.succeed(begun, undefined).pipe(
-        Effect.andThen(Deferred.await(goOn)),
-        Effect.as("one")
-      )
+      const next = Deferred.succeed(begun, undefined).pipe(Effect.andThen(Deferred.await(goOn)), Effect.as("one"))
       const caller = yield* Effect.forkChild(note.change(() => next))
       yield* Deferred.await(begun)
       yield* Fiber.interrupt(caller)

@@ -1,5 +1,6 @@
 /**
- * What every layer of `LeaseStore` must do. Run each case with the store as a service; cases use names of their own, so they may share one.
+ * What every layer of `LeaseStore` must do. Run each case with the store as a service; cases use names of their own, so
+ * they may share one.
  */
 import { broken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Effect, Random } from "effect"
@@ -67,9 +68,7 @@ const taking: ReadonlyArray<ContractCase<LeaseStore>> = [
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       for (const round of [1, 2, 3]) {
-        const claims = yield* Effect.forEach(["a", "b", "c", "d", "e", "f"], (id) =>
-          lease.claim(`${id}#${round}`)
-        )
+        const claims = yield* Effect.forEach(["a", "b", "c", "d", "e", "f"], (id) => lease.claim(`${id}#${round}`))
         const epochs = yield* Effect.forEach(claims, lease.takeOver, { concurrency: "unbounded" })
         const winners = claims.filter((_, index) => epochs[index] !== undefined)
         yield* expect(winners.length === 1, "one winner", winners)
@@ -229,9 +228,7 @@ const naming: ReadonlyArray<ContractCase<LeaseStore>> = [
 ]
 
 /** Runs a case with the notes of a store; one that keeps none has nothing to show. */
-const withNotes = <E>(
-  run: (notes: LeaseNotes, store: LeaseStore["Service"], name: string) => Effect.Effect<void, E>
-) =>
+const withNotes = <E>(run: (notes: LeaseNotes, store: LeaseStore["Service"], name: string) => Effect.Effect<void, E>) =>
   Effect.gen(function* () {
     const store = yield* LeaseStore
     if (store.notes === undefined) return yield* notApplicable("the LeaseStore keeps no notes")
@@ -291,8 +288,7 @@ const noting: ReadonlyArray<ContractCase<LeaseStore>> = [
         const lease = leaseNamed(store, name)
         const by = { holder: "a#1", epoch: yield* lease.taken("a#1") }
         const texts = { long: "鍵".repeat(10_922), odd: 'it\'s "odd"; --\n%' }
-        for (const [note, text] of Object.entries(texts))
-          yield* notes.write(name, note, { by, from: 0, text })
+        for (const [note, text] of Object.entries(texts)) yield* notes.write(name, note, { by, from: 0, text })
         for (const [note, text] of Object.entries(texts)) {
           const found = yield* notes.read(name, note)
           yield* expect(found?.text === text, `the text of ${text.length} characters`, found?.text.length)
@@ -306,10 +302,8 @@ const noting: ReadonlyArray<ContractCase<LeaseStore>> = [
   }
 ]
 
-/** Tests that a store keeps the contract of `LeaseStore`: it grants and renews leases, keeps them separate, and stores their notes. */
-export const leaseStoreContract: ReadonlyArray<ContractCase<LeaseStore>> = [
-  ...taking,
-  ...holding,
-  ...naming,
-  ...noting
-]
+/**
+ * Tests that a store keeps the contract of `LeaseStore`: it grants and renews leases, keeps them separate, and stores
+ * their notes.
+ */
+export const leaseStoreContract: ReadonlyArray<ContractCase<LeaseStore>> = [...taking, ...holding, ...naming, ...noting]

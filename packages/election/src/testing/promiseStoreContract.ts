@@ -1,4 +1,7 @@
-/** What every layer of `PromiseStore` must do. Run each case over a fresh store; that promises survive a crash is each layer's own to show. */
+/**
+ * What every layer of `PromiseStore` must do. Run each case over a fresh store; that promises survive a crash is each
+ * layer's own to show.
+ */
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 

@@ -42,9 +42,7 @@ export interface RqliteFake {
 }
 
 /** Starts a fake on free ports; it ends with the scope. */
-export const startRqliteFake = (
-  options: RqliteFakeOptions = {}
-): Effect.Effect<RqliteFake, never, Scope.Scope> =>
+export const startRqliteFake = (options: RqliteFakeOptions = {}): Effect.Effect<RqliteFake, never, Scope.Scope> =>
   Effect.gen(function* () {
     const cluster = makeCluster(options)
     const requests: Array<FakeRequest> = []

@@ -1,4 +1,7 @@
-/** How a node of the fake answers, silent failures included: as rqlite 8.43.4 and 10.2.7 did, field by field, and other versions as read. */
+/**
+ * How a node of the fake answers, silent failures included: as rqlite 8.43.4 and 10.2.7 did, field by field, and other
+ * versions as read.
+ */
 import { Effect } from "effect"
 
 import { timesNodes } from "../engines/rqlite/core/rqliteAnswers.ts"
@@ -18,11 +21,7 @@ export interface FakeAnswer {
 }
 
 /** The answer of a healthy node. */
-export const answerFake = (
-  cluster: FakeCluster,
-  node: FakeNode,
-  request: FakeRequest
-): Effect.Effect<FakeAnswer> => {
+export const answerFake = (cluster: FakeCluster, node: FakeNode, request: FakeRequest): Effect.Effect<FakeAnswer> => {
   if (!isAuthorized(cluster, request)) return Effect.succeed({ status: 401, body: "" })
   switch (request.path) {
     case "/status":
@@ -110,17 +109,16 @@ const nodeItem = (cluster: FakeCluster, { id, state, url, voter }: FakeNode) => 
   ...nodeTime(cluster, state === "up")
 })
 
-/** Before 10.2.7 the time was taken before the call, also of nodes that do not answer; later ones are of a node 20 ms away. */
+/**
+ * Before 10.2.7 the time was taken before the call, also of nodes that do not answer; later ones are of a node 20 ms
+ * away.
+ */
 const nodeTime = ({ version }: FakeCluster, isUp: boolean) => {
   if (!timesNodes(version)) return { time: 1.5e-7, time_s: "150ns" }
   return isUp ? { time: 0.02, time_s: "20ms" } : {}
 }
 
-const leaderAnswer = (
-  cluster: FakeCluster,
-  node: FakeNode,
-  request: FakeRequest
-): Effect.Effect<FakeAnswer> => {
+const leaderAnswer = (cluster: FakeCluster, node: FakeNode, request: FakeRequest): Effect.Effect<FakeAnswer> => {
   if (versionNumber(cluster) < 8040) return Effect.succeed({ status: 404, body: "404 page not found" })
   const parameters = new URLSearchParams(request.query)
   const leader = cluster.nodes.get(cluster.leader ?? "")

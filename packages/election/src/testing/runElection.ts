@@ -32,9 +32,7 @@ export const runElection = Effect.fnUntraced(function* <E>(
   return {
     election: yield* Deferred.await(started),
     end: (how) =>
-      how === "closed"
-        ? Effect.asVoid(Deferred.succeed(end, undefined))
-        : Effect.sync(() => fiber.interruptUnsafe()),
+      how === "closed" ? Effect.asVoid(Deferred.succeed(end, undefined)) : Effect.sync(() => fiber.interruptUnsafe()),
     ended: Effect.asVoid(Fiber.await(fiber))
   }
 })

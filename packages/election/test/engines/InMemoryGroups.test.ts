@@ -24,24 +24,22 @@ it.effect("a node lists the groups that it has a replica of", () =>
   }).pipe(Effect.provide(layer))
 )
 
-it.effect(
-  "probes measure the links, cut links time out, and a new round trip counts in both directions",
-  () =>
-    Effect.gen(function* () {
-      const world = yield* InMemoryGroups
-      const millis = (from: string, to: string) =>
-        Effect.map(world.at(from).probe("orders", to), (rtt) => Duration.toMillis(rtt))
-      assert.strictEqual(yield* millis("e", "a"), 256)
-      assert.strictEqual(yield* millis("a", "b"), 20)
-      assert.strictEqual(yield* millis("a", "a"), 0)
-      yield* world.setRtt("a", "b", "80 millis")
-      assert.strictEqual(yield* millis("b", "a"), 80)
-      yield* world.setRtt("a", "b", undefined)
-      assert.strictEqual((yield* Effect.flip(millis("b", "a"))).reason._tag, "TimedOut")
-      const reachable = yield* world.at("a").reachability("orders")
-      assert.isFalse(reachable.get("b")?.reachable)
-      assert.isTrue(reachable.get("e")?.reachable)
-    }).pipe(Effect.provide(layer))
+it.effect("probes measure the links, cut links time out, and a new round trip counts in both directions", () =>
+  Effect.gen(function* () {
+    const world = yield* InMemoryGroups
+    const millis = (from: string, to: string) =>
+      Effect.map(world.at(from).probe("orders", to), (rtt) => Duration.toMillis(rtt))
+    assert.strictEqual(yield* millis("e", "a"), 256)
+    assert.strictEqual(yield* millis("a", "b"), 20)
+    assert.strictEqual(yield* millis("a", "a"), 0)
+    yield* world.setRtt("a", "b", "80 millis")
+    assert.strictEqual(yield* millis("b", "a"), 80)
+    yield* world.setRtt("a", "b", undefined)
+    assert.strictEqual((yield* Effect.flip(millis("b", "a"))).reason._tag, "TimedOut")
+    const reachable = yield* world.at("a").reachability("orders")
+    assert.isFalse(reachable.get("b")?.reachable)
+    assert.isTrue(reachable.get("e")?.reachable)
+  }).pipe(Effect.provide(layer))
 )
 
 it.effect("scripted transfers happen in order, then transfers succeed again", () =>
@@ -132,7 +130,5 @@ it.effect("a step-down that takes longer than its deadline is TimedOut", () =>
     yield* TestClock.adjust("1 seconds")
     assert.deepInclude((yield* Fiber.join(fiber)).reason, { _tag: "TimedOut", afterMillis: 1000 })
     assert.strictEqual((yield* world.leadership("orders")).leader, "e")
-  }).pipe(
-    Effect.provide(InMemoryGroups.layer({ ...options, untargeted: true, transferDuration: "2 seconds" }))
-  )
+  }).pipe(Effect.provide(InMemoryGroups.layer({ ...options, untargeted: true, transferDuration: "2 seconds" })))
 )

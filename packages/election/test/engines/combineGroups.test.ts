@@ -110,10 +110,7 @@ describe("combineGroups", () => {
       const { groups } = yield* twoEngines(() => ({ list: Effect.fail(down) }))
       assert.deepStrictEqual(yield* groups.list, ["main/x", "main/y", "jobs/*"])
       const error = yield* Effect.flip(groups.status("jobs/*"))
-      assert.strictEqual(
-        error.message,
-        "status of group jobs/*: the engine is unavailable: connection refused"
-      )
+      assert.strictEqual(error.message, "status of group jobs/*: the engine is unavailable: connection refused")
       assert.isTrue(Exit.isSuccess(yield* Effect.exit(groups.status("main/x"))))
     })
   )

@@ -15,20 +15,16 @@ const isKept = (port: number) =>
   )
 
 describe("the server of a fake engine", () => {
-  it.live.runIf(process.platform === "linux")(
-    "refuses connections while it is down, and keeps its port",
-    () =>
-      Effect.gen(function* () {
-        const server = yield* aServer
-        const port = yield* listen(server, 0)
-        yield* closeKeepingPort(server)
-        assert.isTrue(isKept(port))
-        const { cause } = yield* Effect.promise(() =>
-          fetch(`http://127.0.0.1:${port}`).catch((error) => error)
-        )
-        assert.strictEqual(cause.code, "ECONNREFUSED")
-        assert.strictEqual(yield* listen(server, port), port)
-      })
+  it.live.runIf(process.platform === "linux")("refuses connections while it is down, and keeps its port", () =>
+    Effect.gen(function* () {
+      const server = yield* aServer
+      const port = yield* listen(server, 0)
+      yield* closeKeepingPort(server)
+      assert.isTrue(isKept(port))
+      const { cause } = yield* Effect.promise(() => fetch(`http://127.0.0.1:${port}`).catch((error) => error))
+      assert.strictEqual(cause.code, "ECONNREFUSED")
+      assert.strictEqual(yield* listen(server, port), port)
+    })
   )
 
   it.live("fails at once on a port that is taken", () =>

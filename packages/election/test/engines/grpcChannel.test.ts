@@ -27,8 +27,7 @@ const connected = Effect.gen(function* () {
   yield* Effect.addFinalizer(() => Effect.promise(() => new Promise((resolve) => server.close(resolve))))
   const { port } = server.address() as AddressInfo
   const channel = yield* makeGrpcChannel(`http://127.0.0.1:${port}`, undefined)
-  return (path: string, answerBytesMax = 100) =>
-    channel({ path, headers: {}, body: new Uint8Array(5), answerBytesMax })
+  return (path: string, answerBytesMax = 100) => channel({ path, headers: {}, body: new Uint8Array(5), answerBytesMax })
 })
 
 it.live("calls share a connection, and a refusal without a body has its code", () =>
@@ -62,9 +61,7 @@ it.live("a refused connection is reported as such, not as a canceled stream", ()
   Effect.gen(function* () {
     const [port] = yield* Effect.promise(() => freePorts(1))
     const channel = yield* makeGrpcChannel(`http://127.0.0.1:${port}`, undefined)
-    const failure = yield* Effect.flip(
-      channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 })
-    )
+    const failure = yield* Effect.flip(channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 }))
     assert.deepStrictEqual(failure, { kind: "unreachable", detail: `connect ECONNREFUSED 127.0.0.1:${port}` })
   })
 )

@@ -4,13 +4,7 @@ import dns from "node:dns"
 import { once } from "node:events"
 import { createServer, type RequestListener } from "node:http"
 import { createServer as createTlsServer } from "node:https"
-import net, {
-  type AddressInfo,
-  connect,
-  createServer as createTcpServer,
-  type Server,
-  type Socket
-} from "node:net"
+import net, { type AddressInfo, connect, createServer as createTcpServer, type Server, type Socket } from "node:net"
 import { setImmediate } from "node:timers/promises"
 
 import { selfSigned } from "@coterie/tools-engines"
@@ -67,7 +61,10 @@ const forgetful = Effect.fnUntraced(function* (answer: RequestListener) {
   return { ...server, forget, seen }
 })
 
-/** No test asks a real resolver: every name leads to loopback for connections, and does not resolve for the choice of a proxy. */
+/**
+ * No test asks a real resolver: every name leads to loopback for connections, and does not resolve for the choice of a
+ * proxy.
+ */
 beforeEach(() => {
   vi.spyOn(dns.promises, "lookup").mockRejectedValue(new Error("ENOTFOUND"))
   const { lookup } = dns
@@ -129,10 +126,7 @@ describe("a kept connection that was reset", () => {
     it.live(`costs no read of a lease in ${name}, and repeats no renewal`, () =>
       Effect.gen(function* () {
         const { forget, origin, seen } = yield* forgetful((_, response) => response.end(answer))
-        const store = Context.get(
-          yield* Layer.build(layer({ urls: [origin], timeout: "20 seconds" })),
-          LeaseStore
-        )
+        const store = Context.get(yield* Layer.build(layer({ urls: [origin], timeout: "20 seconds" })), LeaseStore)
         yield* store.read("x")
         yield* forget
         seen.length = 0
@@ -161,45 +155,37 @@ describe("a server that misbehaves", () => {
   it.live("violates the protocol with too large an answer, or one that is no HTTP", () =>
     Effect.gen(function* () {
       const { ask } = yield* client
-      const sized = yield* listen(
-        createServer(({ url = "" }, response) => response.end("x".repeat(+url.slice(1))))
-      )
+      const sized = yield* listen(createServer(({ url = "" }, response) => response.end("x".repeat(+url.slice(1)))))
       assert.lengthOf(yield* ask(sized.origin, { path: "/100" }), 100)
       const large = yield* Effect.flip(ask(sized.origin, { path: "/101" }))
       assert.include(large.message, "exceeds the limit of 100 bytes")
-      const other = yield* listen(
-        createTcpServer((socket) => socket.on("data", () => socket.write("-ERR\r\n")))
-      )
+      const other = yield* listen(createTcpServer((socket) => socket.on("data", () => socket.write("-ERR\r\n"))))
       assert.strictEqual((yield* Effect.flip(ask(other.origin)))._tag, "ProtocolViolation")
     })
   )
 
   for (const scheme of ["http", "https"]) {
-    it.live(
-      `loses the connection of a request that was given up, so that the next one connects anew: ${scheme}`,
-      () =>
-        Effect.gen(function* () {
-          const { http } = yield* client
-          let arrived = yield* Deferred.make<Socket>()
-          const { port } = yield* listen(
-            createTcpServer((socket) =>
-              socket.on("data", () => Deferred.doneUnsafe(arrived, Effect.succeed(socket)))
-            )
+    it.live(`loses the connection of a request that was given up, so that the next one connects anew: ${scheme}`, () =>
+      Effect.gen(function* () {
+        const { http } = yield* client
+        let arrived = yield* Deferred.make<Socket>()
+        const { port } = yield* listen(
+          createTcpServer((socket) => socket.on("data", () => Deferred.doneUnsafe(arrived, Effect.succeed(socket))))
+        )
+        for (const _ of [1, 2]) {
+          const asking = yield* Effect.forkChild(
+            http.time({ origin: `${scheme}://127.0.0.1:${port}`, tls: undefined }, get)
           )
-          for (const _ of [1, 2]) {
-            const asking = yield* Effect.forkChild(
-              http.time({ origin: `${scheme}://127.0.0.1:${port}`, tls: undefined }, get)
-            )
-            const closed = once(yield* Deferred.await(arrived), "close").catch(() => {})
-            arrived = yield* Deferred.make<Socket>()
-            yield* Fiber.interrupt(asking)
-            // Less than the 10 s after which undici gives up by itself.
-            yield* Effect.timeout(
-              Effect.promise(() => closed),
-              "8 seconds"
-            )
-          }
-        })
+          const closed = once(yield* Deferred.await(arrived), "close").catch(() => {})
+          arrived = yield* Deferred.make<Socket>()
+          yield* Fiber.interrupt(asking)
+          // Less than the 10 s after which undici gives up by itself.
+          yield* Effect.timeout(
+            Effect.promise(() => closed),
+            "8 seconds"
+          )
+        }
+      })
     )
   }
 })
@@ -232,8 +218,7 @@ describe("every field of tls", () => {
         const origin = `https://engine.example:${port}`
         const identity = { cert, key: Redacted.make(key), rejectUnauthorized: true }
         const servername = "127.0.0.1"
-        const refusal = (tls: EngineTls) =>
-          Effect.map(Effect.flip(ask(origin, {}, tls)), ({ message }) => message)
+        const refusal = (tls: EngineTls) => Effect.map(Effect.flip(ask(origin, {}, tls)), ({ message }) => message)
 
         assert.strictEqual(yield* ask(origin, {}, { ...identity, ca: cert, servername }), "hello")
         assert.strictEqual(yield* ask(origin, {}, { ...identity, rejectUnauthorized: false }), "hello")
@@ -256,10 +241,7 @@ describe("a proxy in the environment", () => {
       assert.strictEqual(yield* ask(`http://far.example:${port}`), "proxied")
       assert.strictEqual(yield* ask(`http://db.near.example:${port}`), "hello")
       assert.deepStrictEqual(seen.splice(0), [`GET http://far.example:${port}/status`])
-      yield* Effect.replicateEffect(
-        http.time({ origin: `http://far.example:${port}`, tls: undefined }, get),
-        2
-      )
+      yield* Effect.replicateEffect(http.time({ origin: `http://far.example:${port}`, tls: undefined }, get), 2)
       assert.lengthOf(seen, 3)
     })
   )
@@ -277,9 +259,7 @@ describe("a proxy in the environment", () => {
         )
         vi.stubEnv("HTTPS_PROXY", (yield* listen(proxy)).origin)
         for (const _ of [1, 2]) {
-          const asking = yield* Effect.forkChild(
-            http.time({ origin: "https://far.example", tls: undefined }, get)
-          )
+          const asking = yield* Effect.forkChild(http.time({ origin: "https://far.example", tls: undefined }, get))
           const closed = once(yield* Deferred.await(arrived), "close").catch(() => {})
           arrived = yield* Deferred.make<Socket>()
           yield* Fiber.interrupt(asking)

@@ -21,9 +21,7 @@ const startWriter = (...options: ReadonlyArray<string>) =>
           stdio: ["ignore", "pipe", "inherit"]
         })
         const printed: Array<string> = []
-        child.stdout
-          .setEncoding("utf8")
-          .on("data", (text: string) => printed.push(...text.trimEnd().split("\n")))
+        child.stdout.setEncoding("utf8").on("data", (text: string) => printed.push(...text.trimEnd().split("\n")))
         return { child, printed }
       }),
       ({ child }) =>
@@ -38,8 +36,7 @@ const startWriter = (...options: ReadonlyArray<string>) =>
       lines: (count: number) =>
         Effect.promise(async () => {
           await pollUntil(
-            () =>
-              printed.length >= count ? undefined : `${options.join(" ")} printed ${printed.join(", ")}`,
+            () => (printed.length >= count ? undefined : `${options.join(" ")} printed ${printed.join(", ")}`),
             {
               timeoutMillis: 20_000
             }

@@ -7,12 +7,13 @@ import { Deferred, Effect, Fiber, Semaphore } from "effect"
 import { FencedOut, fenced, type FencedResource, memoryFence } from "../../src/index.ts"
 import { temporaryFolder } from "../support/temporaryFolder.ts"
 
-/** A row of a SQLite file that two processes could share; the token lives beside the data and changes in one transaction with it. */
+/**
+ * A row of a SQLite file that two processes could share; the token lives beside the data and changes in one transaction
+ * with it.
+ */
 const sqliteAccount = (path: string) => {
   const database = new DatabaseSync(path)
-  database.exec(
-    "CREATE TABLE IF NOT EXISTS account(id INTEGER PRIMARY KEY, balance INTEGER, token INTEGER) STRICT"
-  )
+  database.exec("CREATE TABLE IF NOT EXISTS account(id INTEGER PRIMARY KEY, balance INTEGER, token INTEGER) STRICT")
   database.exec("INSERT OR IGNORE INTO account VALUES(1, 0, 0)")
   const turn = Semaphore.makeUnsafe(1)
   const run = (sql: string) => Effect.sync(() => database.exec(sql))
@@ -68,10 +69,7 @@ describe("fenced", () => {
         const slow = yield* Effect.forkChild(
           write(
             1,
-            Deferred.succeed(begun, undefined).pipe(
-              Effect.andThen(Deferred.await(finish)),
-              Effect.andThen(note("old"))
-            )
+            Deferred.succeed(begun, undefined).pipe(Effect.andThen(Deferred.await(finish)), Effect.andThen(note("old")))
           )
         )
         yield* Deferred.await(begun)

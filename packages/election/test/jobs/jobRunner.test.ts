@@ -28,9 +28,7 @@ const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
         Effect.suspend(() => (calls.push(operation), link.fault(operation, call(...given))))
     const own: LeaseStore["Service"] = {
       ...store,
-      ...Object.fromEntries(
-        ["read", "takeOver", "renew", "release"].map((name) => [name, through(name, store[name])])
-      ),
+      ...Object.fromEntries(["read", "takeOver", "renew", "release"].map((name) => [name, through(name, store[name])])),
       notes: {
         read: through("readNote", (...given) => store.notes.read(...given)),
         write: through("writeNote", (...given) => store.notes.write(...given))
@@ -43,10 +41,7 @@ const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
           name,
           period,
           (leading) =>
-            Effect.flatMap(
-              Clock.currentTimeMillis,
-              (atMillis) => (runs.push({ self, name, atMillis }), job(leading))
-            ),
+            Effect.flatMap(Clock.currentTimeMillis, (atMillis) => (runs.push({ self, name, atMillis }), job(leading))),
           timeout
         )
         .pipe(Effect.forkDetach({ startImmediately: true }))
@@ -63,8 +58,7 @@ const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
 const inWorld = (body) => () => {
   const warnings = []
   const logger = Logger.make(({ logLevel, message: [text, fields] }) => {
-    if (logLevel !== "Info")
-      warnings.push(`${text}${fields?.reason === undefined ? "" : `: ${fields.reason}`}`)
+    if (logLevel !== "Info") warnings.push(`${text}${fields?.reason === undefined ? "" : `: ${fields.reason}`}`)
   })
   return Effect.flatMap(makeWorld(warnings), Effect.fnUntraced(body)).pipe(
     Effect.provide([LeaseStore.layerMemory, Logger.layer([logger])])
@@ -101,8 +95,7 @@ it.effect(
   "a run takes six round trips to the store",
   inWorld(function* ({ a, status }) {
     const moments = new Set()
-    a.fault = (_, call) =>
-      Effect.flatMap(Clock.currentTimeMillis, (now) => (moments.add(now), Effect.delay(call, 10)))
+    a.fault = (_, call) => Effect.flatMap(Clock.currentTimeMillis, (now) => (moments.add(now), Effect.delay(call, 10)))
     const tick = yield* a.tick()
     yield* Effect.repeat(TestClock.adjust(10), { times: 9 })
     assert.deepStrictEqual([results(tick), moments.size], [["here"], 6])
@@ -151,8 +144,7 @@ it.effect(
 it.effect(
   "takes over a job's very first tick if the winner dies before recording it",
   inWorld(function* ({ a, b, runs }) {
-    a.fault = (operation, call) =>
-      Effect.tap(call, () => Effect.sync(() => operation === "takeOver" && crash(a)))
+    a.fault = (operation, call) => Effect.tap(call, () => Effect.sync(() => operation === "takeOver" && crash(a)))
     yield* a.tick()
     yield* pass(0.1)
     const tick = yield* b.tick()
@@ -212,8 +204,7 @@ it.effect(
   "runs a tick whose record was written although the answer was lost",
   inWorld(function* ({ a, runs }) {
     let failures = 1
-    a.fault = (operation, call) =>
-      operation === "writeNote" && failures-- > 0 ? Effect.andThen(call, down) : call
+    a.fault = (operation, call) => (operation === "writeNote" && failures-- > 0 ? Effect.andThen(call, down) : call)
     const tick = yield* a.tick()
     yield* pass(1)
     assert.deepStrictEqual([results(tick), runs.length], [["here"], 1])
@@ -251,8 +242,7 @@ it.effect(
     yield* store.release("app.report", yield* store.read("app.report"))
     // Only the next tick reaches the store, and wins the lease.
     let isFirst = true
-    a.fault = (operation, call) =>
-      operation === "takeOver" && isFirst ? ((isFirst = false), Effect.never) : call
+    a.fault = (operation, call) => (operation === "takeOver" && isFirst ? ((isFirst = false), Effect.never) : call)
     yield* pass(1)
     yield* a.tick({ period })
     yield* pass(11)
@@ -291,10 +281,7 @@ it.effect(
       [(yield* status()).outcome, (yield* status("app.long")).outcome],
       ["succeeded", "interrupted"]
     )
-    assert.match(
-      warnings.join("\n"),
-      /^the job was skipped: this process is stopping.*\nthe job was interrupted$/
-    )
+    assert.match(warnings.join("\n"), /^the job was skipped: this process is stopping.*\nthe job was interrupted$/)
   })
 )
 
@@ -373,10 +360,7 @@ it.effect(
     yield* pass(10)
     assert.strictEqual(tick.pollUnsafe()?._tag, "Failure")
     assert.deepInclude(yield* store.read("app.report"), { holder: undefined })
-    assert.deepStrictEqual(warnings, [
-      "the job ignores its signal, and is no longer waited for",
-      "the job failed"
-    ])
+    assert.deepStrictEqual(warnings, ["the job ignores its signal, and is no longer waited for", "the job failed"])
   })
 )
 
@@ -403,8 +387,7 @@ it.effect.each([
   inWorld(function* ({ a, b, warnings }) {
     for (let second = 0; second < 300; second++) {
       // The earliest caller misses a tick, so a late run comes before a punctual one.
-      if (offsets.includes(second % 60) && second !== 120 && second !== 130)
-        yield* (second % 60 === 0 ? a : b).tick()
+      if (offsets.includes(second % 60) && second !== 120 && second !== 130) yield* (second % 60 === 0 ? a : b).tick()
       yield* TestClock.adjust("1 second")
     }
     const unaligned = /more often than its period.*as cron or @Cron does/

@@ -212,9 +212,7 @@ it("refuses wrong options, also on a follower, and peers", async () => {
   )
   await expect(b.tick({ ...report, name: "" })).rejects.toThrow(/name must be 1 to 64 letters/)
   await expect(b.runOnce(report, undefined as never)).rejects.toThrow(/must be the job/)
-  const peers = Object.fromEntries(
-    (await freePorts(3)).map((port, index) => [`p${index}`, `http://127.0.0.1:${port}`])
-  )
+  const peers = Object.fromEntries((await freePorts(3)).map((port, index) => [`p${index}`, `http://127.0.0.1:${port}`]))
   const peer = await start("p0", { store: undefined, peers, stateFile: join(folder, "votes") })
   await expect(peer.tick()).rejects.toThrow(/runOnce: needs a store/)
 })

@@ -48,9 +48,7 @@ describe("campaign", () => {
       const { election, resignations, set } = yield* electionOfA
       const terms: Array<number> = []
       const work = Effect.flatMap(LeaderLease, ({ term }) => Effect.sync(() => terms.push(term)))
-      const call = yield* Effect.forkChild(
-        Effect.provide(campaign(Effect.andThen(work, Effect.never)), election)
-      )
+      const call = yield* Effect.forkChild(Effect.provide(campaign(Effect.andThen(work, Effect.never)), election))
       yield* pass(1)
       yield* set("b", 2)
       yield* pass(1)
@@ -82,9 +80,7 @@ describe("campaign", () => {
       const before = yield* counted("election_leader_work_failures_total", {})
       const starts: Array<number> = []
       const failing = Effect.gen(function* () {
-        starts.push(
-          Duration.toMillis(Duration.nanos(yield* Effect.clockWith((clock) => clock.monotonicTimeNanos)))
-        )
+        starts.push(Duration.toMillis(Duration.nanos(yield* Effect.clockWith((clock) => clock.monotonicTimeNanos))))
         return yield* Effect.fail("cannot start")
       })
       const call = yield* Effect.forkChild(Effect.provide(campaign(failing), election))

@@ -38,20 +38,18 @@ const endless = (started: Deferred.Deferred<void>, cleanUp: Effect.Effect<unknow
   )
 
 describe("whileLeader", () => {
-  it.effect(
-    "a later term of the same node is another leadership: somebody else may have led in between",
-    () =>
-      Effect.gen(function* () {
-        const { set, whileLeader } = yield* workOfA
-        const started = yield* Deferred.make<void>()
-        const call = yield* Effect.forkChild(whileLeader(endless(started)))
-        yield* set("a", 1)
-        yield* Deferred.await(started)
-        yield* set("a", 3)
-        const lost = yield* Effect.flip(Fiber.join(call))
-        assert.instanceOf(lost, LeadershipLost)
-        assert.strictEqual(lost.term, 1)
-      })
+  it.effect("a later term of the same node is another leadership: somebody else may have led in between", () =>
+    Effect.gen(function* () {
+      const { set, whileLeader } = yield* workOfA
+      const started = yield* Deferred.make<void>()
+      const call = yield* Effect.forkChild(whileLeader(endless(started)))
+      yield* set("a", 1)
+      yield* Deferred.await(started)
+      yield* set("a", 3)
+      const lost = yield* Effect.flip(Fiber.join(call))
+      assert.instanceOf(lost, LeadershipLost)
+      assert.strictEqual(lost.term, 1)
+    })
   )
 
   it.effect("several works of one node run side by side and end together", () =>

@@ -4,23 +4,14 @@ import { CallFailed, Heartbeats, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, type Schema, type Scope } from "effect"
 
-import {
-  LeaderLease,
-  LeaderNote,
-  LeadershipLost,
-  LeaseStore,
-  StoreNote,
-  VotersNote
-} from "../../src/index.ts"
+import { LeaderLease, LeaderNote, LeadershipLost, LeaseStore, StoreNote, VotersNote } from "../../src/index.ts"
 import { layerSqlite } from "../../src/stores/sqlite/sqlite.ts"
 import { LeaderNoteWorld, leaderNoteContract } from "../../src/testing/index.ts"
 import { temporaryFolder } from "../support/temporaryFolder.ts"
 
 /** Makes leaders with rising tokens, each of which loses its leadership to the next. */
 const worldOf = (
-  begin: (
-    turn: number
-  ) => Effect.Effect<{ readonly note: LeaderNote["Service"]; readonly token: number }, unknown>
+  begin: (turn: number) => Effect.Effect<{ readonly note: LeaderNote["Service"]; readonly token: number }, unknown>
 ) => {
   let turn = 0
   return LeaderNoteWorld.of({
@@ -88,9 +79,7 @@ const onVoters = Effect.fnUntraced(function* (folder: string, down: ReadonlySet<
       )
     )
   const nodes = yield* Effect.forEach(voters, start)
-  return worldOf((turn) =>
-    Effect.succeed({ note: nodes[turn % 3] ?? assert.fail("no node"), token: 10 * turn })
-  )
+  return worldOf((turn) => Effect.succeed({ note: nodes[turn % 3] ?? assert.fail("no node"), token: 10 * turn }))
 })
 
 const worlds: Record<string, Effect.Effect<LeaderNoteWorld["Service"], unknown, Scope.Scope>> = {

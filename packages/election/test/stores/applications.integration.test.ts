@@ -2,13 +2,7 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import {
-  requireEngine,
-  selfSigned,
-  startEtcdCluster,
-  startPostgres,
-  startRqliteCluster
-} from "@coterie/tools-engines"
+import { requireEngine, selfSigned, startEtcdCluster, startPostgres, startRqliteCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Schedule } from "effect"
 import { Pool, type PoolConfig } from "pg"
@@ -18,15 +12,12 @@ import { openStore, type Store } from "../../src/lead/openStore.ts"
 import { LeaseStore } from "../../src/stores/LeaseStore.ts"
 import { post, urlsOf } from "../support/leaseEngines.ts"
 
-const open = (store: Store) =>
-  Effect.map(Layer.build(Layer.unwrap(openStore(store))), Context.get(LeaseStore))
+const open = (store: Store) => Effect.map(Layer.build(Layer.unwrap(openStore(store))), Context.get(LeaseStore))
 
 /** Why a read fails. A busy machine may be slow with a handshake or a password's hash. */
 const refusal = (store: Store) =>
   Effect.flatMap(open(store), (leases) =>
-    Effect.flip(
-      Effect.retry(leases.read("x"), { while: ({ message }) => /time(d )?out|within/i.test(message) })
-    )
+    Effect.flip(Effect.retry(leases.read("x"), { while: ({ message }) => /time(d )?out|within/i.test(message) }))
   )
 
 /** The token with which `lead` runs there. */
@@ -42,38 +33,36 @@ const poolOf = (config: PoolConfig) =>
 describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").available)(
   "an application's PostgreSQL",
   () => {
-    it.live(
-      "is reached with the settings of a pool that is full: its password, client certificate and rotation",
-      () =>
-        Effect.gen(function* () {
-          const { certificate, files, key } = yield* selfSigned
-          const server = yield* startPostgres({ tls: files, extraArguments: ["--ssl_ca_file=server.crt"] })
-          const rules = "host all coterie all trust\nhostssl all app all scram-sha-256 clientcert=verify-ca\n"
-          writeFileSync(join(server.directory, "data/n1/pg_hba.conf"), rules)
-          yield* server.query("CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'; SELECT pg_reload_conf()")
-          const { hostname: host, port } = new URL(server.url)
-          const place = { host, port: Number(port), user: "app", database: "postgres" }
-          const ssl = { ca: certificate, cert: certificate, key }
-          // Parsers that would make every column unreadable.
-          const types = { getTypeParser: () => () => Symbol("parsed") }
-          const pool = yield* poolOf({ ...place, ssl, types, max: 1, password: async () => "first" })
-          yield* Effect.acquireRelease(
-            Effect.promise(() => pool.connect()),
-            (client) => Effect.sync(() => client.release())
-          )
-          assert.strictEqual(yield* tokenAt(pool), 1)
-          assert.deepStrictEqual([pool.totalCount, pool.waitingCount, pool.ending], [1, 0, false])
+    it.live("is reached with the settings of a pool that is full: its password, client certificate and rotation", () =>
+      Effect.gen(function* () {
+        const { certificate, files, key } = yield* selfSigned
+        const server = yield* startPostgres({ tls: files, extraArguments: ["--ssl_ca_file=server.crt"] })
+        const rules = "host all coterie all trust\nhostssl all app all scram-sha-256 clientcert=verify-ca\n"
+        writeFileSync(join(server.directory, "data/n1/pg_hba.conf"), rules)
+        yield* server.query("CREATE ROLE app LOGIN SUPERUSER PASSWORD 'first'; SELECT pg_reload_conf()")
+        const { hostname: host, port } = new URL(server.url)
+        const place = { host, port: Number(port), user: "app", database: "postgres" }
+        const ssl = { ca: certificate, cert: certificate, key }
+        // Parsers that would make every column unreadable.
+        const types = { getTypeParser: () => () => Symbol("parsed") }
+        const pool = yield* poolOf({ ...place, ssl, types, max: 1, password: async () => "first" })
+        yield* Effect.acquireRelease(
+          Effect.promise(() => pool.connect()),
+          (client) => Effect.sync(() => client.release())
+        )
+        assert.strictEqual(yield* tokenAt(pool), 1)
+        assert.deepStrictEqual([pool.totalCount, pool.waitingCount, pool.ending], [1, 0, false])
 
-          yield* server.query("ALTER ROLE app PASSWORD 'second'")
-          const store = yield* open(pool)
-          yield* Effect.flip(store.read("leader"))
-          pool.options.password = "second"
-          const lease = yield* Effect.retry(store.read("leader"), {
-            times: 5,
-            schedule: Schedule.spaced("50 millis")
-          })
-          assert.strictEqual(lease?.epoch, 1)
+        yield* server.query("ALTER ROLE app PASSWORD 'second'")
+        const store = yield* open(pool)
+        yield* Effect.flip(store.read("leader"))
+        pool.options.password = "second"
+        const lease = yield* Effect.retry(store.read("leader"), {
+          times: 5,
+          schedule: Schedule.spaced("50 millis")
         })
+        assert.strictEqual(lease?.epoch, 1)
+      })
     )
 
     it.live(
@@ -88,10 +77,7 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
           assert.include((yield* refusal(url)).message, "?schema=NAME")
           assert.strictEqual(yield* tokenAt(`${url}?schema=My%20app`), 1)
           assert.strictEqual(yield* tokenAt(yield* poolOf({ connectionString: `${url}?schema=My%20app` })), 2)
-          assert.strictEqual(
-            yield* tokenAt({ pool: yield* poolOf({ connectionString: url }), schema: "My app" }),
-            3
-          )
+          assert.strictEqual(yield* tokenAt({ pool: yield* poolOf({ connectionString: url }), schema: "My app" }), 3)
 
           // Earlier releases ignore the parameter, and use `public` even if the search path lacks it.
           const withoutPublic = `${server.url}?options=-c%20search_path%3Dlater`
@@ -103,8 +89,7 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
 )
 
 const password = "p@ss,w/rd"
-const withLogin = (url: string, login = `app:${encodeURIComponent(password)}`) =>
-  url.replace("//", `//${login}@`)
+const withLogin = (url: string, login = `app:${encodeURIComponent(password)}`) => url.replace("//", `//${login}@`)
 
 describe.skipIf(!requireEngine("rqlite", "the URL of rqlite").available)("the URL of rqlite", () => {
   it.live("takes credentials, a CA and a client certificate", () =>
@@ -120,10 +105,7 @@ describe.skipIf(!requireEngine("rqlite", "the URL of rqlite").available)("the UR
       const tls = `${ca}&certFile=${files.certificate}&keyFile=${files.key}`
       // The node that answers has its credentials from another.
       assert.strictEqual(yield* tokenAt(`rqlite:${url},${withLogin(url)}${tls}`), 1)
-      assert.strictEqual(
-        (yield* refusal(`rqlite:${withLogin(url, "app:wrong")}${tls}`)).reason._tag,
-        "Unauthorized"
-      )
+      assert.strictEqual((yield* refusal(`rqlite:${withLogin(url, "app:wrong")}${tls}`)).reason._tag, "Unauthorized")
       assert.strictEqual((yield* refusal(`rqlite:${withLogin(url)}${ca}`)).reason._tag, "Unavailable")
     })
   )

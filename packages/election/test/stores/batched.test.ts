@@ -18,30 +18,25 @@ const makeLine = Effect.fnUntraced(function* (limits = {}) {
   return { next: Queue.take(sent), start }
 })
 
-it.effect(
-  "calls that come during a batch form the next, and each gets its own result or the batch's error",
-  () =>
-    Effect.gen(function* () {
-      const { next, start } = yield* makeLine()
-      const early = yield* start("a", "b")
-      const first = yield* next
-      const late = yield* start("c", "d")
-      yield* Deferred.succeed(first.answer, ["A", "B"])
-      const second = yield* next
-      yield* Deferred.fail(second.answer, "down")
-      assert.deepStrictEqual(
-        [first.items, second.items],
-        [
-          ["a", "b"],
-          ["c", "d"]
-        ]
-      )
-      assert.deepStrictEqual(yield* Effect.forEach(early, Fiber.join), ["A", "B"])
-      assert.deepStrictEqual(yield* Effect.forEach(late, (fiber) => Effect.flip(Fiber.join(fiber))), [
-        "down",
-        "down"
-      ])
-    })
+it.effect("calls that come during a batch form the next, and each gets its own result or the batch's error", () =>
+  Effect.gen(function* () {
+    const { next, start } = yield* makeLine()
+    const early = yield* start("a", "b")
+    const first = yield* next
+    const late = yield* start("c", "d")
+    yield* Deferred.succeed(first.answer, ["A", "B"])
+    const second = yield* next
+    yield* Deferred.fail(second.answer, "down")
+    assert.deepStrictEqual(
+      [first.items, second.items],
+      [
+        ["a", "b"],
+        ["c", "d"]
+      ]
+    )
+    assert.deepStrictEqual(yield* Effect.forEach(early, Fiber.join), ["A", "B"])
+    assert.deepStrictEqual(yield* Effect.forEach(late, (fiber) => Effect.flip(Fiber.join(fiber))), ["down", "down"])
+  })
 )
 
 it.effect("a batch has a limited size, and one item for each key", () =>
@@ -60,15 +55,13 @@ it.effect("a batch has a limited size, and one item for each key", () =>
   })
 )
 
-it.effect(
-  "a batch whose callers have given up holds up no other, and a call that was given up is not sent",
-  () =>
-    Effect.gen(function* () {
-      const { next, start } = yield* makeLine()
-      const hanging = yield* start("a")
-      yield* next
-      const [gone] = yield* start("b", "c")
-      yield* Fiber.interruptAll([gone, ...hanging])
-      assert.deepStrictEqual((yield* next).items, ["c"])
-    })
+it.effect("a batch whose callers have given up holds up no other, and a call that was given up is not sent", () =>
+  Effect.gen(function* () {
+    const { next, start } = yield* makeLine()
+    const hanging = yield* start("a")
+    yield* next
+    const [gone] = yield* start("b", "c")
+    yield* Fiber.interruptAll([gone, ...hanging])
+    assert.deepStrictEqual((yield* next).items, ["c"])
+  })
 )

@@ -34,8 +34,7 @@ for (const { start, version } of versions) {
           assert.isTrue(yield* guardedWrite(name, first))
           assert.isFalse(yield* guardedWrite(name, first + 1))
           const from = yield* store.read(name)
-          const second =
-            (yield* store.takeOver(name, { ...claim, from, holder: "b#1", epochMin: first + 1 })) ?? 0
+          const second = (yield* store.takeOver(name, { ...claim, from, holder: "b#1", epochMin: first + 1 })) ?? 0
           assert.isAbove(second, first)
           assert.isFalse(yield* guardedWrite(name, first))
           assert.isTrue(yield* guardedWrite(name, second))

@@ -51,9 +51,7 @@ describe("a password that the server repeats", () => {
     [`WRONGPASS refused ${password}`, "refused ***"]
   ])("is hidden for Redis: %s", ([reply, shown]) =>
     Effect.gen(function* () {
-      const server = onData((data, socket) =>
-        socket.write(`-${reply}\r\n`.repeat(String(data).split("*").length - 1))
-      )
+      const server = onData((data, socket) => socket.write(`-${reply}\r\n`.repeat(String(data).split("*").length - 1)))
       const error = yield* errorAt(server, (port) => `redis://${login}@127.0.0.1:${port}`)
       assert.include(error, shown)
       assert.notInclude(error, "s3cret")
@@ -82,9 +80,7 @@ describe("a password that the server repeats", () => {
       const server = createHttpServer((request, response) => {
         void text(request).then((body) => {
           const error = `${request.headers.authorization} ${password}`
-          return response
-            .writeHead(status)
-            .end(kind === "etcd" ? body : JSON.stringify({ error, results: [] }))
+          return response.writeHead(status).end(kind === "etcd" ? body : JSON.stringify({ error, results: [] }))
         })
       })
       const error = yield* errorAt(server, (port) => `${kind}:http://${login}@127.0.0.1:${port}`)

@@ -66,9 +66,7 @@ for (const [engine, layerOf] of Object.entries(stores)) {
     it.live("a refusal by a proxy is repeated, without a guess at its cause", () =>
       Effect.gen(function* () {
         const url = yield* serving({ status: 403, body: "blocked by policy" })
-        const { message } = yield* Effect.flip(
-          readFrom(layerOf({ urls: [url], timeout: Duration.minutes(1) }))
-        )
+        const { message } = yield* Effect.flip(readFrom(layerOf({ urls: [url], timeout: Duration.minutes(1) })))
         assert.match(message, /403.*blocked by policy$/)
       })
     )

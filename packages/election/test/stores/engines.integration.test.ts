@@ -1,10 +1,4 @@
-import {
-  requireEngine,
-  selfSigned,
-  startEtcdCluster,
-  startPostgres,
-  startRqliteCluster
-} from "@coterie/tools-engines"
+import { requireEngine, selfSigned, startEtcdCluster, startPostgres, startRqliteCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Fiber, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
@@ -37,19 +31,14 @@ const contendForMany = Effect.fnUntraced(function* (store: LeaseStore["Service"]
   const contend = Effect.fnUntraced(function* (name: string) {
     const from = yield* store.read(name)
     const holders = [`a#${name}`, `b#${name}`]
-    const take = (holder) =>
-      store.takeOver(name, { ...claim, from, holder, epochMin: (from?.epoch ?? 0) + 1 })
+    const take = (holder) => store.takeOver(name, { ...claim, from, holder, epochMin: (from?.epoch ?? 0) + 1 })
     const epochs = yield* Effect.forEach(holders, take, together)
     const { epoch, holder } = yield* store.read(name)
     assert.deepStrictEqual(
       epochs,
       holders.map((one) => (one === holder ? epoch : undefined))
     )
-    const renewed = yield* Effect.forEach(
-      holders,
-      (one) => store.renew(name, { holder: one, epoch }),
-      together
-    )
+    const renewed = yield* Effect.forEach(holders, (one) => store.renew(name, { holder: one, epoch }), together)
     assert.deepStrictEqual(
       renewed,
       holders.map((one) => one === holder)
@@ -89,8 +78,7 @@ describe.skipIf(!requireEngine("etcd", "leases in etcd with users").available)("
     Effect.gen(function* () {
       const { nodes } = yield* startEtcdCluster({ nodes: 1 })
       const urls = urlsOf(nodes)
-      const admin = (path: string, body: unknown) =>
-        Effect.promise(() => post(`${urls[0]}/v3/auth/${path}`, body))
+      const admin = (path: string, body: unknown) => Effect.promise(() => post(`${urls[0]}/v3/auth/${path}`, body))
       yield* admin("user/add", { name: "root", password: "s3cret" })
       yield* admin("user/grant", { user: "root", role: "root" })
       yield* admin("role/add", { name: "leases" })
@@ -220,10 +208,7 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
       const warned = Promise.withResolvers<unknown>()
       const logger = Logger.layer([Logger.make(({ message }) => warned.resolve(message))])
       yield* Effect.provide(Effect.retry(store.takeOver("x", next), { times: 5 }), logger)
-      assert.include(
-        String(yield* Effect.promise(() => warned.promise)),
-        "ended a former leader's transaction"
-      )
+      assert.include(String(yield* Effect.promise(() => warned.promise)), "ended a former leader's transaction")
       assert.strictEqual((yield* store.read("x")).holder, "b's#1")
       yield* Effect.flip(Effect.tryPromise(() => client.query("COMMIT")))
     })
@@ -272,12 +257,9 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
       const { query, url } = yield* startPostgres()
       const owner = yield* open(layerPostgres({ url: Redacted.make(url) }))
       yield* owner.takeOver("x", claim)
-      yield* query(
-        "CREATE ROLE few LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE ROLE outsider LOGIN"
-      )
+      yield* query("CREATE ROLE few LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE ROLE outsider LOGIN")
       yield* query("GRANT SELECT, INSERT, UPDATE ON coterie_lease TO few")
-      const as = (user: string) =>
-        open(layerPostgres({ url: Redacted.make(url.replace("coterie@", `${user}@`)) }))
+      const as = (user: string) => open(layerPostgres({ url: Redacted.make(url.replace("coterie@", `${user}@`)) }))
       const few = yield* as("few")
       assert.isTrue(yield* few.renew("x", { holder: "a#1", epoch: 1 }))
       for (const user of ["outsider", "nobody_at_all"]) {

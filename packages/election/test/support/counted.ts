@@ -5,8 +5,7 @@ export const counted = (name: string, attributes: Readonly<Record<string, string
   Effect.map(Metric.snapshot, (all) => {
     const found = all.find(
       (metric) =>
-        metric.id === name &&
-        Object.entries(attributes).every(([key, value]) => metric.attributes?.[key] === value)
+        metric.id === name && Object.entries(attributes).every(([key, value]) => metric.attributes?.[key] === value)
     )
     return found?.type === "Counter" ? Number(found.state.count) : 0
   })

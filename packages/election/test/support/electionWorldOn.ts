@@ -61,7 +61,10 @@ const make = (election: ElectionOf) =>
     })
   })
 
-/** What a node that says no goodbye can still send: after the power cut all calls fail at once, also those under way, and nobody is beaten. */
+/**
+ * What a node that says no goodbye can still send: after the power cut all calls fail at once, also those under way,
+ * and nobody is beaten.
+ */
 const contactUntil = (powerCut: Latch.Latch) =>
   Layer.effectContext(
     Effect.gen(function* () {

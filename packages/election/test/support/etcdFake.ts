@@ -4,14 +4,7 @@ import { createServer as createTlsServer } from "node:https"
 
 import { Effect } from "effect"
 
-import {
-  close,
-  closeKeepingPort,
-  listen,
-  misbehave,
-  type Misbehaviour,
-  textOf
-} from "../../src/testing/fakeServer.ts"
+import { close, closeKeepingPort, listen, misbehave, type Misbehaviour, textOf } from "../../src/testing/fakeServer.ts"
 import { present } from "./present.ts"
 
 /** How the fake begins. */
@@ -20,7 +13,10 @@ export interface EtcdFakeOptions {
   readonly release?: "3.4" | "3.5"
   /** The only user. Default: authentication is off. */
   readonly user?: { readonly username: string; readonly password: string }
-  /** Serve https with this key and certificate, to clients that have a certificate from the same authority. Default plain http. */
+  /**
+   * Serve https with this key and certificate, to clients that have a certificate from the same authority. Default
+   * plain http.
+   */
   readonly tls?: { readonly key: string; readonly certificate: string }
 }
 
@@ -131,8 +127,7 @@ class EtcdFake {
     }
     if (path === "/metrics") return { status: 200, body: this.metrics.get(id) ?? "" }
     if (path === "/v3/auth/authenticate") return this.authenticate(request.body, header)
-    if (this.authEnabled && request.token === undefined)
-      return this.error(3, "etcdserver: user name is empty")
+    if (this.authEnabled && request.token === undefined) return this.error(3, "etcdserver: user name is empty")
     if (this.authEnabled && !this.tokens.has(request.token ?? "")) {
       return this.error(16, "etcdserver: invalid auth token")
     }

@@ -1,7 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs"
 import { platform } from "node:process"
 
-/** Stops a process, and returns when every thread of it stands still: the signal alone returns some milliseconds earlier. */
+/**
+ * Stops a process, and returns when every thread of it stands still: the signal alone returns some milliseconds
+ * earlier.
+ */
 export const freeze = (pid: number): void => {
   process.kill(pid, "SIGSTOP")
   if (platform !== "linux") return

@@ -23,9 +23,7 @@ export const faultsIn = ({ findings, groups, members }: EngineReading): Readonly
       copies.flatMap(({ member, state }) => (state === "current" ? [] : [`${member} ${state}`]))
     ),
     ...members.flatMap(({ name, silence }) => (silence ? [`${name} silent: ${silence.cause}`] : [])),
-    ...resolve(findings).findings.map(({ code, level, members: about }) =>
-      `${code} ${level} ${about.join(",")}`.trim()
-    )
+    ...resolve(findings).findings.map(({ code, level, members: about }) => `${code} ${level} ${about.join(",")}`.trim())
   ].toSorted()
 
 /** Inspects until the reading has just these faults, and returns it. A slow disk is the test machine's business. */
@@ -54,11 +52,12 @@ export const recorded = (name: string): ReadonlyArray<string> =>
   readFileSync(new URL(`../testdata/inspect/${name}.txt`, import.meta.url), "utf8").split("\n")
 
 /** What each node says in place of a healthy node's answer, at every look or at one of them; or why it is silent. */
-export type Changes<State> = Readonly<
-  Record<string, SilenceCause | ((state: State, look: "first" | "last") => State)>
->
+export type Changes<State> = Readonly<Record<string, SilenceCause | ((state: State, look: "first" | "last") => State)>>
 
-/** The survey of a cluster whose members were asked twice, unless a change gives the same answer for both looks. The first member is the local one. */
+/**
+ * The survey of a cluster whose members were asked twice, unless a change gives the same answer for both looks. The
+ * first member is the local one.
+ */
 export const surveyOf = <State extends NodeState>(
   members: ReadonlyArray<ListedMember>,
   healthy: (member: ListedMember) => State,

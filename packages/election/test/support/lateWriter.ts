@@ -1,7 +1,8 @@
 /**
- * A leader that never checks its lease. It writes to table `written` of a database (first two arguments: `sqlite` or `postgres`, and where) as
- * a node (third one). Told to stand still, `between` two writes or `inside` one (fourth one), it stops itself there, and goes on writing with
- * its old token when it is continued. Prints what became of each write.
+ * A leader that never checks its lease. It writes to table `written` of a database (first two arguments: `sqlite` or
+ * `postgres`, and where) as a node (third one). Told to stand still, `between` two writes or `inside` one (fourth one),
+ * it stops itself there, and goes on writing with its old token when it is continued. Prints what became of each
+ * write.
  */
 import { argv, kill, pid, stdout } from "node:process"
 

@@ -1,4 +1,7 @@
-/** A program as users write it: leads at the store that its argument names until it is told to stop, and prints what happens. */
+/**
+ * A program as users write it: leads at the store that its argument names until it is told to stop, and prints what
+ * happens.
+ */
 import process, { argv, stdout } from "node:process"
 import { setTimeout } from "node:timers/promises"
 

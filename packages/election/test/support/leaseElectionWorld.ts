@@ -1,6 +1,6 @@
 /**
- * Three nodes of a lease election over one store, which stands for one replicated on the members themselves: a node reaches it while it hears,
- * and is heard by, some other node.
+ * Three nodes of a lease election over one store, which stands for one replicated on the members themselves: a node
+ * reaches it while it hears, and is heard by, some other node.
  */
 import { Duration, Effect, Layer, Scope } from "effect"
 import { TestClock } from "effect/testing"
@@ -38,9 +38,7 @@ const make = Effect.gen(function* () {
     settling: Duration.seconds(13),
     start: Effect.fnUntraced(function* (id) {
       const front = makeFaultyLeaseStore(store)
-      const node = LeaseElection.layer({ self: id }).pipe(
-        Layer.provide(Layer.succeed(LeaseStore, front.store))
-      )
+      const node = LeaseElection.layer({ self: id }).pipe(Layer.provide(Layer.succeed(LeaseStore, front.store)))
       const running = yield* Effect.provideService(runElection(node), Scope.Scope, world)
       nodes.set(id, { front, running })
       yield* weather

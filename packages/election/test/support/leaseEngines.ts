@@ -38,8 +38,7 @@ export const leaseEngines: ReadonlyArray<readonly [EngineName, Start]> = [
 ]
 
 /** Where the engine's nodes are, as stores want it. */
-export const urlsOf = (nodes: ReadonlyArray<EngineNode>) =>
-  nodes.map(({ url }) => url) as [string, ...Array<string>]
+export const urlsOf = (nodes: ReadonlyArray<EngineNode>) => nodes.map(({ url }) => url) as [string, ...Array<string>]
 
 /** Stops all processes of the engine in their tracks, children included; what comes back lets them go on. */
 export const hangEngine = ({ nodes }: LeaseEngine) =>

@@ -1,4 +1,7 @@
-/** A fake NATS server on loopback: it speaks as much of the protocol as the client needs, and answers requests as a test says. */
+/**
+ * A fake NATS server on loopback: it speaks as much of the protocol as the client needs, and answers requests as a test
+ * says.
+ */
 import { once } from "node:events"
 import { createServer, type Socket } from "node:net"
 
@@ -76,8 +79,7 @@ export class NatsFake {
         if (verb === "PING") socket.write("PONG\r\n")
         if (verb === "SUB") sid = words.at(-1) ?? ""
         if (verb === "CONNECT") this.welcome(socket, words.join(" "))
-        if (verb === "PUB")
-          this.answer(socket, { subject: words[0] ?? "", inbox: words[1] ?? "", sid, payload })
+        if (verb === "PUB") this.answer(socket, { subject: words[0] ?? "", inbox: words[1] ?? "", sid, payload })
       }
     })
   }

@@ -1,6 +1,6 @@
 /**
- * What nats-server answers, written down from a real cluster of n1, n2 and n3. All versions that the integration suite runs on answer the same, as
- * far as the driver reads it; the fake says it again where there is no engine.
+ * What nats-server answers, written down from a real cluster of n1, n2 and n3. All versions that the integration suite
+ * runs on answer the same, as far as the driver reads it; the fake says it again where there is no engine.
  */
 import { readFileSync } from "node:fs"
 
@@ -93,9 +93,7 @@ const settled = (value: unknown): unknown => {
   if ("leader" in value && "name" in value && !("replicas" in value)) return { leader: "n2" }
   return Object.fromEntries(
     Object.entries(value)
-      .filter(
-        ([name, inner]) => kept.has(name) || name in replaced || (typeof inner === "object" && inner !== null)
-      )
+      .filter(([name, inner]) => kept.has(name) || name in replaced || (typeof inner === "object" && inner !== null))
       .map(([name, inner]) => [name, replaced[name] ?? settled(inner)] as const)
       .filter(([, inner]) => JSON.stringify(inner) !== "{}")
       .toSorted(([one], [other]) => (one < other ? -1 : 1))

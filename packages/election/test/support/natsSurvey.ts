@@ -1,4 +1,7 @@
-/** The answers of three healthy servers of NATS 2.15 with one stream `S`, for tests that change what a fault would change. */
+/**
+ * The answers of three healthy servers of NATS 2.15 with one stream `S`, for tests that change what a fault would
+ * change.
+ */
 import { readFileSync } from "node:fs"
 
 import type { Types } from "effect"

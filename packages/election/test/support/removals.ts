@@ -103,8 +103,7 @@ const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
       const { leader, members } = (yield* settled).reading
       const [old, third] = members.toSorted(
         (one, other) =>
-          Number((other.id === leader) === (whom === "leader")) -
-          Number((one.id === leader) === (whom === "leader"))
+          Number((other.id === leader) === (whom === "leader")) - Number((one.id === leader) === (whom === "leader"))
       )
       const replacement = { ...(yield* cluster.place), wasListed: false }
       return {
@@ -126,29 +125,23 @@ const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
 export type Operator = Effect.Success<ReturnType<typeof makeOperator>>
 
 /** A fault, and what must happen then. It leaves three healthy voters, or members to stop. */
-export type Fault = readonly [
-  name: string,
-  run: (operator: Operator) => Effect.Effect<unknown, unknown, Scope.Scope>
-]
+export type Fault = readonly [name: string, run: (operator: Operator) => Effect.Effect<unknown, unknown, Scope.Scope>]
 
 class Shared extends Context.Service<Shared, Operator>()("@coterie/election/test/support/removals/Shared") {}
 
 /**
- * Runs the faults one after the other on one cluster of each version, under a writer that must lose nothing. Of the common faults, an older
- * version gets only the first: the others test our rules, and the contract of `GroupMembers` tests what those need of each version.
+ * Runs the faults one after the other on one cluster of each version, under a writer that must lose nothing. Of the
+ * common faults, an older version gets only the first: the others test our rules, and the contract of `GroupMembers`
+ * tests what those need of each version.
  */
 export const describeFaults = (engine: ChangingEngine, faults: ReadonlyArray<Fault>): void => {
   const versions = requireVersions(engine, "removals")
   for (const [index, { available, name, program }] of versions.entries()) {
     const own = faults.filter((fault) => index === versions.length - 1 || commonFaults.indexOf(fault) < 1)
-    const shared = Layer.effect(
-      Shared,
-      Effect.flatMap(startChangingCluster(engine, { program }), makeOperator)
-    )
+    const shared = Layer.effect(Shared, Effect.flatMap(startChangingCluster(engine, { program }), makeOperator))
     describe.skipIf(!available)(`replacing a member of ${name}`, () => {
       layer(shared, { excludeTestServices: true, timeout: "2 minutes" })((it) => {
-        for (const [name, run] of own)
-          it.effect(name, () => Shared.use((operator) => underWriter(operator, run)))
+        for (const [name, run] of own) it.effect(name, () => Shared.use((operator) => underWriter(operator, run)))
       })
     })
   }

@@ -1,6 +1,6 @@
 /**
- * What rqlite answers, written down: one file for each major version, made from a real cluster. The fake must answer the
- * same, field by field, and so must every real server that the integration suite runs on.
+ * What rqlite answers, written down: one file for each major version, made from a real cluster. The fake must answer
+ * the same, field by field, and so must every real server that the integration suite runs on.
  */
 import { Effect, Schedule } from "effect"
 

@@ -52,9 +52,7 @@ export const agreed = Effect.fnUntraced(function* ({ nonVoter, urls }: TrapWorld
 
 const roles = Effect.fnUntraced(function* (world: TrapWorld) {
   const before = yield* agreed(world)
-  const [follower, other] = [...world.urls.keys()].filter(
-    (id) => id !== before.leader && id !== world.nonVoter
-  )
+  const [follower, other] = [...world.urls.keys()].filter((id) => id !== before.leader && id !== world.nonVoter)
   const url = (id: string | undefined) => world.urls.get(id ?? "") ?? ""
   return {
     before,
@@ -69,7 +67,8 @@ const check = (condition: boolean, what: string, found: unknown) =>
   condition ? Effect.void : Effect.die(`${what}; found ${JSON.stringify(found)}`)
 
 /**
- * What makes rqlite hard to drive, shown by plain requests. They run on the fake and on the real server: that is how the fake stays true.
+ * What makes rqlite hard to drive, shown by plain requests. They run on the fake and on the real server: that is how
+ * the fake stays true.
  */
 export const rqliteTraps: ReadonlyArray<{
   readonly name: string
@@ -124,11 +123,7 @@ export const rqliteTraps: ReadonlyArray<{
     run: Effect.fnUntraced(function* (world: TrapWorld) {
       const { before, leaderUrl } = yield* roles(world)
       const { body, status } = yield* postLeader(leaderUrl, "wait", JSON.stringify({ id: before.leader }))
-      yield* check(
-        status === 500 && /cannot step down to the current leader/i.test(body),
-        "expected 500",
-        body
-      )
+      yield* check(status === 500 && /cannot step down to the current leader/i.test(body), "expected 500", body)
     })
   },
   {
@@ -153,11 +148,7 @@ export const rqliteTraps: ReadonlyArray<{
     name: "a follower that is told to redirect answers 301 to the leader",
     run: Effect.fnUntraced(function* (world: TrapWorld) {
       const { followerUrl, leaderUrl, other } = yield* roles(world)
-      const { headers, status } = yield* postLeader(
-        followerUrl,
-        "wait&redirect",
-        JSON.stringify({ id: other })
-      )
+      const { headers, status } = yield* postLeader(followerUrl, "wait&redirect", JSON.stringify({ id: other }))
       const location = headers.get("location") ?? ""
       yield* check(status === 301 && location.startsWith(leaderUrl), "expected 301", { status, location })
     })
@@ -170,11 +161,7 @@ export const rqliteTraps: ReadonlyArray<{
       const now = JSON.parse((yield* raw(`${leaderUrl}/nodes?nonvoters&ver=2`)).body) as {
         readonly nodes?: unknown
       }
-      yield* check(
-        Object.keys(old).includes(world.nonVoter) && Array.isArray(now.nodes),
-        "expected both",
-        old
-      )
+      yield* check(Object.keys(old).includes(world.nonVoter) && Array.isArray(now.nodes), "expected both", old)
     })
   },
   {

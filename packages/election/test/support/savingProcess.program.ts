@@ -1,4 +1,7 @@
-/** A process that saves rising promises for ever and prints each one once it is safe. Arguments: `file` or `sqlite`, and a path. */
+/**
+ * A process that saves rising promises for ever and prints each one once it is safe. Arguments: `file` or `sqlite`, and
+ * a path.
+ */
 import { writeSync } from "node:fs"
 
 import { Effect } from "effect"
@@ -18,8 +21,6 @@ const saveForEver = Effect.gen(function* () {
 })
 
 await saveForEver.pipe(
-  Effect.provide(
-    kind === "sqlite" ? SqlitePromiseStore.layer({ path, node: "a" }) : FilePromiseStore.layer(path)
-  ),
+  Effect.provide(kind === "sqlite" ? SqlitePromiseStore.layer({ path, node: "a" }) : FilePromiseStore.layer(path)),
   Effect.runPromise
 )

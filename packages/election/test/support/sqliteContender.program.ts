@@ -1,6 +1,7 @@
 /**
- * A process that contends for a lease in a SQLite file (first argument) as a node (second one), and writes to a table beside it
- * a hundred times a second while it leads. It never checks its lease: only the guard in the file keeps its late writes out.
+ * A process that contends for a lease in a SQLite file (first argument) as a node (second one), and writes to a table
+ * beside it a hundred times a second while it leads. It never checks its lease: only the guard in the file keeps its
+ * late writes out.
  */
 import { argv, pid } from "node:process"
 import { DatabaseSync } from "node:sqlite"
@@ -29,6 +30,4 @@ const lead = Effect.gen(function* () {
 
 const options = { self, ttl: Duration.seconds(1), poll: Duration.millis(100) }
 const election = LeaseElection.layer(options).pipe(Layer.provide(layerSqlite({ path })))
-await Effect.runPromise(
-  lead.pipe(Effect.provide(election), Effect.provideService(References.MinimumLogLevel, "None"))
-)
+await Effect.runPromise(lead.pipe(Effect.provide(election), Effect.provideService(References.MinimumLogLevel, "None")))

@@ -26,7 +26,10 @@ export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
     if (isNews(previous?.action, decision.action)) yield* logDecision(decision)
   })
 
-  /** Forgets the newest decision of each group that is gone, and the round trips that nobody measures any more; sums up the regret. */
+  /**
+   * Forgets the newest decision of each group that is gone, and the round trips that nobody measures any more; sums up
+   * the regret.
+   */
   const retain = Effect.fnUntraced(function* (groups: ReadonlySet<string>) {
     for (const group of latest.keys()) if (!groups.has(group)) latest.delete(group)
     const measured = new Set([...latest.values()].flatMap(({ row }) => Object.keys(row)))
@@ -58,10 +61,14 @@ const sameness = (reason: StayReason): string =>
   ])
 
 const logDecision = ({ group, leader, term, mode, policy, action }: PlacementDecision): Effect.Effect<void> =>
-  Effect.logWithLevel(levelOf(action))(
-    action._tag === "Transfer" ? "leadership transfer" : "leadership stays",
-    { group, leader, term, mode, policy, ...(action._tag === "Stay" ? action.reason : action) }
-  )
+  Effect.logWithLevel(levelOf(action))(action._tag === "Transfer" ? "leadership transfer" : "leadership stays", {
+    group,
+    leader,
+    term,
+    mode,
+    policy,
+    ...(action._tag === "Stay" ? action.reason : action)
+  })
 
 const levelOf = (action: LocalityAction): LogLevel.Severity => {
   if (action._tag === "Transfer") return action.outcome._tag === "moved" ? "Info" : "Warn"

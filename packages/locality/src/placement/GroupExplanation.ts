@@ -4,12 +4,18 @@ import { Schema } from "effect"
 import { PolicyName } from "../LocalityOptions.ts"
 import { LocalityAction, LocalityMode } from "./PlacementDecision.ts"
 
-/** Why a voter may not become the leader: it does not respond, is draining, is excluded, is behind, or was not reached recently. */
+/**
+ * Why a voter may not become the leader: it does not respond, is draining, is excluded, is behind, or was not reached
+ * recently.
+ */
 export const VoterObstacle = Schema.Literals(["away", "draining", "excluded", "lagging", "failedLately"])
 /** Why a voter may not be given leadership. */
 export type VoterObstacle = typeof VoterObstacle.Type
 
-/** A voter as leader, one that is away as if it were back, in ms per operation; a number is left out while it depends on an unmeasured link. */
+/**
+ * A voter as leader, one that is away as if it were back, in ms per operation; a number is left out while it depends on
+ * an unmeasured link.
+ */
 export const VoterExplanation = Schema.Struct({
   id: Schema.String,
   /** Round trip from the local engine node; absent for that node, and where it was not measured. */
@@ -38,11 +44,17 @@ export const GroupExplanation = Schema.Struct({
   mode: LocalityMode,
   /** One sentence for a person, such as "would gain 231 ms per write at n2; blocked: settling, 41 s left". */
   summary: Schema.String,
-  /** The newest decision's action; the tag of its reason, or of its outcome, names the rule that fired. Waits are what is left of them now. */
+  /**
+   * The newest decision's action; the tag of its reason, or of its outcome, names the rule that fired. Waits are what
+   * is left of them now.
+   */
   action: LocalityAction,
   /** Whole ms since that decision. */
   decidedAgoMillis: Schema.Finite,
-  /** The voter that the policy would choose, including the leader and ignoring what blocks a move. Absent if that is not known. */
+  /**
+   * The voter that the policy would choose, including the leader and ignoring what blocks a move. Absent if that is not
+   * known.
+   */
   best: Schema.optional(Schema.String),
   /** What `best` is certain to save, in ms per operation. */
   gainMillis: Schema.optional(Schema.Finite),

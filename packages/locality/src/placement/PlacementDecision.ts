@@ -96,13 +96,16 @@ export const StayReason = Schema.TaggedUnion({
   staleData: lacking,
   /** No voter is better by enough; `best` is the leader itself when none is better at all. */
   gainTooSmall: { best: Schema.String, gainMillis: Schema.Finite, neededMillis: Schema.Finite },
-  /** The most preferred eligible voter already leads. `assigned` is true if a balancer or an operator prefers it, though another may be faster. */
+  /**
+   * The most preferred eligible voter already leads. `assigned` is true if a balancer or an operator prefers it, though
+   * another may be faster.
+   */
   preferred: { assigned: Schema.optional(Schema.Literal(true)) },
   /** The policy would transfer, but has not wanted the same target for long enough. */
   notPersistent: { ...waiting, evaluations: Schema.Int },
   /**
-   * The group was moved too often in the last 24 h (`budget`), or a transfer cost more than it could win back (`payback`); the wait ends by time
-   * or by `forgetAttempts`.
+   * The group was moved too often in the last 24 h (`budget`), or a transfer cost more than it could win back
+   * (`payback`); the wait ends by time or by `forgetAttempts`.
    */
   frozen: { ...waiting, cause: Schema.Literals(["budget", "payback"]) },
   /** The node is draining, but an evacuation of the group was attempted just now. */
@@ -138,7 +141,10 @@ export const LocalityAction = Schema.TaggedUnion({
   /** A transfer to `target` was called. */
   Transfer: {
     target: Schema.String,
-    /** What the policy expects, in ms per operation; for `nearestPeer` the round trip that requests from the target's site save. */
+    /**
+     * What the policy expects, in ms per operation; for `nearestPeer` the round trip that requests from the target's
+     * site save.
+     */
     gainMillis: Schema.Finite,
     outcome: HandOverOutcome,
     /** From the call to the verified outcome, in ms. */
@@ -162,7 +168,10 @@ export const PlacementDecision = Schema.Struct({
   term: Schema.optional(Schema.Finite),
   /** Round trip in ms to each voter that was measured, by id; empty when nothing was measured. */
   row: Schema.Record(Schema.String, Schema.Finite),
-  /** Expected ms of an operation under each voter, by id, if this node leads and the policy uses scores; 1e9 where it is not known. */
+  /**
+   * Expected ms of an operation under each voter, by id, if this node leads and the policy uses scores; 1e9 where it is
+   * not known.
+   */
   scores: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
   /** Wall-clock time in ISO 8601 UTC. It is only for display: nothing is computed from it. */
   at: Schema.String,

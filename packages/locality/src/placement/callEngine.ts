@@ -8,8 +8,8 @@ import type { EngineErrorKind, StayReason } from "./PlacementDecision.ts"
 export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>
 
 /**
- * Makes the call, and turns an error, a defect of the driver or a timeout into an `EngineError`. Read the answer's fields inside `call`, so that an
- * answer of the wrong shape counts as such a defect.
+ * Makes the call, and turns an error, a defect of the driver or a timeout into an `EngineError`. Read the answer's
+ * fields inside `call`, so that an answer of the wrong shape counts as such a defect.
  */
 export const callEngine = <A>(
   operation: string,
@@ -22,9 +22,7 @@ export const callEngine = <A>(
     Effect.timeoutOrElse({
       duration: deadline,
       orElse: () =>
-        Effect.fail(
-          engineError(operation, "TimedOut", `${operation} took longer than ${Duration.format(deadline)}`)
-        )
+        Effect.fail(engineError(operation, "TimedOut", `${operation} took longer than ${Duration.format(deadline)}`))
     })
   )
 

@@ -17,13 +17,7 @@ export interface Explainable {
   readonly rho: number
 }
 
-export const explainGroup = ({
-  account,
-  decidedAgoMillis,
-  decision,
-  policy,
-  rho
-}: Explainable): GroupExplanation => {
+export const explainGroup = ({ account, decidedAgoMillis, decision, policy, rho }: Explainable): GroupExplanation => {
   const { group, leader, mode, self, term } = decision
   const action = sooner(decision.action, decidedAgoMillis)
   const weighing = account?.weighing
@@ -55,10 +49,7 @@ export const explainGroup = ({
 const known = (millis: number | undefined): number | undefined =>
   millis === undefined || !(Math.abs(millis) < 1e9) ? undefined : millis
 
-const votersOf = (
-  { row }: PlacementDecision,
-  account: GroupAccount | undefined
-): ReadonlyArray<VoterExplanation> =>
+const votersOf = ({ row }: PlacementDecision, account: GroupAccount | undefined): ReadonlyArray<VoterExplanation> =>
   (
     account?.voters.map(
       ({ clientMillis, commitMillis, id, obstacle, penaltyMillis, scoreMillis }): VoterExplanation => ({
@@ -152,9 +143,7 @@ const causeOf = Match.typeTags<StayReason, string>()({
       ? `${best} would save ${shown(gainMillis)} ms; a move needs at least ${shown(neededMillis)} ms`
       : "no other voter is better",
   preferred: ({ assigned }) =>
-    assigned === true
-      ? "the leader is assigned to that node"
-      : "it is the most preferred voter that may lead",
+    assigned === true ? "the leader is assigned to that node" : "it is the most preferred voter that may lead",
   notPersistent: ({ evaluations, remainingMillis }) =>
     `not better for long enough, only in ${evaluations} evaluations so far${left(remainingMillis)}`,
   frozen: ({ cause, remainingMillis }) =>

@@ -7,7 +7,8 @@ const requestsPerTurn = 16
 /**
  * Runs `handle` for these requests and for all that it returns, concurrently, and ends when none is left.
  *
- * Each fiber goes on with its last request and forks the others into one set. Nested fibers would keep the whole chain in memory.
+ * Each fiber goes on with its last request and forks the others into one set. Nested fibers would keep the whole chain
+ * in memory.
  */
 export const followAll = Effect.fnUntraced(function* <Request>(
   first: ReadonlyArray<Request>,

@@ -12,8 +12,8 @@ import { groupIn, type Inspections } from "./core/transfer/unfitVoters.ts"
 export type DataReading = (group: string) => Effect.Effect<EngineReading | undefined>
 
 /**
- * NATS inspects all groups at once, so one inspection for each transfer would have a quadratic cost. A reading of more than `groups` groups is
- * therefore used again for `times` as long as it took.
+ * NATS inspects all groups at once, so one inspection for each transfer would have a quadratic cost. A reading of more
+ * than `groups` groups is therefore used again for `times` as long as it took.
  */
 const sharing = { groups: 20, times: 4 }
 
@@ -26,18 +26,12 @@ export const makeInspectVoters = (
   { evaluationTimeout, transferTimeout }: LocalityOptions,
   dataReading: DataReading | undefined
 ): ((group: string, isEvacuation: boolean) => Effect.Effect<Inspections, EngineError>) => {
-  let shared:
-    | { readonly source: unknown; readonly reading: EngineReading; readonly untilMillis: number }
-    | undefined
+  let shared: { readonly source: unknown; readonly reading: EngineReading; readonly untilMillis: number } | undefined
 
   const inspectNow = Effect.fnUntraced(function* (group: string) {
     const [engine, startMillis] = [abilitiesFor(groups, group), yield* monotonicMillis]
     if (engine.inspect === undefined) return undefined
-    if (
-      shared?.source === engine.inspect &&
-      startMillis < shared.untilMillis &&
-      groupIn(shared.reading, group)
-    )
+    if (shared?.source === engine.inspect && startMillis < shared.untilMillis && groupIn(shared.reading, group))
       return shared.reading
     const answer = yield* engine.inspect({
       groups: [group],
@@ -56,9 +50,9 @@ export const makeInspectVoters = (
   const inspectInTime = Effect.fnUntraced(function* (group: string, isEvacuation: boolean) {
     const now = yield* monotonicMillis
     if (isEvacuation && now - timedOutAt < skipMillis) return undefined
-    return yield* callEngine("inspect", Duration.divideUnsafe(evaluationTimeout, 2), () =>
-      inspectNow(group)
-    ).pipe(Effect.tapError(({ kind }) => Effect.sync(() => kind === "TimedOut" && (timedOutAt = now))))
+    return yield* callEngine("inspect", Duration.divideUnsafe(evaluationTimeout, 2), () => inspectNow(group)).pipe(
+      Effect.tapError(({ kind }) => Effect.sync(() => kind === "TimedOut" && (timedOutAt = now)))
+    )
   })
 
   return (group, isEvacuation) => {
@@ -72,9 +66,7 @@ export const makeInspectVoters = (
         : Effect.fail(error)
     )
     return Effect.all({
-      earlier: goOnIfAllowed(
-        callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)
-      ),
+      earlier: goOnIfAllowed(callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)),
       fresh: goOnIfAllowed(inspectInTime(group, isEvacuation))
     })
   }

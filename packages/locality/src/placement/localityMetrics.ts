@@ -4,8 +4,7 @@ import { Duration, Effect, Metric } from "effect"
 
 import type { PlacementDecision, LocalityAction } from "./PlacementDecision.ts"
 
-const counter = (name: string, description: string) =>
-  Metric.counter(name, { description, incremental: true })
+const counter = (name: string, description: string) => Metric.counter(name, { description, incremental: true })
 
 /** Iterations, duration of the last one, errors by kind, and whether the loop runs. */
 export const loop = makeLoopMetrics("locality_loop")
@@ -40,7 +39,10 @@ export const regret = Metric.gauge("locality_regret_seconds", {
 export const countRefusedRows = (reason: "unreadable" | "too_many_links"): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(refusedRows, { reason }), 1)
 
-/** Why an echo is dropped: not an echo, wrong seal, too old, above the rate limit, an unexpected answer, sending failed, or our event loop was late. */
+/**
+ * Why an echo is dropped: not an echo, wrong seal, too old, above the rate limit, an unexpected answer, sending failed,
+ * or our event loop was late.
+ */
 export type EchoDrop = "malformed" | "forged" | "stale" | "rate" | "unexpected" | "unsent" | "late"
 
 export const countEchoDropped = (reason: EchoDrop): Effect.Effect<void> =>

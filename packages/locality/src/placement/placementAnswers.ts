@@ -158,9 +158,7 @@ const readRtts = ({ groups, options }: Sources, group: string): Effect.Effect<Un
   const { rttRows } = abilitiesFor(groups, group)
   return callEngine("rttRows", Duration.times(options.evaluationTimeout, rttRowsShare), () =>
     Effect.map(rttRows?.(group) ?? Effect.succeed(new Map<string, never>()), (rows) =>
-      [...rows].flatMap(([from, row]) =>
-        [...row].map(([to, rtt]) => ({ from, to, millis: Duration.toMillis(rtt) }))
-      )
+      [...rows].flatMap(([from, row]) => [...row].map(([to, rtt]) => ({ from, to, millis: Duration.toMillis(rtt) })))
     )
   ).pipe(
     Effect.catch(({ detail, kind }) =>
@@ -196,13 +194,9 @@ const confirm = (
   { group, isEvacuation = false, target }: Question<"Confirm">
 ): Effect.Effect<UndatedEvent> =>
   Effect.gen(function* () {
-    yield* callEngine("transfer", sources.options.evaluationTimeout, () =>
-      sources.checkTransfer(group, target)
-    )
+    yield* callEngine("transfer", sources.options.evaluationTimeout, () => sources.checkTransfer(group, target))
     const inspections = yield* sources.inspectVoters(group, isEvacuation)
-    const probing = callEngine("probe", sources.options.evaluationTimeout, () =>
-      sources.groups.probe(group, target)
-    )
+    const probing = callEngine("probe", sources.options.evaluationTimeout, () => sources.groups.probe(group, target))
     const silence = yield* Effect.match(probing, {
       onFailure: ({ detail }) => detail,
       onSuccess: () => undefined
@@ -238,23 +232,13 @@ const transfer = Effect.fn("LeaderLocality.transfer")(function* (
         : groups.transferLeadership(group, target, { term }),
       (ended) => outcomeOf(ended, target)
     )
-  ).pipe(
-    Effect.catch(({ kind, detail }) => Effect.succeed<HandOverOutcome>({ _tag: "failed", kind, detail }))
-  )
+  ).pipe(Effect.catch(({ kind, detail }) => Effect.succeed<HandOverOutcome>({ _tag: "failed", kind, detail })))
   return { _tag: "Transferred", group, outcome } satisfies UndatedEvent
 })
 
 type Question<Tag extends PlacementQuestion["_tag"]> = Extract<PlacementQuestion, { readonly _tag: Tag }>
 
-const copyStatus = ({
-  electing,
-  group,
-  leader,
-  nonVoters,
-  self,
-  term,
-  voters
-}: GroupStatus): GroupStatus => ({
+const copyStatus = ({ electing, group, leader, nonVoters, self, term, voters }: GroupStatus): GroupStatus => ({
   electing,
   group,
   leader,

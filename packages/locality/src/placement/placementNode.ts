@@ -64,7 +64,10 @@ export const makePlacementNode = Effect.fnUntraced(function* (
       return questions
     }).pipe(eventTurn.withPermits(1), Effect.uninterruptible)
 
-  /** Wakes the core up and waits for the pass that it makes, if it makes one; returns a decision for each group, in the engine's order. */
+  /**
+   * Wakes the core up and waits for the pass that it makes, if it makes one; returns a decision for each group, in the
+   * engine's order.
+   */
   const wake = (asked: boolean) =>
     Effect.gen(function* () {
       reports.begin()
@@ -100,9 +103,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
 const nameMissingExchange = (decision: Omit<PlacementDecision, "at">): Omit<PlacementDecision, "at"> => {
   const { action, self } = decision
   if (action._tag !== "Stay" || action.reason._tag !== "insufficientData") return decision
-  const link = action.reason.links.find(
-    ({ from, noAgent, to }) => noAgent === true && from !== self && to !== self
-  )
+  const link = action.reason.links.find(({ from, noAgent, to }) => noAgent === true && from !== self && to !== self)
   if (link === undefined) return decision
   const detail = `the round trip ${link.from}-${link.to} cannot arrive without a RowExchange; provide HeartbeatRowExchange.layer beside every replica`
   return { ...decision, action: { ...action, reason: { ...action.reason, detail } } }

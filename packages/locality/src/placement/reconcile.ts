@@ -60,16 +60,11 @@ export const makeReconciler = Effect.fnUntraced(function* (first: LocalityOption
       return explain(yield* state, decision, seen)
     }),
     plan: (assumptions: ReadonlyArray<string>, nodes: ReadonlyArray<PlanNode> = []) =>
-      Effect.flatMap(state, (now) => plan(now, assumptions, nodes)).pipe(
-        Effect.withSpan("LeaderLocality.plan")
-      ),
+      Effect.flatMap(state, (now) => plan(now, assumptions, nodes)).pipe(Effect.withSpan("LeaderLocality.plan")),
     evaluateNow,
     setStance: (stance: LocalityStance) => apply({ _tag: "StanceSet", stance }),
-    wantLeaders: (
-      wanted: ReadonlyMap<string, string>,
-      maxDetour: Duration.Input,
-      pinned?: ReadonlySet<string>
-    ) => apply({ _tag: "Assigned", wanted, maxDetourMillis: Duration.toMillis(maxDetour), kept: pinned }),
+    wantLeaders: (wanted: ReadonlyMap<string, string>, maxDetour: Duration.Input, pinned?: ReadonlySet<string>) =>
+      apply({ _tag: "Assigned", wanted, maxDetourMillis: Duration.toMillis(maxDetour), kept: pinned }),
     forgetAttempts: (group: string) => apply({ _tag: "AttemptsCleared", group })
   }
 })
@@ -77,9 +72,7 @@ export const makeReconciler = Effect.fnUntraced(function* (first: LocalityOption
 /** An explanation does not wait longer than this for a hung engine. */
 const statusTimeout = Duration.seconds(2)
 
-const rowsOf = (
-  latest: ReadonlyMap<string, PlacementDecision>
-): ReadonlyMap<string, ReadonlyMap<string, number>> =>
+const rowsOf = (latest: ReadonlyMap<string, PlacementDecision>): ReadonlyMap<string, ReadonlyMap<string, number>> =>
   new Map([...latest].map(([group, { row }]) => [group, new Map(Object.entries(row))]))
 
 /** Under `nearestPeer` there are no views: it measures too little for what-if questions. */
@@ -102,8 +95,6 @@ const notDecided = (
   new NotDecided({
     group,
     known: [...latest.keys()].toSorted().slice(0, knownShown),
-    ...(Number.isFinite(listAgainMillis)
-      ? { remainingMillis: Math.max(0, listAgainMillis - nowMillis) }
-      : {}),
+    ...(Number.isFinite(listAgainMillis) ? { remainingMillis: Math.max(0, listAgainMillis - nowMillis) } : {}),
     ...(listTrouble === undefined ? {} : { detail: listTrouble })
   })

@@ -12,14 +12,7 @@ const users: ReadonlyArray<readonly [ReadonlyArray<PolicyName>, ReadonlyArray<ke
   ],
   [
     ["quorumLatency", "staticPreference"],
-    [
-      "persistenceRounds",
-      "persistence",
-      "settle",
-      "attemptsPerDay",
-      "evacuationInterval",
-      "strictAllReachable"
-    ]
+    ["persistenceRounds", "persistence", "settle", "attemptsPerDay", "evacuationInterval", "strictAllReachable"]
   ]
 ]
 

@@ -38,8 +38,8 @@ export const ReadsOptions = Schema.Struct({
   /** `rqlite:URL` or `etcd:URL` of the nearby node. It must be the node itself, not a load balancer. */
   store: Store,
   /**
-   * The URL of another node, for rounds and strong reads. Reads then continue there while the nearby node is down, or has not responded for
-   * 500 ms. An etcd learner needs it, and works only without `auth`.
+   * The URL of another node, for rounds and strong reads. Reads then continue there while the nearby node is down, or
+   * has not responded for 500 ms. An etcd learner needs it, and works only without `auth`.
    */
   voter: Schema.optionalKey(
     Schema.String.check(
@@ -47,8 +47,8 @@ export const ReadsOptions = Schema.Struct({
     )
   ),
   /**
-   * The credentials for the rounds. They need the permissions `status` and `query` in rqlite, or permission to read the key `coterie/reads`
-   * in etcd.
+   * The credentials for the rounds. They need the permissions `status` and `query` in rqlite, or permission to read the
+   * key `coterie/reads` in etcd.
    */
   auth: Schema.optionalKey(Schema.Struct({ username: Schema.NonEmptyString, password: Secret })),
   /** TLS for the rounds, with certificates and key as PEM text. */
@@ -60,7 +60,10 @@ export const ReadsOptions = Schema.Struct({
       servername: Schema.optionalKey(Schema.String)
     })
   ),
-  /** The time between two rounds, which measure the replica's age: at least 50 ms. The age reaches this time plus a round trip. Default 500 ms. */
+  /**
+   * The time between two rounds, which measure the replica's age: at least 50 ms. The age reaches this time plus a
+   * round trip. Default 500 ms.
+   */
   interval: duration("500 millis"),
   /** The timeout of one read or load. Default 10 s. */
   timeout: duration("10 seconds")

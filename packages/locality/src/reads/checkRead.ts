@@ -52,8 +52,7 @@ export const checkCache = (
       `level must be "bounded_staleness:<seconds>" with seconds above 0, such as "bounded_staleness:5", not ${JSON.stringify(level)}`
     )
   }
-  if (!Number.isSafeInteger(max) || max < 1)
-    return refuse("max", `max must be a whole number from 1, not ${max}`)
+  if (!Number.isSafeInteger(max) || max < 1) return refuse("max", `max must be a whole number from 1, not ${max}`)
   if (typeof load !== "function") return refuse("load", "load must be a function that reads one key")
   return Effect.succeed({ stalenessMillis, max })
 }
@@ -64,12 +63,9 @@ export const unknownOption = (options: unknown, known: ReadonlyArray<string>): s
   const expected = `{ ${known.join(", ")} }`
   if (typeof options !== "object" || options === null) return `the options must be an object, ${expected}`
   const name = Object.keys(options).find((key) => !known.includes(key))
-  return name === undefined
-    ? undefined
-    : `${JSON.stringify(name)} is not an option; the options are ${expected}`
+  return name === undefined ? undefined : `${JSON.stringify(name)} is not an option; the options are ${expected}`
 }
 
-const refuse = (option: string, detail: string) =>
-  Effect.die(new OptionInvalid({ of: "reads.cache", option, detail }))
+const refuse = (option: string, detail: string) => Effect.die(new OptionInvalid({ of: "reads.cache", option, detail }))
 
 const invalid = (detail: string) => Effect.fail(new ReadFailed({ code: "invalid", detail }))

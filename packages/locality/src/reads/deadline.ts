@@ -1,12 +1,12 @@
-/** A deadline for reads. `Effect.timeout` forks two fibers and starts a timer each time, which alone would add a twentieth to a local read. */
+/**
+ * A deadline for reads. `Effect.timeout` forks two fibers and starts a timer each time, which alone would add a
+ * twentieth to a local read.
+ */
 import { makeAlarm } from "@coterie/membership/alarm"
 import { Clock, type Context, Duration, Effect, Exit, Fiber } from "effect"
 
 /** Interrupts reads after `timeout`; they then fail with `timedOut`. */
-export const makeDeadline = Effect.fnUntraced(function* <Failure>(
-  timeout: Duration.Duration,
-  timedOut: () => Failure
-) {
+export const makeDeadline = Effect.fnUntraced(function* <Failure>(timeout: Duration.Duration, timedOut: () => Failure) {
   const clock = yield* Clock.Clock
   const timeoutMillis = Duration.toMillis(timeout)
   // All alarms share one timer. This one never rings, and keeps that timer from being stopped after each read.
@@ -14,10 +14,7 @@ export const makeDeadline = Effect.fnUntraced(function* <Failure>(
   keeper.set(Number.POSITIVE_INFINITY)
   yield* Effect.addFinalizer(() => Effect.sync(keeper.clear))
 
-  const watch = <A, E>(
-    fiber: Fiber.Fiber<A, E>,
-    onExit: (exit: Exit.Exit<A, NoInfer<E> | Failure>) => void
-  ): void => {
+  const watch = <A, E>(fiber: Fiber.Fiber<A, E>, onExit: (exit: Exit.Exit<A, NoInfer<E> | Failure>) => void): void => {
     let isLate = false
     const alarm = makeAlarm(clock, () => {
       isLate = true

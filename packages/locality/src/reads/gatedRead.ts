@@ -24,8 +24,8 @@ type Read<A, E, R> = (servedBy: ServedBy) => Effect.Effect<A, E, R>
 const unbounded: Stamp = { closedMillis: -Infinity, dataVersion: -1 }
 
 /**
- * Runs `read` on the replica if the level allows. It runs a second time, as a strong read, if the replica restarted, died or stopped
- * responding meanwhile.
+ * Runs `read` on the replica if the level allows. It runs a second time, as a strong read, if the replica restarted,
+ * died or stopped responding meanwhile.
  */
 export const gatedRead = <A, E, R>(
   replica: TrackedReplica,
@@ -43,10 +43,7 @@ export const gatedRead = <A, E, R>(
       const answer = !silence.isSilent() || (yield* replica.refresh) ? yield* local : undefined
       return yield* answer ?? Effect.andThen(refused.open, Effect.never)
     })
-    return Effect.raceFirst(
-      onceHeard,
-      Effect.andThen(Effect.raceFirst(refused.await, silence.untilSilent), strong)
-    )
+    return Effect.raceFirst(onceHeard, Effect.andThen(Effect.raceFirst(refused.await, silence.untilSilent), strong))
   })
 
 /** The outcome of the local read, or undefined if the read must be strong. */
@@ -83,8 +80,7 @@ const stamped = <A, E, R>(
   read: Effect.Effect<A, E, R>,
   servedBy: ServedBy,
   { closedMillis, dataVersion }: Stamp
-): Effect.Effect<GatedAnswer<A>, E, R> =>
-  Effect.map(read, (value) => ({ value, servedBy, closedMillis, dataVersion }))
+): Effect.Effect<GatedAnswer<A>, E, R> => Effect.map(read, (value) => ({ value, servedBy, closedMillis, dataVersion }))
 
 const untilApplied = Effect.fnUntraced(function* (replica: TrackedReplica, demand: ReadDemand) {
   while ((yield* replica.refresh) && readRoute(replica.state(), demand) === "wait") {

@@ -1,4 +1,7 @@
-/** The driver that the options name, and the engine's own words for a local and a strong read. Only that driver's code is loaded. */
+/**
+ * The driver that the options name, and the engine's own words for a local and a strong read. Only that driver's code
+ * is loaded.
+ */
 import { type ConsensusError, ConsensusGroups, type ReadableState } from "@coterie/election"
 import { Context, Effect, Layer, Redacted, type Scope } from "effect"
 
@@ -54,9 +57,7 @@ const credentials = ({ auth, tls }: typeof ReadsOptions.Type) => {
   const { key, ...certificates } = tls ?? {}
   return {
     ...(auth === undefined ? {} : { auth: { username: auth.username, password: redacted(auth.password) } }),
-    ...(tls === undefined
-      ? {}
-      : { tls: { ...certificates, ...(key === undefined ? {} : { key: redacted(key) }) } })
+    ...(tls === undefined ? {} : { tls: { ...certificates, ...(key === undefined ? {} : { key: redacted(key) }) } })
   }
 }
 

@@ -1,7 +1,8 @@
 /**
  * A cache whose entries keep a bound on staleness.
  *
- * An entry's age counts from the closed timestamp before its load, not from the load: a time to live would add to the replica's own lag.
+ * An entry's age counts from the closed timestamp before its load, not from the load: a time to live would add to the
+ * replica's own lag.
  */
 import { Cache, Duration, Effect, Exit, MutableHashMap, Option } from "effect"
 
@@ -12,9 +13,15 @@ import type { TrackedReplica } from "./trackReplica.ts"
 
 /** Values by key, each within the cache's bound. Keys are compared by value, as `Equal.equals` does. */
 export interface ReadCache<Key, A, E> {
-  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
+  /**
+   * The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get
+   * the same value, so don't change it.
+   */
   readonly get: (key: Key) => Effect.Effect<A, E>
-  /** Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this process only. */
+  /**
+   * Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this
+   * process only.
+   */
   readonly invalidate: (key: Key) => Effect.Effect<void>
 }
 
@@ -46,8 +53,7 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
   return {
     get: Effect.fnUntraced(function* (key) {
       const askedAtMillis = replica.nowMillis()
-      const isValid = (entry: GatedAnswer<A>) =>
-        isWithinBound(closedMillisOf(entry, replica.state()), askedAtMillis)
+      const isValid = (entry: GatedAnswer<A>) => isWithinBound(closedMillisOf(entry, replica.state()), askedAtMillis)
       const cached = yield* Cache.getSuccess(entries, key)
       if (Option.isSome(cached) && isValid(cached.value)) return cached.value.value
       // A shared load may have begun too long ago. One that begins after this call is always valid.
@@ -68,7 +74,10 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
   }
 })
 
-/** Keys that were invalidated. Once that is longer ago than the bound, any bounded read sees the write, and the key may be forgotten. */
+/**
+ * Keys that were invalidated. Once that is longer ago than the bound, any bounded read sees the write, and the key may
+ * be forgotten.
+ */
 const makeInvalidations = <Key>(isRecent: (atMillis: number) => boolean) => {
   const times = MutableHashMap.empty<Key, number>()
   return {

@@ -7,6 +7,5 @@ export const roundsLoop = makeLoopMetrics("reads_loop")
 
 /** By group. */
 export const replicaAge = Metric.gauge("reads_replica_age_seconds", {
-  description:
-    "How far the local replica may be behind in time, by group; infinite until it has caught up once"
+  description: "How far the local replica may be behind in time, by group; infinite until it has caught up once"
 })

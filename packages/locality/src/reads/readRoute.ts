@@ -1,4 +1,7 @@
-/** The gate: where a read goes. Pure, but outside `core/`, because it shares its rule with the standbys through `@coterie/election`. */
+/**
+ * The gate: where a read goes. Pure, but outside `core/`, because it shares its rule with the standbys through
+ * `@coterie/election`.
+ */
 import { mayServeRead, type ReadDemand, replicaAgeMillis, type ReplicaProgress } from "@coterie/election"
 
 /** How much slower than real time this process's clock may run, as a part of 1. */

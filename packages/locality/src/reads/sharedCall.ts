@@ -2,8 +2,8 @@
 import { Deferred, Effect, Latch, type Scope } from "effect"
 
 /**
- * `ask` waits for a run of `call` that begins after it. Runs never overlap. Once the scope has closed, every caller gets
- * `whenClosed`.
+ * `ask` waits for a run of `call` that begins after it. Runs never overlap. Once the scope has closed, every caller
+ * gets `whenClosed`.
  */
 export const makeSharedCall = Effect.fnUntraced(function* <A>(
   call: Effect.Effect<A>,

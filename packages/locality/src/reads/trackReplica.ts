@@ -62,8 +62,8 @@ const silencePoll = Duration.millis(100)
 const failuresToWarn = 6
 
 /**
- * Tracks how far a replica lags in time, until the scope closes. It starts immediately and never fails: after an error, the closed
- * timestamp just does not advance.
+ * Tracks how far a replica lags in time, until the scope closes. It starts immediately and never fails: after an error,
+ * the closed timestamp just does not advance.
  */
 export const trackReplica = Effect.fnUntraced(function* (
   options: TrackOptions
@@ -189,9 +189,7 @@ const makeFailures = (group: string) => {
       const wasLogged = count >= failuresToWarn
       latest = undefined
       count = 0
-      return wasLogged
-        ? Effect.logWarning("the replica's age is confirmed again", { replicaOf: group })
-        : Effect.void
+      return wasLogged ? Effect.logWarning("the replica's age is confirmed again", { replicaOf: group }) : Effect.void
     }
   }
 }

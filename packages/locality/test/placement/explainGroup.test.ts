@@ -1,12 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 
-import {
-  type PlacementDecision,
-  GroupExplanation,
-  type LocalityAction,
-  type StayReason
-} from "../../src/index.ts"
+import { type PlacementDecision, GroupExplanation, type LocalityAction, type StayReason } from "../../src/index.ts"
 import { accountOf, type GroupAccount } from "../../src/placement/core/policy/groupAccount.ts"
 import { weighLatency } from "../../src/placement/core/policy/quorumLatency.ts"
 import { unguarded } from "../../src/placement/core/transfer/transferGuards.ts"
@@ -61,14 +56,8 @@ const reasons: {
   ],
   cooldown: [{ _tag: "cooldown", ...waiting, remainingMillis: 599_000 }, `${better} cooldown, 10 min left`],
   paused: [{ _tag: "paused" }, `${better} paused, until an operator resumes it`],
-  noSpare: [
-    { _tag: "noSpare", alive: 3, needed: 4 },
-    `${better} no voter to spare: 3 are reachable; a move needs 4`
-  ],
-  noTarget: [
-    { _tag: "noTarget", detail: "every other voter is away" },
-    `${better} every other voter is away`
-  ],
+  noSpare: [{ _tag: "noSpare", alive: 3, needed: 4 }, `${better} no voter to spare: 3 are reachable; a move needs 4`],
+  noTarget: [{ _tag: "noTarget", detail: "every other voter is away" }, `${better} every other voter is away`],
   insufficientData: [
     {
       _tag: "insufficientData",
@@ -79,10 +68,7 @@ const reasons: {
     },
     `${better} not measured: n1-n2, n1-n3 (needs an agent beside n1 or n3)`
   ],
-  staleData: [
-    { _tag: "staleData", links: [{ from: "n1", to: "n2" }] },
-    `${better} measurements are too old: n1-n2`
-  ],
+  staleData: [{ _tag: "staleData", links: [{ from: "n1", to: "n2" }] }, `${better} measurements are too old: n1-n2`],
   gainTooSmall: [
     { _tag: "gainTooSmall", best: "n1", gainMillis: 3.24, neededMillis: 12.8 },
     `${better} n1 would save 3.2 ms; a move needs at least 13 ms`
@@ -96,10 +82,7 @@ const reasons: {
     { _tag: "frozen", cause: "budget", ...waiting, remainingMillis: 80_000_000 },
     `${better} frozen, moved too often, 23 h left`
   ],
-  draining: [
-    { _tag: "draining", remainingMillis: 12_000 },
-    `${better} draining, after the last attempt, 12 s left`
-  ],
+  draining: [{ _tag: "draining", remainingMillis: 12_000 }, `${better} draining, after the last attempt, 12 s left`],
   advised: [{ _tag: "advised", target: "n1", gainMillis: 236 }, `${better} the mode is advise`],
   engineError: [
     { _tag: "engineError", operation: "status", kind: "TimedOut", detail: "no answer within 5000 ms" },
@@ -154,10 +137,7 @@ describe("a group is explained", () => {
     } as const
     assert.strictEqual(explained(roll).summary, "stepped down in favour of n1: the engine chose n2")
     const dear = { _tag: "frozen", cause: "payback", ...waiting } as const
-    assert.include(
-      explained(stay(dear)).summary,
-      "frozen, the last transfer cost more than it could win back, 41 s"
-    )
+    assert.include(explained(stay(dear)).summary, "frozen, the last transfer cost more than it could win back, 41 s")
   })
 
   it("waits are what is left of them now", () => {

@@ -17,9 +17,7 @@ const beside = (count, options, wrap = (driver) => driver) =>
       Layer.provideMerge(
         InMemoryGroups.layer({
           rtt: () => 0,
-          groups: Object.fromEntries(
-            names(count).map((name) => [name, { leader: "a", voters: ["a", "b", "c"] }])
-          )
+          groups: Object.fromEntries(names(count).map((name) => [name, { leader: "a", voters: ["a", "b", "c"] }]))
         })
       ),
       Layer.provide(Layer.succeed(References.MinimumLogLevel, "None"))

@@ -15,16 +15,14 @@ const within = <A, E>(millis: number, effect: Effect.Effect<A, E>) =>
 const warm = Effect.tap(scriptedReplica(), TestClock.adjust(1000))
 
 describe("a bounded read", () => {
-  it.effect(
-    "is strong until a round has ended, then local, and strong again once a cut outlasts the bound",
-    () =>
-      Effect.gen(function* () {
-        const { read, world } = yield* scriptedReplica()
-        assert.strictEqual((yield* within(1000, read(twoSeconds))).servedBy, "leader")
-        world.isCut = true
-        assert.strictEqual((yield* within(2000, read(twoSeconds))).servedBy, "replica")
-        assert.strictEqual((yield* within(100, read(twoSeconds))).servedBy, "leader")
-      })
+  it.effect("is strong until a round has ended, then local, and strong again once a cut outlasts the bound", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* scriptedReplica()
+      assert.strictEqual((yield* within(1000, read(twoSeconds))).servedBy, "leader")
+      world.isCut = true
+      assert.strictEqual((yield* within(2000, read(twoSeconds))).servedBy, "replica")
+      assert.strictEqual((yield* within(100, read(twoSeconds))).servedBy, "leader")
+    })
   )
 
   it.effect("is strong while the replica hears the majority but does not apply its log", () =>
@@ -141,16 +139,14 @@ describe("with a voter", () => {
     })
   )
 
-  it.effect(
-    "an eventual read fails with its own error, and goes to the voter only if the replica is down",
-    () =>
-      Effect.gen(function* () {
-        const { read, world } = yield* withVoter
-        const failing = Effect.flip(read({ stalenessMillis: Infinity }, Effect.fail))
-        assert.strictEqual(yield* within(20, failing), "replica")
-        world.isDown = true
-        assert.strictEqual(yield* within(20, failing), "leader")
-      })
+  it.effect("an eventual read fails with its own error, and goes to the voter only if the replica is down", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* withVoter
+      const failing = Effect.flip(read({ stalenessMillis: Infinity }, Effect.fail))
+      assert.strictEqual(yield* within(20, failing), "replica")
+      world.isDown = true
+      assert.strictEqual(yield* within(20, failing), "leader")
+    })
   )
 })
 
@@ -202,20 +198,18 @@ describe("the cache", () => {
     })
   )
 
-  it.effect(
-    "discards a load under way at `invalidate`, and loads strongly even if that entry is evicted",
-    () =>
-      Effect.gen(function* () {
-        const { cache, world } = yield* warm
-        const { get, invalidate } = yield* cache(1)
-        yield* Effect.forkChild(get("k"), { startImmediately: true })
-        Object.assign(world, { stuckAt: 1, committed: 2 })
-        yield* invalidate("k")
-        yield* TestClock.adjust(150)
-        const values = yield* within(400, Effect.all([get("k"), get("other"), get("k")]))
-        assert.deepStrictEqual(values, [2, 1, 2])
-        assert.deepStrictEqual(world.loads, ["k replica", "k leader", "other replica", "k leader"])
-      })
+  it.effect("discards a load under way at `invalidate`, and loads strongly even if that entry is evicted", () =>
+    Effect.gen(function* () {
+      const { cache, world } = yield* warm
+      const { get, invalidate } = yield* cache(1)
+      yield* Effect.forkChild(get("k"), { startImmediately: true })
+      Object.assign(world, { stuckAt: 1, committed: 2 })
+      yield* invalidate("k")
+      yield* TestClock.adjust(150)
+      const values = yield* within(400, Effect.all([get("k"), get("other"), get("k")]))
+      assert.deepStrictEqual(values, [2, 1, 2])
+      assert.deepStrictEqual(world.loads, ["k replica", "k leader", "other replica", "k leader"])
+    })
   )
 
   it.effect("shares loads also when more keys are loading than it has room for", () =>

@@ -62,10 +62,7 @@ export const agent = ({
       return { ...real, ...engine(real) }
     })
   )
-  return LeaderLocality.layer(
-    { mode: "act", policy: "nearestPeer", probesPerRound: 1, ...options },
-    inputs
-  ).pipe(
+  return LeaderLocality.layer({ mode: "act", policy: "nearestPeer", probesPerRound: 1, ...options }, inputs).pipe(
     Layer.provide(Layer.succeed(RowExchange, exchange)),
     Layer.provide(probe === undefined ? EngineProbe.layer : Layer.succeed(RttProbe, probe)),
     Layer.provide(groups),
@@ -99,8 +96,7 @@ export const outcomeOf = ({ action }: PlacementDecision): HandOverOutcome | unde
 export const metric = (id: string, attributes: Readonly<Record<string, string>> = {}) =>
   Effect.map(Metric.snapshot, (snapshots) => {
     const found = snapshots.find(
-      (one) =>
-        one.id === id && Object.entries(attributes).every(([key, value]) => one.attributes?.[key] === value)
+      (one) => one.id === id && Object.entries(attributes).every(([key, value]) => one.attributes?.[key] === value)
     )
     if (found?.type === "Counter") return Number(found.state.count)
     return found?.type === "Gauge" ? Number(found.state.value) : undefined

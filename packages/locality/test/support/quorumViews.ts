@@ -114,6 +114,4 @@ const awsMillis = (from: string, to: string): number =>
 
 /** Round trips between AWS regions, symmetric; where they come from is noted in the file. */
 export const awsRtts = (regions: ReadonlyArray<string>): Rtts =>
-  regions.map((from) =>
-    regions.map((to) => (from === to ? 0 : (awsMillis(from, to) + awsMillis(to, from)) / 2))
-  )
+  regions.map((from) => regions.map((to) => (from === to ? 0 : (awsMillis(from, to) + awsMillis(to, from)) / 2)))

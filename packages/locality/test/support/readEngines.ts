@@ -5,11 +5,7 @@ import { Effect } from "effect"
 import { type AbortableTarget, openReads, type OpenReads, type ReadsOptionsInput } from "../../src/index.ts"
 
 /** Posts JSON; rejects unless the engine says that it succeeded. */
-export const post = async <A>(
-  url: string,
-  body: unknown,
-  signal = AbortSignal.timeout(15_000)
-): Promise<A> => {
+export const post = async <A>(url: string, body: unknown, signal = AbortSignal.timeout(15_000)): Promise<A> => {
   const headers = { "content-type": "application/json" }
   const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body), signal })
   const text = await response.text()
@@ -27,10 +23,7 @@ export interface ValueClient {
 /** The value in a table of rqlite. */
 export const rqliteClient: ValueClient = {
   write: async (url, value) => {
-    const statements = [
-      "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v TEXT)",
-      ["REPLACE INTO t VALUES (1, ?)", value]
-    ]
+    const statements = ["CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v TEXT)", ["REPLACE INTO t VALUES (1, ?)", value]]
     return (await post<{ raft_index: number }>(`${url}/db/execute?raft_index`, statements)).raft_index
   },
   read: async ({ level, signal, url }) => {
@@ -43,8 +36,8 @@ export const rqliteClient: ValueClient = {
 /** The value under a key of etcd. */
 export const etcdClient: ValueClient = {
   write: async (url, value) =>
-    (await post<{ header: { revision: string } }>(`${url}/v3/kv/put`, { key: btoa("k"), value: btoa(value) }))
-      .header.revision,
+    (await post<{ header: { revision: string } }>(`${url}/v3/kv/put`, { key: btoa("k"), value: btoa(value) })).header
+      .revision,
   read: async ({ serializable, signal, url }) => {
     const { kvs } = await post<{ kvs?: Array<{ value: string }> }>(
       `${url}/v3/kv/range`,

@@ -1,7 +1,9 @@
 /**
- * A typed call between members. Its name and schemas are declared once, for the side that calls and the side that serves.
+ * A typed call between members. Its name and schemas are declared once, for the side that calls and the side that
+ * serves.
  *
- * Messages travel as JSON over `PeerCalls`. Members of different releases call each other, so never rename a call, and add only optional fields.
+ * Messages travel as JSON over `PeerCalls`. Members of different releases call each other, so never rename a call, and
+ * add only optional fields.
  */
 import { Effect, Result, Schema, SchemaTransformation, type Scope } from "effect"
 
@@ -19,7 +21,10 @@ export interface PeerCallOptions<Request, Reply, Failure> extends PeerCallLimits
   readonly request?: Schema.Codec<Request, unknown>
   /** Without it, the server sends null and the caller ignores what it receives. */
   readonly reply?: Schema.Codec<Reply, unknown>
-  /** What the handler may fail with. The reply then travels as a `Result`, so a released call cannot gain or lose this option. */
+  /**
+   * What the handler may fail with. The reply then travels as a `Result`, so a released call cannot gain or lose this
+   * option.
+   */
   readonly error?: Schema.Codec<Failure, unknown>
 }
 
@@ -27,8 +32,8 @@ export interface PeerCallOptions<Request, Reply, Failure> extends PeerCallLimits
 export interface PeerCall<Request = void, Reply = void, Failure = never> {
   readonly name: string
   /**
-   * Calls a peer once. Fails with the handler's error, or with `CallFailed`. Its kind is `bad_message` if the request does not fit its schema,
-   * and `unreadable` if the reply does not.
+   * Calls a peer once. Fails with the handler's error, or with `CallFailed`. Its kind is `bad_message` if the request
+   * does not fit its schema, and `unreadable` if the reply does not.
    */
   readonly call: (
     calls: PeerCalls["Service"],
@@ -37,8 +42,8 @@ export interface PeerCall<Request = void, Reply = void, Failure = never> {
     limits?: PeerCallLimits
   ) => Effect.Effect<Reply, Failure | CallFailed>
   /**
-   * Serves the call until the scope closes; dies if the name is served already. `onUnreadable` answers a request that does not fit its schema.
-   * Without it, such a request is logged and refused.
+   * Serves the call until the scope closes; dies if the name is served already. `onUnreadable` answers a request that
+   * does not fit its schema. Without it, such a request is logged and refused.
    */
   readonly serve: (
     calls: PeerCalls["Service"],
@@ -69,14 +74,10 @@ function make({
     name,
     call: (calls, peer, value, limits) => {
       const failAs = (kind: string) =>
-        Effect.mapError(
-          ({ message }: Schema.SchemaError) => new CallFailed({ peer, name, kind, detail: message })
-        )
+        Effect.mapError(({ message }: Schema.SchemaError) => new CallFailed({ peer, name, kind, detail: message }))
       return requests.encode(value).pipe(
         failAs("bad_message"),
-        Effect.flatMap((payload) =>
-          calls.call(peer, { timeout: "1 second", ...declared, ...limits, name, payload })
-        ),
+        Effect.flatMap((payload) => calls.call(peer, { timeout: "1 second", ...declared, ...limits, name, payload })),
         Effect.flatMap((payload) => outcomes.decode(payload).pipe(failAs("unreadable"))),
         Effect.flatMap(Effect.fromResult)
       )
@@ -105,10 +106,7 @@ const Nothing: Schema.Codec<unknown, unknown> = Schema.Json.pipe(
 )
 
 /** How the outcome of a handler travels: as a `Result` if it can fail, and otherwise as the bare reply. */
-const outcomeCodec = (
-  reply: Schema.Codec<unknown, unknown>,
-  error: Schema.Codec<unknown, unknown> | undefined
-) => {
+const outcomeCodec = (reply: Schema.Codec<unknown, unknown>, error: Schema.Codec<unknown, unknown> | undefined) => {
   if (error !== undefined) return jsonCodec(Schema.Result(reply, error))
   const { decode, encode } = jsonCodec(reply)
   return {

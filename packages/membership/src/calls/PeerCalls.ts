@@ -1,7 +1,9 @@
 /**
- * The port for request/response calls to one peer, over the heartbeats' open connections or over SWIM's packets and streams.
+ * The port for request/response calls to one peer, over the heartbeats' open connections or over SWIM's packets and
+ * streams.
  *
- * Calls follow the admission rules of their membership: the peer must be in the same cluster, and be a configured member or a live one.
+ * Calls follow the admission rules of their membership: the peer must be in the same cluster, and be a configured
+ * member or a live one.
  */
 import type { Duplex } from "node:stream"
 
@@ -17,14 +19,15 @@ export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
   peer: Schema.String,
   name: Schema.String,
   /**
-   * `no_address`, `timeout`, `refused`, or a kind of `TransportError`. Over SWIM also `left` (this node has left) or `busy` (too many calls
-   * are waiting). From `Reachability` also `circuit_open` (recent calls failed, so this one was not sent). From `streams` also `no_streams`
-   * (the peer accepts none).
+   * `no_address`, `timeout`, `refused`, or a kind of `TransportError`. Over SWIM also `left` (this node has left) or
+   * `busy` (too many calls are waiting). From `Reachability` also `circuit_open` (recent calls failed, so this one was
+   * not sent). From `streams` also `no_streams` (the peer accepts none).
    */
   kind: Schema.String,
   /**
-   * Why the peer refused, if it did. `no_answer`: nothing there serves this call. `internal`: the handler ran and failed. Over heartbeats it is
-   * any `RefusalReason`; over SWIM also `busy`, `not_me`, `unknown_caller`, `left`, `too_large` or `malformed`.
+   * Why the peer refused, if it did. `no_answer`: nothing there serves this call. `internal`: the handler ran and
+   * failed. Over heartbeats it is any `RefusalReason`; over SWIM also `busy`, `not_me`, `unknown_caller`, `left`,
+   * `too_large` or `malformed`.
    */
   reason: Schema.optionalKey(Schema.Literals([...RefusalReason.literals, ...callRefusals])),
   detail: Schema.String
@@ -47,11 +50,17 @@ export interface Question {
   readonly isSlow?: boolean | undefined
 }
 
-/** Long-lived, encrypted connections between members, separate from the membership traffic. The code that receives a stream must destroy it. */
+/**
+ * Long-lived, encrypted connections between members, separate from the membership traffic. The code that receives a
+ * stream must destroy it.
+ */
 export interface PeerStreams {
   /** The same object for all memberships that share a port. */
   readonly port: StreamPort
-  /** The key that protects the membership now, or undefined if there is none. A stream is as trustworthy as the key that it was opened with. */
+  /**
+   * The key that protects the membership now, or undefined if there is none. A stream is as trustworthy as the key that
+   * it was opened with.
+   */
   readonly keyId: () => number | undefined
   /** Opens a stream to a peer, within 4 s. Fails with `CallFailed`; nothing is retried. */
   readonly connect: (peer: NodeId) => Effect.Effect<Duplex, CallFailed>
@@ -74,7 +83,10 @@ export class PeerCalls extends Context.Service<
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>
     ): Effect.Effect<void, never, Scope.Scope>
-    /** Like `answer`, but leaves the name free. It gets only the calls that no handler of `answer` and no earlier default takes. */
+    /**
+     * Like `answer`, but leaves the name free. It gets only the calls that no handler of `answer` and no earlier
+     * default takes.
+     */
     readonly answerByDefault?: (
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>

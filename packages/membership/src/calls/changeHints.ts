@@ -7,7 +7,10 @@ import type { PeerCalls } from "./PeerCalls.ts"
 
 /** The members that wait for a hint. */
 export interface ChangeHints {
-  /** Promises the member one hint at the next change. False if too many wait. Call it before reading the answer, so that no change falls between. */
+  /**
+   * Promises the member one hint at the next change. False if too many wait. Call it before reading the answer, so that
+   * no change falls between.
+   */
   readonly promise: (member: NodeId) => boolean
   /** Sends the promised hints in the background. */
   readonly send: Effect.Effect<void>

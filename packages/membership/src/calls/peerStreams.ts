@@ -1,8 +1,8 @@
 /**
  * `PeerCalls.streams` for any membership whose transport has a `StreamPort`.
  *
- * Both ends agree on the key of a stream by Diffie-Hellman, in an ordinary call. So a stream has the admission rules and the seal of its
- * membership, and its key never travels.
+ * Both ends agree on the key of a stream by Diffie-Hellman, in an ordinary call. So a stream has the admission rules
+ * and the seal of its membership, and its key never travels.
  */
 import { createECDH, createHash, randomUUID } from "node:crypto"
 
@@ -38,8 +38,7 @@ export const withStreams = (
 
 const makeConnect = (calls: PeerCalls["Service"], port: StreamPort): PeerStreams["connect"] =>
   Effect.fn("PeerStreams.connect")(function* (peer) {
-    const failed = (kind: string, detail: string) =>
-      new CallFailed({ peer, name: openCall.name, kind, detail })
+    const failed = (kind: string, detail: string) => new CallFailed({ peer, name: openCall.name, kind, detail })
     const { agree, publicKey } = makeKeyPair()
     const reply = yield* Effect.mapError(openCall.call(calls, peer, { publicKey }), (error) =>
       error.reason === "no_answer" ? failed("no_streams", "it accepts no streams") : error
@@ -73,7 +72,6 @@ const makeKeyPair = () => {
   const own = createECDH("prime256v1")
   return {
     publicKey: own.generateKeys("base64"),
-    agree: (other: string) =>
-      Effect.try(() => createHash("sha256").update(own.computeSecret(other, "base64")).digest())
+    agree: (other: string) => Effect.try(() => createHash("sha256").update(own.computeSecret(other, "base64")).digest())
   }
 }

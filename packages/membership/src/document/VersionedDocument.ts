@@ -1,9 +1,9 @@
 /**
  * A small document that is replicated to every node.
  *
- * Its version is piggybacked on heartbeats, and a node that sees a higher version pulls the content from that peer. Over SWIM, it reaches N
- * members in about log2(N) rounds. The caller decides who may write: two writers of the same version are detected and reported, but never
- * merged.
+ * Its version is piggybacked on heartbeats, and a node that sees a higher version pulls the content from that peer.
+ * Over SWIM, it reaches N members in about log2(N) rounds. The caller decides who may write: two writers of the same
+ * version are detected and reported, but never merged.
  */
 import { Effect, Metric, Schema, type Scope, type Stream } from "effect"
 
@@ -25,10 +25,7 @@ export interface VersionedDocument<A> {
   /** Divergences from now on, each peer and content reported once. */
   readonly divergences: Stream.Stream<Divergence>
   /** Adopts a version that is strictly higher; peers pull it after the next heartbeat. */
-  replace(
-    value: A,
-    version: number
-  ): Effect.Effect<void, VersionNotNewer | DocumentTooLarge | DocumentInvalid>
+  replace(value: A, version: number): Effect.Effect<void, VersionNotNewer | DocumentTooLarge | DocumentInvalid>
 }
 
 /** Give all nodes the same options, except `initial`. */
@@ -63,11 +60,7 @@ const decodeRevision = Schema.decodeUnknownResult(Revision)
 
 const make = Effect.fnUntraced(function* <A>(
   options: VersionedDocumentOptions<A>
-): Effect.fn.Return<
-  VersionedDocument<A>,
-  DocumentTooLarge | DocumentInvalid,
-  Heartbeats | PeerCalls | Scope.Scope
-> {
+): Effect.fn.Return<VersionedDocument<A>, DocumentTooLarge | DocumentInvalid, Heartbeats | PeerCalls | Scope.Scope> {
   const heartbeats = yield* Heartbeats
   const calls = yield* PeerCalls
   const { name, schema, initial, bytesMax = bytesMaxDefault } = options
@@ -111,8 +104,7 @@ const make = Effect.fnUntraced(function* <A>(
     maySkipRepeats: true,
     request: () => Effect.sync(revision),
     onTick: Effect.void,
-    onBeat: (from, payload) =>
-      payload === undefined ? Effect.undefined : Effect.map(hear(from, payload), revision),
+    onBeat: (from, payload) => (payload === undefined ? Effect.undefined : Effect.map(hear(from, payload), revision)),
     onReply: hear
   })
 
@@ -129,8 +121,8 @@ const make = Effect.fnUntraced(function* <A>(
 /** Keeps a small document on every member, and spreads its newest version. */
 export const VersionedDocument = {
   /**
-   * Makes a document that is replicated over this node's heartbeats until the scope closes. Fails if `initial` does not fit the schema or
-   * the size limit. Dies if the name is taken.
+   * Makes a document that is replicated over this node's heartbeats until the scope closes. Fails if `initial` does not
+   * fit the schema or the size limit. Dies if the name is taken.
    */
   make
 } as const

@@ -1,7 +1,4 @@
-/**
- * This node's copy of a document: what it holds, who is told when it changes, and which peers hold something
- * else.
- */
+/** This node's copy of a document: what it holds, who is told when it changes, and which peers hold something else. */
 import { Effect, Metric, Schema } from "effect"
 
 import { makeChangeFeed } from "../members/changeFeed.ts"

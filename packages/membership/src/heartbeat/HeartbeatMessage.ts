@@ -1,8 +1,8 @@
 /**
  * What nodes say to each other: requests, replies, and their bounds on the wire.
  *
- * Every message names its protocol version and its cluster, so that two clusters that share an address list
- * refuse each other instead of merging.
+ * Every message names its protocol version and its cluster, so that two clusters that share an address list refuse each
+ * other instead of merging.
  */
 import { Schema } from "effect"
 

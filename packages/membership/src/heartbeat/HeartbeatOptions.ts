@@ -52,8 +52,8 @@ export const HeartbeatOptions = Schema.Struct({
     Schema.isMaxLength(heartbeatPeersMax)
   ),
   /**
-   * The members that take part in elections, the same list on every node. With more than nine peers, name a few to limit the traffic.
-   * Default: all members.
+   * The members that take part in elections, the same list on every node. With more than nine peers, name a few to
+   * limit the traffic. Default: all members.
    */
   voters: Schema.optionalKey(Schema.Array(NodeId).check(Schema.isMinLength(1))),
   /** The names of calls that nodes outside `peers` may make too, for example to ask to be listed. Default: none. */
@@ -84,10 +84,9 @@ export type HeartbeatOptions = typeof HeartbeatOptions.Type
 export type HeartbeatOptionsInput = (typeof HeartbeatOptions)["~type.make.in"]
 
 /** The options are unusable; nothing was started. */
-export class HeartbeatOptionsInvalid extends Schema.TaggedError<HeartbeatOptionsInvalid>()(
-  "HeartbeatOptionsInvalid",
-  { detail: Schema.String }
-) {
+export class HeartbeatOptionsInvalid extends Schema.TaggedError<HeartbeatOptionsInvalid>()("HeartbeatOptionsInvalid", {
+  detail: Schema.String
+}) {
   override get message(): string {
     return `heartbeat options refused: ${this.detail}`
   }

@@ -46,8 +46,8 @@ export class HeartbeatTransport extends Context.Service<
   HeartbeatTransport,
   {
     /**
-     * Sends one request and returns the reply, refusals included. Sets no deadline: the caller interrupts,
-     * which frees the connection.
+     * Sends one request and returns the reply, refusals included. Sets no deadline: the caller interrupts, which frees
+     * the connection.
      */
     send(
       address: string,
@@ -55,8 +55,8 @@ export class HeartbeatTransport extends Context.Service<
       options?: SendOptions
     ): Effect.Effect<HeartbeatReply, TransportError>
     /**
-     * Passes every inbound request to the handler until the scope closes. Without a handler, requests are refused as `not_serving`. Dies if
-     * a handler is already registered.
+     * Passes every inbound request to the handler until the scope closes. Without a handler, requests are refused as
+     * `not_serving`. Dies if a handler is already registered.
      */
     serve(handler: HeartbeatHandler): Effect.Effect<void, never, Scope.Scope>
     /** Long-lived streams at the same address, for `PeerCalls.streams`. */

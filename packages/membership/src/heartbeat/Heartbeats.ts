@@ -1,8 +1,9 @@
 /**
  * The port for data that is piggybacked on heartbeats: elections, document versions and round trips.
  *
- * A piggyback (a "rider" on the wire and in metrics) adds a small payload to each heartbeat, and receives each peer's payload. It runs
- * inside the heartbeat, so it must be quick and must not fail. It should count and ignore a payload that it cannot read.
+ * A piggyback (a "rider" on the wire and in metrics) adds a small payload to each heartbeat, and receives each peer's
+ * payload. It runs inside the heartbeat, so it must be quick and must not fail. It should count and ignore a payload
+ * that it cannot read.
  */
 import { Context, type Effect, type Schema, type Scope } from "effect"
 
@@ -14,21 +15,30 @@ export interface HeartbeatPiggyback {
   /** The key of its payload in the heartbeat. It must be unique on a node; see `PayloadName`. */
   readonly name: string
   /**
-   * Which peers it exchanges payloads with: only the configured members, as an election must, or any node that heartbeats reach, as
-   * documents do. Default `configured`.
+   * Which peers it exchanges payloads with: only the configured members, as an election must, or any node that
+   * heartbeats reach, as documents do. Default `configured`.
    */
   readonly audience?: "configured" | "everybody"
-  /** Over SWIM, and over HTTP with a long list, a payload that the peer has already acknowledged is left out of most rounds. Default false. */
+  /**
+   * Over SWIM, and over HTTP with a long list, a payload that the peer has already acknowledged is left out of most
+   * rounds. Default false.
+   */
   readonly maySkipRepeats?: boolean
-  /** The payload for a heartbeat to `peer`, or undefined for none. Over SWIM, a heartbeat without any payload is not sent. */
+  /**
+   * The payload for a heartbeat to `peer`, or undefined for none. Over SWIM, a heartbeat without any payload is not
+   * sent.
+   */
   request(peer: NodeId): Effect.Effect<Schema.Json | undefined>
   /** Runs once per round, after the heartbeats are sent and before their replies are awaited. */
   readonly onTick: Effect.Effect<void>
-  /** Handles a heartbeat from `from`, and returns the payload for the reply. It is called even if the heartbeat has no payload for this piggyback. */
+  /**
+   * Handles a heartbeat from `from`, and returns the payload for the reply. It is called even if the heartbeat has no
+   * payload for this piggyback.
+   */
   onBeat(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<Schema.Json | undefined>
   /**
-   * `from` replied to our heartbeat in time. With `maySkipRepeats` over SWIM, it is called only if the heartbeat or the reply has a payload
-   * of this piggyback.
+   * `from` replied to our heartbeat in time. With `maySkipRepeats` over SWIM, it is called only if the heartbeat or the
+   * reply has a payload of this piggyback.
    */
   onReply(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<void>
 }
@@ -39,7 +49,10 @@ export class Heartbeats extends Context.Service<
   {
     /** This node's id. */
     readonly self: NodeId
-    /** The voters, sorted. This node need not be one of them. Over HTTP every member is a voter, unless voters are named. */
+    /**
+     * The voters, sorted. This node need not be one of them. Over HTTP every member is a voter, unless voters are
+     * named.
+     */
     readonly configured: ReadonlyArray<NodeId>
     /** The membership and the calls of the same cluster. With them, nodes without a vote can follow an election. */
     readonly peers?: { readonly membership: Membership["Service"]; readonly calls: PeerCalls["Service"] }
@@ -48,11 +61,14 @@ export class Heartbeats extends Context.Service<
     /** A peer is dead once it has been unreachable for longer than this, in ms. */
     readonly deadAfterMillis: number
     /**
-     * Sends an extra heartbeat to every peer now, and returns when each has replied or timed out. Use it for urgent news, such as a leader
-     * stepping down. Without it, news waits for the next round.
+     * Sends an extra heartbeat to every peer now, and returns when each has replied or timed out. Use it for urgent
+     * news, such as a leader stepping down. Without it, news waits for the next round.
      */
     readonly beatNow?: Effect.Effect<void>
-    /** Replaces the configured list; `configured` follows. Over SWIM only the voters matter. Without it, the list is fixed. */
+    /**
+     * Replaces the configured list; `configured` follows. Over SWIM only the voters matter. Without it, the list is
+     * fixed.
+     */
     relist?(list: {
       readonly peers: ReadonlyArray<{ readonly id: NodeId; readonly address?: string | undefined }>
       readonly voters: ReadonlyArray<NodeId> | undefined

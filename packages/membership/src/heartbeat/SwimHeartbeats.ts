@@ -1,9 +1,9 @@
 /**
  * `Heartbeats` on top of SWIM. The piggybacked payloads travel over `PeerCalls`, in packets if they fit.
  *
- * SWIM decides who is alive, so these heartbeats only carry payloads. In every round the voters send heartbeats to each other, for
- * elections. Every node also sends them to two random members, which spreads documents to the whole cluster in a few rounds, whatever its
- * size.
+ * SWIM decides who is alive, so these heartbeats only carry payloads. In every round the voters send heartbeats to each
+ * other, for elections. Every node also sends them to two random members, which spreads documents to the whole cluster
+ * in a few rounds, whatever its size.
  */
 import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
@@ -42,10 +42,9 @@ export type SwimHeartbeatsOptions = typeof SwimHeartbeatsOptions.Type
 export type SwimHeartbeatsOptionsInput = (typeof SwimHeartbeatsOptions)["~type.make.in"]
 
 /** The options are unusable; nothing was started. */
-export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInvalid>()(
-  "SwimHeartbeatsInvalid",
-  { detail: Schema.String }
-) {
+export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInvalid>()("SwimHeartbeatsInvalid", {
+  detail: Schema.String
+}) {
   override get message(): string {
     return `options of SWIM heartbeats refused: ${this.detail}`
   }
@@ -102,9 +101,9 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 /** Provides `Heartbeats` for a cluster that runs SWIM. */
 export const SwimHeartbeats = {
   /**
-   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, or when this node leaves. On a non-voting
-   * node, `configured` still lists the voters: documents and round trips are exchanged as usual, and an election asks the voters who
-   * leads.
+   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, or when this node
+   * leaves. On a non-voting node, `configured` still lists the voters: documents and round trips are exchanged as
+   * usual, and an election asks the voters who leads.
    */
   layer: (
     options: SwimHeartbeatsOptionsInput

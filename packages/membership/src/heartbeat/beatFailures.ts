@@ -1,4 +1,7 @@
-/** Counts beats without a usable answer. The first failure of each kind is logged as a warning, since it may need an operator. */
+/**
+ * Counts beats without a usable answer. The first failure of each kind is logged as a warning, since it may need an
+ * operator.
+ */
 import { Effect } from "effect"
 
 import type { NodeId } from "../Membership.ts"

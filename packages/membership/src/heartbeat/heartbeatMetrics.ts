@@ -30,9 +30,7 @@ const stalls = Metric.counter("heartbeat_stalls_total", {
 })
 
 const members = Metric.gauge("membership_members", { description: "Members by state, self included" })
-const membersByState = MemberState.literals.map(
-  (state) => [state, Metric.withAttributes(members, { state })] as const
-)
+const membersByState = MemberState.literals.map((state) => [state, Metric.withAttributes(members, { state })] as const)
 
 /** Counts a refused request and logs why. */
 export const countRefused = (refusal: Refusal): Effect.Effect<void> =>

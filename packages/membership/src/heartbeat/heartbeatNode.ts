@@ -44,13 +44,7 @@ export interface HeartbeatNode {
   publishMetadata(metadata: Metadata): Effect.Effect<void>
 }
 
-const settingsOf = ({
-  deadAfter,
-  interval,
-  peers,
-  self,
-  voters
-}: HeartbeatOptions): Core.HeartbeatSettings => ({
+const settingsOf = ({ deadAfter, interval, peers, self, voters }: HeartbeatOptions): Core.HeartbeatSettings => ({
   self,
   peers: peers.flatMap(({ address, id }) => (id === self ? [] : [{ id, address }])),
   voters,
@@ -115,10 +109,7 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
 })
 
 /** What the node says about itself. */
-const makeOwnPresence = Effect.fnUntraced(function* (
-  options: HeartbeatOptions,
-  feed: ChangeFeed<MembershipChange>
-) {
+const makeOwnPresence = Effect.fnUntraced(function* (options: HeartbeatOptions, feed: ChangeFeed<MembershipChange>) {
   let instance = yield* instanceName
   let member: Member = {
     id: options.self,

@@ -1,4 +1,7 @@
-/** One round of beats. The order of its steps matters to elections: beats go out, piggybacks tick, and only then replies count. */
+/**
+ * One round of beats. The order of its steps matters to elections: beats go out, piggybacks tick, and only then replies
+ * count.
+ */
 import { Cause, Effect, FiberSet, Latch } from "effect"
 
 import type { NodeId } from "../Membership.ts"
@@ -23,16 +26,10 @@ export interface RoundParts {
 }
 
 /**
- * A round: updates the peers' liveness, sends a beat to every watched peer without waiting, and lets the piggybacks tick before any reply counts. An
- * unwatched peer gets a beat only when a piggyback needs one.
+ * A round: updates the peers' liveness, sends a beat to every watched peer without waiting, and lets the piggybacks
+ * tick before any reply counts. An unwatched peer gets a beat only when a piggyback needs one.
  */
-export const makeRound = ({
-  exchange,
-  inFlight,
-  node,
-  piggybacks,
-  sent
-}: RoundParts): Effect.Effect<void> => {
+export const makeRound = ({ exchange, inFlight, node, piggybacks, sent }: RoundParts): Effect.Effect<void> => {
   const failures = makeBeatFailures(() => node.configured)
 
   const beat = (peer: NodeId, address: string, payloads: Payloads, ticked: Latch.Latch) =>
@@ -48,10 +45,7 @@ export const makeRound = ({
       return yield* Effect.fail(reply.failure)
     }).pipe(Effect.catch((failure) => failures.failed(peer, failure)))
 
-  const beatWatched = Effect.fnUntraced(function* (
-    effects: ReadonlyArray<HeartbeatEffect>,
-    ticked: Latch.Latch
-  ) {
+  const beatWatched = Effect.fnUntraced(function* (effects: ReadonlyArray<HeartbeatEffect>, ticked: Latch.Latch) {
     for (const effect of effects) {
       if (effect._tag === "NoAddress") yield* failures.failed(effect.peer, noAddress)
       if (effect._tag !== "Send") continue

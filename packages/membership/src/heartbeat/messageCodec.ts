@@ -45,8 +45,7 @@ export const decodeRequest = (text: string): Effect.Effect<HeartbeatRequest, Unr
   )
 
 /** Reads a reply, or fails with what is wrong with it. */
-export const decodeReply = (text: string): Effect.Effect<HeartbeatReply, string> =>
-  decodeWith(parseReply, text)
+export const decodeReply = (text: string): Effect.Effect<HeartbeatReply, string> => decodeWith(parseReply, text)
 
 /** The sentence for a node of another protocol version. */
 export const protocolMismatch = (spoken: number): string =>

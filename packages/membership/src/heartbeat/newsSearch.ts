@@ -1,7 +1,8 @@
 /**
  * Finds the peers for which piggybacks have news, without asking about every peer in every round.
  *
- * With 50 peers and three piggybacks at rest, a round on a network in memory takes 0.65 ms of processor time, and 1.19 ms without this search.
+ * With 50 peers and three piggybacks at rest, a round on a network in memory takes 0.65 ms of processor time, and 1.19
+ * ms without this search.
  */
 import { Effect } from "effect"
 
@@ -11,16 +12,14 @@ import type { NodeId } from "../Membership.ts"
 const sampleSize = 4
 
 /**
- * Makes a search for each round. `offer` sends a peer its news, and says whether there was any. Most news is for everybody, so the search tries a
- * few peers in turn. It tries all peers once it finds news, and again in the next round.
+ * Makes a search for each round. `offer` sends a peer its news, and says whether there was any. Most news is for
+ * everybody, so the search tries a few peers in turn. It tries all peers once it finds news, and again in the next
+ * round.
  */
 export const makeNewsSearch = () => {
   let first = 0
   let hadNews = false
-  return Effect.fnUntraced(function* (
-    peers: ReadonlyArray<NodeId>,
-    offer: (peer: NodeId) => Effect.Effect<boolean>
-  ) {
+  return Effect.fnUntraced(function* (peers: ReadonlyArray<NodeId>, offer: (peer: NodeId) => Effect.Effect<boolean>) {
     first = (first + sampleSize) % Math.max(1, peers.length)
     let hasNews = false
     for (const [tried, peer] of [...peers.slice(first), ...peers.slice(0, first)].entries()) {

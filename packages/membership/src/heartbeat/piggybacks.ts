@@ -19,11 +19,17 @@ export interface Piggybacks {
   readonly needsEveryRound: (peer: NodeId) => boolean
   readonly onTick: Effect.Effect<void>
   readonly onBeat: (from: NodeId, payloads: Payloads) => Effect.Effect<Payloads>
-  /** `sent` has the payloads of our beat. A piggyback that was left out of the beat is called only if the reply has a payload for it. */
+  /**
+   * `sent` has the payloads of our beat. A piggyback that was left out of the beat is called only if the reply has a
+   * payload for it.
+   */
   readonly onReply: (from: NodeId, payloads: Payloads, sent?: Payloads) => Effect.Effect<void>
 }
 
-/** Starts without piggybacks. Only those with the audience `everybody` exchange payloads with peers that are not configured. */
+/**
+ * Starts without piggybacks. Only those with the audience `everybody` exchange payloads with peers that are not
+ * configured.
+ */
 export const makePiggybacks = (isConfigured: (peer: NodeId) => boolean = () => true): Piggybacks => {
   const piggybacks = new Map<string, HeartbeatPiggyback>()
 
@@ -86,16 +92,9 @@ export const makePiggybacks = (isConfigured: (peer: NodeId) => boolean = () => t
   }
 }
 
-const passReply = (
-  rider: HeartbeatPiggyback,
-  from: NodeId,
-  payload: Schema.Json | undefined,
-  sent?: Payloads
-) => {
+const passReply = (rider: HeartbeatPiggyback, from: NodeId, payload: Schema.Json | undefined, sent?: Payloads) => {
   const wasLeftOut = rider.maySkipRepeats === true && sent !== undefined && !Object.hasOwn(sent, rider.name)
-  return wasLeftOut && payload === undefined
-    ? Effect.undefined
-    : Effect.as(rider.onReply(from, payload), undefined)
+  return wasLeftOut && payload === undefined ? Effect.undefined : Effect.as(rider.onReply(from, payload), undefined)
 }
 
 const own = (payloads: Payloads, name: string) => (Object.hasOwn(payloads, name) ? payloads[name] : undefined)

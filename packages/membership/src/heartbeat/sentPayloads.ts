@@ -19,9 +19,7 @@ export const makeSentPayloads = Effect.fnUntraced(function* (
 ) {
   const sent = new Map<NodeId, Acknowledged>()
   // A member that has restarted has lost what it received.
-  yield* Effect.forkScoped(
-    Stream.runForEach(changes, ({ member }) => Effect.sync(() => sent.delete(member.id)))
-  )
+  yield* Effect.forkScoped(Stream.runForEach(changes, ({ member }) => Effect.sync(() => sent.delete(member.id))))
   return {
     to: (peer) => sent.get(peer),
     note: (peer, payloads) => void sent.set(peer, acknowledge(sent.get(peer), payloads, maySkipRepeats))

@@ -33,7 +33,10 @@ export interface SwimRoundParts {
   readonly sent: SentPayloads
 }
 
-/** A round: sends a beat to each peer for which a piggyback has a payload, without waiting, and lets the piggybacks tick before any reply counts. */
+/**
+ * A round: sends a beat to each peer for which a piggyback has a payload, without waiting, and lets the piggybacks tick
+ * before any reply counts.
+ */
 export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
   const { calls, inFlight, interval, piggybacks, self, swim, sent, voters } = parts
   const failures = makeBeatFailures(voters)
@@ -42,8 +45,7 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
   const beat = Effect.fnUntraced(
     function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
       const reply = yield* beatCall.call(calls, peer, payload, { timeout })
-      if (reply === null)
-        return yield* Effect.fail({ kind: "unreadable", detail: "it could not read the heartbeat" })
+      if (reply === null) return yield* Effect.fail({ kind: "unreadable", detail: "it could not read the heartbeat" })
       yield* ticked.await
       yield* piggybacks.onReply(peer, reply, payload)
       sent.note(peer, payload)

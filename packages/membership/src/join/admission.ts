@@ -23,14 +23,20 @@ const remedies = new Map([
   ["label", "give all members the same cluster name"]
 ])
 
-/** Both effects judge by the node's state. A notice only prompts that, because notices may be dropped or come before the subscription. */
+/**
+ * Both effects judge by the node's state. A notice only prompts that, because notices may be dropped or come before the
+ * subscription.
+ */
 export const watchAdmission = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const { health, notices } = yield* Swim
   let hasMetOwnCluster = false
   let isReported = false
 
-  /** Whether an attempt has ended. A seed's refusal counts only until this member meets its own cluster, because then that seed is at fault. */
+  /**
+   * Whether an attempt has ended. A seed's refusal counts only until this member meets its own cluster, because then
+   * that seed is at fault.
+   */
   const check = Effect.gen(function* () {
     const { joinFailure, lastJoin, phase } = yield* health
     if (phase === "superseded") {
@@ -45,9 +51,7 @@ export const watchAdmission = Effect.gen(function* () {
     if (isReported) return true
     isReported = true
     // An error, so that a wrong key shows without a logger.
-    yield* Effect.logError(
-      `a seed refused this member, which stays alone until another seed responds: ${detail}`
-    )
+    yield* Effect.logError(`a seed refused this member, which stays alone until another seed responds: ${detail}`)
     return true
   })
 

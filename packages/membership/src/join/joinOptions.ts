@@ -18,15 +18,21 @@ export interface JoinClusterOptions {
   /** The id of this member: 1 to 128 printable ASCII characters, unique in the cluster. */
   readonly self: string
   /**
-   * 1 to 16 keys, each of 32 random bytes in base64: `openssl rand -base64 32`. This member encrypts with the first key, and decrypts with any
-   * of them. Required, unless you set `plaintext`.
+   * 1 to 16 keys, each of 32 random bytes in base64: `openssl rand -base64 32`. This member encrypts with the first
+   * key, and decrypts with any of them. Required, unless you set `plaintext`.
    */
   readonly keys?: ReadonlyArray<string> | undefined
   /** Instead of `keys`: trusts anyone who reaches the port. */
   readonly plaintext?: boolean | undefined
-  /** Up to 16 members to join through: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. The list may include this member. */
+  /**
+   * Up to 16 members to join through: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. The list may
+   * include this member.
+   */
   readonly seeds?: ReadonlyArray<string> | undefined
-  /** The IP address to listen on, or `localhost`. `0.0.0.0` and `::` need `advertise`. Default `127.0.0.1`, which other machines cannot reach. */
+  /**
+   * The IP address to listen on, or `localhost`. `0.0.0.0` and `::` need `advertise`. Default `127.0.0.1`, which other
+   * machines cannot reach.
+   */
   readonly host?: string | undefined
   /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
   readonly port?: number | undefined
@@ -34,9 +40,15 @@ export interface JoinClusterOptions {
   readonly advertise?: string | undefined
   /** Up to 32 labels that all members see, each of at most 256 characters. */
   readonly labels?: Readonly<Record<string, string>> | undefined
-  /** The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more false alarms. Default `lan`. */
+  /**
+   * The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more false alarms.
+   * Default `lan`.
+   */
   readonly profile?: "lan" | "wan" | "local" | "fast" | undefined
-  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, only errors and malformed seeds are printed. */
+  /**
+   * pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By
+   * default, only errors and malformed seeds are printed.
+   */
   readonly logger?: LoggerOption["logger"]
 }
 
@@ -75,12 +87,14 @@ const redactKeys = (keys: unknown) => {
   if (keys === undefined) return {}
   const [first, ...rest] = Array.isArray(keys) && keys.every(Predicate.isString) ? keys : []
   if (first !== undefined) return { keys: [redactKey(first), ...rest.map(redactKey)] as const }
-  const detail =
-    "keys must be an array of strings, each of 32 random bytes in base64: openssl rand -base64 32"
+  const detail = "keys must be an array of strings, each of 32 random bytes in base64: openssl rand -base64 32"
   throw new OptionInvalid({ of, option: "keys", detail })
 }
 
-/** Leaves out malformed seeds with a warning, so that one typing error does not stop every member. Fails if no seed remains. */
+/**
+ * Leaves out malformed seeds with a warning, so that one typing error does not stop every member. Fails if no seed
+ * remains.
+ */
 const usableSeeds = Effect.fnUntraced(function* (seeds: ReadonlyArray<string>) {
   const usable = seeds.filter(isSeed)
   for (const seed of seeds.filter((one) => !isSeed(one))) {
@@ -98,9 +112,7 @@ export const readOptions = async (options: JoinClusterOptions) => {
   )
   refuseUnknown(options)
   checkLogger(of, logger)
-  const seeds = await Effect.runPromise(
-    Effect.provide(usableSeeds(swim.seeds ?? []), layerLogger(options.logger))
-  )
+  const seeds = await Effect.runPromise(Effect.provide(usableSeeds(swim.seeds ?? []), layerLogger(options.logger)))
   const layer = Layer.provideMerge(
     SwimMembership.layer({ ...swim, ...redactKeys(keys), seeds, metadata: labels ?? {} }),
     UdpTransport.layer({ advertise, host, port })

@@ -1,9 +1,11 @@
 /**
- * Changes the keys of all members from any one of them. Each member is contacted by a peer call, and those that don't respond are reported.
+ * Changes the keys of all members from any one of them. Each member is contacted by a peer call, and those that don't
+ * respond are reported.
  *
- * A rotation has three steps: `install` the new key, `use` it, and `remove` the old one. A step is rejected, and changes nothing, if it
- * would lock a member out: a key can be used only when every member has it, and removed only when no member sends with it. A dead member
- * may be alive behind a partition, with unknown keys, so it is skipped only by force.
+ * A rotation has three steps: `install` the new key, `use` it, and `remove` the old one. A step is rejected, and
+ * changes nothing, if it would lock a member out: a key can be used only when every member has it, and removed only
+ * when no member sends with it. A dead member may be alive behind a partition, with unknown keys, so it is skipped only
+ * by force.
  */
 import { Duration, Effect, Random, Schema, Semaphore } from "effect"
 
@@ -29,8 +31,9 @@ export interface ClusterKeyring {
   /** The keyrings of all members that have not left. Concurrent callers share one result. */
   readonly list: Effect.Effect<ReadonlyArray<MemberRing>>
   /**
-   * Changes every keyring, this node's own first. Fails with `KeyChangeFailed`, and changes nothing, if that would lock a member out,
-   * another member is changing keys, or this node cannot make the change. `force` skips dead members, which may then be locked out.
+   * Changes every keyring, this node's own first. Fails with `KeyChangeFailed`, and changes nothing, if that would lock
+   * a member out, another member is changing keys, or this node cannot make the change. `force` skips dead members,
+   * which may then be locked out.
    */
   readonly change: (
     change: KeyChange,
@@ -101,8 +104,7 @@ export const makeClusterKeyring = Effect.fnUntraced(function* (
     list: (yield* makeSteadyCache(askAll({ _tag: "list" }), 0)).get,
     change: Effect.fn("ClusterKeyring.change")(function* (change, force = false) {
       const claim = yield* Random.nextInt
-      if (change._tag !== "install")
-        yield* mustBeSafe(change, yield* askAll({ _tag: "reserve", claim }), force)
+      if (change._tag !== "install") yield* mustBeSafe(change, yield* askAll({ _tag: "reserve", claim }), force)
       const keyId = yield* ring.change(claim, change)
       return { keyId, rings: yield* askAll({ _tag: "change", claim, change }) }
     }, oneAtATime)
@@ -156,6 +158,4 @@ const namesOf = (rings: ReadonlyArray<MemberRing>): string => {
 }
 
 const silence = ({ detail, kind }: CallFailed): string =>
-  kind === "unreadable"
-    ? "sent a response that this version cannot read"
-    : `did not answer (${kind}): ${detail}`
+  kind === "unreadable" ? "sent a response that this version cannot read" : `did not answer (${kind}): ${detail}`

@@ -1,7 +1,8 @@
 /**
  * The keys of a cluster. A node seals with the primary key, and opens with any key in the ring.
  *
- * To rotate without loss, make three rounds over all nodes: `install` the new key everywhere, `use` it everywhere, then `remove` the old one.
+ * To rotate without loss, make three rounds over all nodes: `install` the new key everywhere, `use` it everywhere, then
+ * `remove` the old one.
  */
 import { createHash } from "node:crypto"
 
@@ -90,8 +91,7 @@ export const makeKeyring = Effect.fn("Keyring.make")(function* (
         const detail = `its id ${nameOf(made)} is that of another key of the ring; draw a new key`
         return yield* new KeyInvalid({ index, detail })
       }
-      if (known === undefined && held.size === swimKeysMax)
-        return yield* new KeyringFull({ keysMax: swimKeysMax })
+      if (known === undefined && held.size === swimKeysMax) return yield* new KeyringFull({ keysMax: swimKeysMax })
       held.set(made.keyId, known ?? made)
       return made
     })

@@ -50,10 +50,7 @@ interface NamedRing {
 }
 
 /** The ring of a running node that was started with the saved keys. */
-export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (
-  ring: Keyring,
-  { keys, save }: KeptKeyring
-) {
+export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (ring: Keyring, { keys, save }: KeptKeyring) {
   const turn = Semaphore.makeUnsafe(1)
   const own: NamedRing = { ring, keys: new Map() }
   // Installing a key that the ring holds changes nothing, and returns its id.
@@ -77,7 +74,10 @@ export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (
   } satisfies OwnKeyring
 })
 
-/** Changes the ring in memory, and returns how to undo that. Removing an absent key succeeds, so that a request can be repeated. */
+/**
+ * Changes the ring in memory, and returns how to undo that. Removing an absent key succeeds, so that a request can be
+ * repeated.
+ */
 const apply = Effect.fnUntraced(function* (own: NamedRing, wanted: KeyChange) {
   const { keys, ring } = own
   const before = yield* ring.list

@@ -1,6 +1,7 @@
 /**
- * This node's ring as other members change it. Reading the keys reserves the ring for that command for a few seconds. Otherwise one member could
- * remove a key from all rings while another makes it primary, each after a successful check.
+ * This node's ring as other members change it. Reading the keys reserves the ring for that command for a few seconds.
+ * Otherwise one member could remove a key from all rings while another makes it primary, each after a successful
+ * check.
  */
 import { Duration, Effect, Schema, Semaphore } from "effect"
 
@@ -13,7 +14,10 @@ export const Claim = Schema.Int
 /** The ring of this node, reserved for one command at a time. */
 export interface ReservedRing {
   readonly list: OwnKeyring["list"]
-  /** Returns the keys, and reserves the ring for 5 s or until this command has changed it. Fails while another member holds the reservation. */
+  /**
+   * Returns the keys, and reserves the ring for 5 s or until this command has changed it. Fails while another member
+   * holds the reservation.
+   */
   readonly reserve: (from: string, claim: number) => Effect.Effect<ReadonlyArray<HeldKey>, KeyChangeFailed>
   /** Changes the ring, and returns the id of the key. `use` and `remove` fail without a current reservation. */
   readonly change: (claim: number, change: KeyChange) => Effect.Effect<string, KeyChangeFailed>

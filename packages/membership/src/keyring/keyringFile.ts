@@ -10,7 +10,10 @@ import { swimKeysMax } from "./Keyring.ts"
 
 /** The ring on disk cannot be used; nothing was started. */
 export class KeyringFileFailed extends Schema.TaggedError<KeyringFileFailed>()("KeyringFileFailed", {
-  /** `tooManyKeys`: the configured keys and the kept ones do not fit a ring together; `file`: the file is damaged, or the system refuses it. */
+  /**
+   * `tooManyKeys`: the configured keys and the kept ones do not fit a ring together; `file`: the file is damaged, or
+   * the system refuses it.
+   */
   reason: Schema.Literals(["tooManyKeys", "file"]),
   detail: Schema.String
 }) {
@@ -42,8 +45,8 @@ export interface KeptKeyring {
 }
 
 /**
- * Reads the ring from this file, and applies what has changed in the configuration since it was written. Fails with `KeyringFileFailed` if the file
- * is damaged or there are too many keys.
+ * Reads the ring from this file, and applies what has changed in the configuration since it was written. Fails with
+ * `KeyringFileFailed` if the file is damaged or there are too many keys.
  */
 export const openKeyring = Effect.fn("openKeyring")(function* (path: string, configured: RingKeys) {
   const named = configured.map(nameKey)

@@ -1,4 +1,7 @@
-/** Fan-out of events to subscribers of any speed. Publishing never waits: a slow subscriber loses its oldest events, which is counted and logged. */
+/**
+ * Fan-out of events to subscribers of any speed. Publishing never waits: a slow subscriber loses its oldest events,
+ * which is counted and logged.
+ */
 import { type Cause, Effect, Metric, Queue, type Scope, Stream } from "effect"
 
 /** Events kept for a subscriber that does not read: 256. */

@@ -1,5 +1,6 @@
 /**
- * The four metrics that every loop reports: iterations, the duration of the last one, errors by kind, and whether it is running.
+ * The four metrics that every loop reports: iterations, the duration of the last one, errors by kind, and whether it is
+ * running.
  *
  * They are plain Effect metrics, so any exporter shows them. All packages use the same names and help texts.
  */
@@ -47,9 +48,7 @@ export const makeLoopMetrics = <Kind extends string = string>(name: string): Loo
     lastDuration.updateUnsafe(Duration.toSeconds(duration), context)
   }
   const completed = (duration: Duration.Duration): Effect.Effect<void> =>
-    Effect.contextWith((context: Context.Context<never>) =>
-      Effect.sync(() => completedUnsafe(1, duration, context))
-    )
+    Effect.contextWith((context: Context.Context<never>) => Effect.sync(() => completedUnsafe(1, duration, context)))
   const running = (isUp: boolean) => Metric.update(up, isUp ? 1 : 0)
 
   return {
@@ -67,8 +66,7 @@ export const makeLoopMetrics = <Kind extends string = string>(name: string): Loo
       yield* Metric.remove(noErrors)
     }),
     running,
-    iteration: (effect) =>
-      Effect.flatMap(Effect.timed(effect), ([took, result]) => Effect.as(completed(took), result)),
+    iteration: (effect) => Effect.flatMap(Effect.timed(effect), ([took, result]) => Effect.as(completed(took), result)),
     whileRunning: (effect) => running(true).pipe(Effect.andThen(effect), Effect.ensuring(running(false)))
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Timers without fibers, for loops and deadlines that run all the time. All alarms on one clock share one timer.
  *
- * An idle node resets its alarm three times a second, mostly to a later time, and a new timer each time would cost more than the work itself. Waking
- * too early is harmless, so only an earlier time replaces the timer.
+ * An idle node resets its alarm three times a second, mostly to a later time, and a new timer each time would cost more
+ * than the work itself. Waking too early is harmless, so only an earlier time replaces the timer.
  */
 import { type Clock, Context, Effect, Fiber } from "effect"
 
@@ -11,7 +11,10 @@ import { monotonicMillisOf } from "./monotonicMillis.ts"
 
 /** The alarm of one loop or deadline. */
 export interface Alarm {
-  /** Rings once, at this monotonic time in ms or as soon after it as the process can; infinity is never. Replaces the time before. */
+  /**
+   * Rings once, at this monotonic time in ms or as soon after it as the process can; infinity is never. Replaces the
+   * time before.
+   */
   readonly set: (atMillis: number) => void
   /** Like `set`, this many ms from now. */
   readonly setIn: (millis: number) => void
@@ -19,7 +22,10 @@ export interface Alarm {
   readonly clear: () => void
 }
 
-/** An alarm that is not set. `ring` gets the monotonic time of waking. A `ring` that throws is logged, and the others still ring. */
+/**
+ * An alarm that is not set. `ring` gets the monotonic time of waking. A `ring` that throws is logged, and the others
+ * still ring.
+ */
 export const makeAlarm = (clock: Clock.Clock, ring: (wokeMillis: number) => void): Alarm => {
   const timer = timers.get(clock) ?? makeTimer(clock)
   timers.set(clock, timer)

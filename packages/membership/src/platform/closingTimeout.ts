@@ -3,13 +3,19 @@ import { Clock, Context, Duration, Effect } from "effect"
 
 const systemClock = Context.get(Context.empty(), Clock.Clock)
 
-/** A clock has stopped if it shows the same time at this many polls in a row. One long timer would take a stall of the process for that. */
+/**
+ * A clock has stopped if it shows the same time at this many polls in a row. One long timer would take a stall of the
+ * process for that.
+ */
 const polls = { count: 20, interval: Duration.millis(50) }
 
 /** The time at which each clock was found stopped, so that the next layer need not wait as long. */
 const stoppedAt = new WeakMap<Clock.Clock, number>()
 
-/** Waits for the effect until the limit, or until the clock stops. Nothing advances a `TestClock` once the test's body has ended. */
+/**
+ * Waits for the effect until the limit, or until the clock stops. Nothing advances a `TestClock` once the test's body
+ * has ended.
+ */
 export const closingTimeout =
   (limit: Duration.Input) =>
   <E, R>(effect: Effect.Effect<unknown, E, R>): Effect.Effect<void, E, R> =>

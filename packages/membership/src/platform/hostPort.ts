@@ -29,8 +29,7 @@ export const formatHostPort = ({ host, port }: HostPort): string =>
 export const isWildcard = (host: string): boolean => isIpThat(host, NetAddress.isUnspecified)
 
 /** Whether a host reaches only the machine that asks. */
-export const isLoopback = (host: string): boolean =>
-  host === "localhost" || isIpThat(host, NetAddress.isLoopback)
+export const isLoopback = (host: string): boolean => host === "localhost" || isIpThat(host, NetAddress.isLoopback)
 
 const isIpThat = (host: string, holds: (ip: NetAddress.IpAddress) => boolean): boolean =>
   Result.match(NetAddress.ipFromString(host), { onFailure: () => false, onSuccess: holds })

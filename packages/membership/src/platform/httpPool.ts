@@ -1,7 +1,8 @@
 /**
  * HTTP/1.1 requests over connections that stay open, with answers of a bounded size. No redirect is followed.
  *
- * Heartbeats stay on Node's own client. They are repeated anyway and must never take a proxy, and undici would cost every member about 20 MB.
+ * Heartbeats stay on Node's own client. They are repeated anyway and must never take a proxy, and undici would cost
+ * every member about 20 MB.
  */
 import * as Http from "node:http"
 import * as Https from "node:https"

@@ -1,4 +1,7 @@
-/** Keeps a result for a time on the monotonic clock. Effect's caches read the time of day: set back by an hour, they hold an hour longer. */
+/**
+ * Keeps a result for a time on the monotonic clock. Effect's caches read the time of day: set back by an hour, they
+ * hold an hour longer.
+ */
 import { Clock, Duration, Effect, type Exit } from "effect"
 
 import { monotonicMillisOf } from "./monotonicMillis.ts"
@@ -31,8 +34,7 @@ export const makeSteadyCache = Effect.fnUntraced(function* <A, E, R>(
     return Duration.infinity
   })
   const forget = Effect.map(invalidate, () => void (cameAtMillis = Infinity))
-  const keptFor = (millis: number) =>
-    nowMillis() < cameAtMillis + millis ? kept : Effect.andThen(forget, kept)
+  const keptFor = (millis: number) => (nowMillis() < cameAtMillis + millis ? kept : Effect.andThen(forget, kept))
   return {
     get: Effect.suspend(() => keptFor(keptMillis)),
     noOlderThan: (maxAgeMillis) => Effect.suspend(() => keptFor(maxAgeMillis)),

@@ -8,5 +8,4 @@ export const monotonicMillis: Effect.Effect<number> = Effect.map(
 )
 
 /** The same for callbacks, which run outside an effect. */
-export const monotonicMillisOf = (clock: Clock.Clock): number =>
-  Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+export const monotonicMillisOf = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6

@@ -8,7 +8,10 @@ export interface OptionProblem {
   readonly detail: string
 }
 
-/** What a schema's filter returns for an option that breaks a rule, such as "must be 500 ms to 1 day"; `why` ends the sentence. */
+/**
+ * What a schema's filter returns for an option that breaks a rule, such as "must be 500 ms to 1 day"; `why` ends the
+ * sentence.
+ */
 export const wrongOption = <Options extends object>(
   options: Options,
   option: keyof Options & string,
@@ -64,8 +67,7 @@ const withoutCredentials = (text: string): string =>
   text.replace(/(\/\/|:(?!.*\/\/)).*@/, "$1***@").replace(/(password=).*[^"]/i, "$1***")
 
 /** A time with units as our messages write them: `1 m 30 s`. */
-const inWords = (value: Duration.Duration): string =>
-  Duration.format(value).replaceAll(/(\d)([a-z])/g, "$1 $2")
+const inWords = (value: Duration.Duration): string => Duration.format(value).replaceAll(/(\d)([a-z])/g, "$1 $2")
 
 const json = (value: unknown): string => {
   if (typeof value === "number" || typeof value === "bigint") return String(value)

@@ -1,6 +1,6 @@
 /**
- * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `TimeInput`, and an invalid option is
- * refused in one sentence that names it, its value and what would be right.
+ * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `TimeInput`, and an
+ * invalid option is refused in one sentence that names it, its value and what would be right.
  */
 import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, SchemaIssue } from "effect"
 
@@ -25,10 +25,7 @@ export const withDefault = <S extends Schema.Top & Schema.WithoutConstructorDefa
 const anyTime = Schema.declareConstructor<Duration.Duration>()(
   [],
   () => (input, ast, options) =>
-    Effect.mapError(
-      Effect.fromOption(readTime(input)),
-      () => new SchemaIssue.InvalidType(ast, input, options)
-    ),
+    Effect.mapError(Effect.fromOption(readTime(input)), () => new SchemaIssue.InvalidType(ast, input, options)),
   { expected: `a time such as "5 seconds", 5000 (ms) or { seconds: 5 }` }
 )
 
@@ -40,7 +37,10 @@ const timeText = Schema.String.pipe(
   })
 )
 
-/** A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once checked. */
+/**
+ * A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once
+ * checked.
+ */
 export interface Time extends Schema.Bottom<
   Duration.Duration,
   string,
@@ -51,7 +51,10 @@ export interface Time extends Schema.Bottom<
   TimeInput,
   Duration.Duration
 > {}
-/** A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once checked. */
+/**
+ * A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once
+ * checked.
+ */
 export const Time = Schema.make<Time>(timeText.pipe(Schema.decodeTo(anyTime)).ast)
 
 /** A time with a default. */
@@ -72,7 +75,10 @@ export const timeProblem = (
     : wrongOption(options, found[0], `must be more than zero${endless ? "" : ", and finite"}`)
 }
 
-/** An option is invalid. This is a defect of the layer that received it: nothing was started, and retrying does not help. */
+/**
+ * An option is invalid. This is a defect of the layer that received it: nothing was started, and retrying does not
+ * help.
+ */
 export class OptionInvalid extends Schema.TaggedError<OptionInvalid>()("OptionInvalid", {
   /** What the options belong to, such as `LeaseElection`. */
   of: Schema.String,
@@ -86,19 +92,23 @@ export class OptionInvalid extends Schema.TaggedError<OptionInvalid>()("OptionIn
   }
 }
 
-/** Options as a program passes them: each one that may be left out may also be `undefined`, as in `self: process.env.POD_NAME`. */
+/**
+ * Options as a program passes them: each one that may be left out may also be `undefined`, as in `self:
+ * process.env.POD_NAME`.
+ */
 export type OptionsInput<S extends Schema.Top> = OrUndefined<S["~type.make.in"]>
 
 type OrUndefined<Options> = {
-  readonly [Name in keyof Options]: undefined extends Options[Name]
-    ? Nested<Options[Name]> | undefined
-    : Options[Name]
+  readonly [Name in keyof Options]: undefined extends Options[Name] ? Nested<Options[Name]> | undefined : Options[Name]
 }
 
 /** Only a group such as `tls`, in which every option may be left out. */
 type Nested<Value> = Value extends object ? (object extends Value ? OrUndefined<Value> : Value) : Value
 
-/** Leaves out the options that are `undefined`, also in nested ones. Entries of a record stay: a peer without a URL is a mistake. */
+/**
+ * Leaves out the options that are `undefined`, also in nested ones. Entries of a record stay: a peer without a URL is a
+ * mistake.
+ */
 const withoutUnset = (ast: SchemaAST.AST, input: unknown): unknown => {
   if (!SchemaAST.isObjects(ast) || !Predicate.isObject(input)) return input
   const options = { ...input }
@@ -109,7 +119,10 @@ const withoutUnset = (ast: SchemaAST.AST, input: unknown): unknown => {
   return options
 }
 
-/** The options with defaults filled in; dies with `OptionInvalid` when one breaks a rule of the schema. `undefined` means unset. */
+/**
+ * The options with defaults filled in; dies with `OptionInvalid` when one breaks a rule of the schema. `undefined`
+ * means unset.
+ */
 export const checkOptions = <S extends Schema.Top>(
   of: string,
   schema: S,

@@ -22,7 +22,10 @@ interface NestLogger {
 
 /** Every function for programs without Effect takes this option. */
 export interface LoggerOption {
-  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, warnings and errors go to the console. */
+  /**
+   * pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By
+   * default, warnings and errors go to the console.
+   */
   readonly logger?: ProgramLogger | NestLogger | undefined
 }
 
@@ -48,7 +51,10 @@ export const layerLogger = (logger: LoggerOption["logger"]): Layer.Layer<never> 
 
 const isNest = (logger: ProgramLogger | NestLogger): logger is NestLogger => !has(logger, "info")
 
-/** Nest prints each further argument as a line of its own, or takes it for the context. So the fields go into the message. */
+/**
+ * Nest prints each further argument as a line of its own, or takes it for the context. So the fields go into the
+ * message.
+ */
 const fromNest = (logger: NestLogger): ProgramLogger => ({
   info: (fields, message) => logger.log(oneLine(fields, message)),
   warn: (fields, message) => logger.warn(oneLine(fields, message)),

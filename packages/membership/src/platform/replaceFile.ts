@@ -6,7 +6,10 @@ import { dirname } from "node:path"
 /** The text is written beside the file. */
 const draftOf = (path: string): string => `${path}.new`
 
-/** Writes a file, readable by this user only unless `mode` says otherwise; its directory is made when missing. Returns once a power cut cannot undo it. */
+/**
+ * Writes a file, readable by this user only unless `mode` says otherwise; its directory is made when missing. Returns
+ * once a power cut cannot undo it.
+ */
 export const replaceFile = async (path: string, text: string, mode = 0o600): Promise<void> => {
   const folder = dirname(path)
   await makeFolder(folder)

@@ -1,14 +1,13 @@
-/** The compiler misses a misspelt option in a variable. Rejecting it would break programs that pass their whole settings object. */
+/**
+ * The compiler misses a misspelt option in a variable. Rejecting it would break programs that pass their whole settings
+ * object.
+ */
 import { Effect, Predicate, SchemaAST } from "effect"
 
 import { logSeldom } from "./logSeldom.ts"
 
 /** Warns of the options that are not among `known`. */
-export const warnOfUnknown = (
-  of: string,
-  known: ReadonlyArray<string>,
-  input: unknown
-): Effect.Effect<void> => {
+export const warnOfUnknown = (of: string, known: ReadonlyArray<string>, input: unknown): Effect.Effect<void> => {
   const unknown = Object.keys(Predicate.isObject(input) ? input : {}).filter((key) => !known.includes(key))
   if (unknown.length === 0) return Effect.void
   const message = `${of}: ignores ${unknown.join(", ")}; the options are ${known.join(", ")}`

@@ -77,9 +77,9 @@ export interface SwimHealth {
   readonly isolated: boolean
   readonly phase: "joining" | "member" | "leaving" | "left" | "superseded"
   /**
-   * The result of the last completed attempt to join through the seeds. Undefined before that, and without seeds. `refused`: no node
-   * admitted this one, and at least one seed rejected it, for example for its key, label or version. A seed that is leaving or busy
-   * counts as `no_answer`.
+   * The result of the last completed attempt to join through the seeds. Undefined before that, and without seeds.
+   * `refused`: no node admitted this one, and at least one seed rejected it, for example for its key, label or version.
+   * A seed that is leaving or busy counts as `no_answer`.
    */
   readonly lastJoin: "answered" | JoinFailure | undefined
   /** Why that attempt failed, if it did. */
@@ -112,14 +112,14 @@ export const reportedRefusals = [
 ] as const satisfies ReadonlyArray<RefusalReason>
 
 /**
- * This node refused another node's request to join or to compare members. Reported at most once a minute per name, host and reason, and at
- * most 32 times a minute.
+ * This node refused another node's request to join or to compare members. Reported at most once a minute per name, host
+ * and reason, and at most 32 times a minute.
  */
 export interface PeerRefused {
   readonly _tag: "PeerRefused"
   /**
-   * The name that the node gave, or undefined if it was unreadable. It is authenticated only if the refusal concerns the member rather than
-   * its frames.
+   * The name that the node gave, or undefined if it was unreadable. It is authenticated only if the refusal concerns
+   * the member rather than its frames.
    */
   readonly id: NodeId | undefined
   /** Where it came from. */
@@ -150,14 +150,20 @@ export type SwimNotice =
 export class Swim extends Context.Service<
   Swim,
   {
-    /** Announces a new address for this node, as after a change in the network in front of it. The listening port does not change. */
+    /**
+     * Announces a new address for this node, as after a change in the network in front of it. The listening port does
+     * not change.
+     */
     setAddress(address: string): Effect.Effect<void, AddressInvalid>
-    /** Declares a dead member left, so that it is no longer contacted. If it is alive after all, it comes back as restarted. */
+    /**
+     * Declares a dead member left, so that it is no longer contacted. If it is alive after all, it comes back as
+     * restarted.
+     */
     forceLeave(id: NodeId): Effect.Effect<void, NotDead>
     /**
-     * Sends a message to every member. A member delivers it at most once for as long as it remembers the message. A newer message from this
-     * node with the same name replaces one that is still being spread. The name has 1 to 128 characters, and the message must fit in a
-     * packet.
+     * Sends a message to every member. A member delivers it at most once for as long as it remembers the message. A
+     * newer message from this node with the same name replaces one that is still being spread. The name has 1 to 128
+     * characters, and the message must fit in a packet.
      */
     broadcast(name: string, payload: Uint8Array): Effect.Effect<void, BroadcastRefused>
     /** Broadcasts of other members from now on; a slow reader loses the oldest. */
@@ -172,8 +178,9 @@ export class Swim extends Context.Service<
     /** A random sample of other live members, up to the given number, without those in `except`. */
     sample(count: number, except: ReadonlySet<NodeId>): Effect.Effect<ReadonlyArray<NodeId>>
     /**
-     * The round trip to a member, as last measured by the protocol's probes. With N members, each is probed once every N probe intervals.
-     * Undefined before the first ack, and from a restart or update of the member until the next ack.
+     * The round trip to a member, as last measured by the protocol's probes. With N members, each is probed once every
+     * N probe intervals. Undefined before the first ack, and from a restart or update of the member until the next
+     * ack.
      */
     rtt(id: NodeId): Effect.Effect<RoundTrip | undefined>
     /** The keys, for their rotation; undefined in plaintext. */

@@ -49,13 +49,13 @@ export const SwimOptions = Schema.Struct({
   /** The id of this node: 1 to 128 printable ASCII characters. */
   self: NodeId,
   /**
-   * 1 to 16 keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts with any of them.
-   * Required, unless you set `currentKey` or `plaintext`.
+   * 1 to 16 keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts
+   * with any of them. Required, unless you set `currentKey` or `plaintext`.
    */
   keys: Schema.optionalKey(Schema.NonEmptyArray(Schema.Redacted(Schema.String))),
   /**
-   * Instead of `keys`: returns the current key of 32 bytes, or `undefined` for plaintext. It is called for every frame, so return the same
-   * array until the key changes.
+   * Instead of `keys`: returns the current key of 32 bytes, or `undefined` for plaintext. It is called for every frame,
+   * so return the same array until the key changes.
    */
   currentKey: Schema.optionalKey(
     Schema.declare((input): input is () => Uint8Array | undefined => typeof input === "function", {
@@ -67,22 +67,26 @@ export const SwimOptions = Schema.Struct({
   /** Instead of `keys`: trusts anyone who reaches the port. */
   plaintext: Schema.optionalKey(Schema.Boolean),
   /**
-   * Up to 16 addresses through which this node joins: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. Names are
-   * resolved again at each attempt, and their addresses are tried until one answers.
+   * Up to 16 addresses through which this node joins: `10.0.0.7:7946`, `node.example:7946` or
+   * `srv:_coterie._udp.example`. Names are resolved again at each attempt, and their addresses are tried until one
+   * answers.
    */
   seeds: Schema.optionalKey(Schema.Array(Schema.NonEmptyString).check(Schema.isMaxLength(seedsMax))),
   /** The first labels of this node, at most 32. */
   metadata: Schema.optionalKey(Metadata),
   /**
-   * The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more packets and more false alarms.
-   * Default `lan`.
+   * The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more packets and
+   * more false alarms. Default `lan`.
    */
   profile: Schema.optionalKey(Schema.Literals(["lan", "wan", "local", "fast"])),
-  /** Overrides single values of the profile, such as `{ probeIntervalMillis: 500 }`. The type `SwimSettings` describes them. */
+  /**
+   * Overrides single values of the profile, such as `{ probeIntervalMillis: 500 }`. The type `SwimSettings` describes
+   * them.
+   */
   settings: Schema.optionalKey(Settings),
   /**
-   * A file that counts the starts of this node, so that a restart counts as newer even if the wall clock went back. Without it, the node
-   * relies on the clock and on the other members.
+   * A file that counts the starts of this node, so that a restart counts as newer even if the wall clock went back.
+   * Without it, the node relies on the clock and on the other members.
    */
   generationFile: Schema.optionalKey(Schema.NonEmptyString)
 }).check(

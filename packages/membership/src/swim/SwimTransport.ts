@@ -1,8 +1,8 @@
 /**
  * The network under SWIM: unreliable packets and streams, at one address.
  *
- * Everything is delivered by synchronous calls as it arrives, because a packet must reach the protocol before the timer that checks for it
- * fires.
+ * Everything is delivered by synchronous calls as it arrives, because a packet must reach the protocol before the timer
+ * that checks for it fires.
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
@@ -20,7 +20,10 @@ export class SeedUnresolved extends Schema.TaggedError<SeedUnresolved>()("SeedUn
 
 /** This end of a stream. */
 export interface SwimStream {
-  /** Writes bytes, in order. `sent` is called later, once they have left this process, and never if the stream breaks first. */
+  /**
+   * Writes bytes, in order. `sent` is called later, once they have left this process, and never if the stream breaks
+   * first.
+   */
   write(bytes: Uint8Array, sent?: () => void): void
   /** Ends the stream after the pending writes. Further data from the other end is discarded. */
   end(): void
@@ -52,8 +55,8 @@ export class SwimTransport extends Context.Service<
     /** Where others reach this node. */
     readonly address: string
     /**
-     * Whether a text is an address that this transport can reach, of at most 64 characters. It is used to check the addresses that peers
-     * announce.
+     * Whether a text is an address that this transport can reach, of at most 64 characters. It is used to check the
+     * addresses that peers announce.
      */
     isAddress(text: string): boolean
     /** Sends a packet, which may be lost. A packet to an address that fails `isAddress` is dropped. */
@@ -65,8 +68,8 @@ export class SwimTransport extends Context.Service<
     /** Succeeds once the packets that the operating system has received are delivered, as far as that can be known. */
     readonly drain: Effect.Effect<void>
     /**
-     * Delivers incoming traffic to the handler until the scope closes. Without a handler, traffic is dropped. Dies if a handler is already
-     * registered.
+     * Delivers incoming traffic to the handler until the scope closes. Without a handler, traffic is dropped. Dies if a
+     * handler is already registered.
      */
     serve(handler: SwimTransportHandler): Effect.Effect<void, never, Scope.Scope>
     /** Long-lived streams at the same address, for `PeerCalls.streams`. */

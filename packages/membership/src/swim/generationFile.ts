@@ -16,16 +16,15 @@ export class GenerationFileFailed extends Schema.TaggedError<GenerationFileFaile
   }
 }
 
-/** The generation of this start: one above the stored one, or `wallMillis` at the first start; it is on disk before this succeeds, and at most `generationMax`. */
-export const nextGeneration = (
-  path: string,
-  wallMillis: number
-): Effect.Effect<number, GenerationFileFailed> =>
+/**
+ * The generation of this start: one above the stored one, or `wallMillis` at the first start; it is on disk before this
+ * succeeds, and at most `generationMax`.
+ */
+export const nextGeneration = (path: string, wallMillis: number): Effect.Effect<number, GenerationFileFailed> =>
   Effect.gen(function* () {
     const stored = yield* readGeneration(path)
     const generation = stored === undefined ? wallMillis : stored + 1
-    if (generation > generationMax)
-      return yield* new GenerationFileFailed({ path, detail: tooGreat(generation) })
+    if (generation > generationMax) return yield* new GenerationFileFailed({ path, detail: tooGreat(generation) })
     yield* Effect.try({
       try: () => saveGeneration(path, generation),
       catch: (error) => new GenerationFileFailed({ path, detail: String(error) })
@@ -37,9 +36,11 @@ const tooGreat = (generation: number): string =>
   `the next generation would be ${generation}, and the greatest that members accept is ${generationMax}; remove it and start under ` +
   "another id, or under this one once the cluster has forgotten it (tombstoneTtlMillis)"
 
-/** Writes a generation so that a crash leaves the old or the new one; throws what the file system says. Takes a few ms, rarely. */
-export const saveGeneration = (path: string, generation: number): void =>
-  replaceFileSync(path, `${generation}\n`)
+/**
+ * Writes a generation so that a crash leaves the old or the new one; throws what the file system says. Takes a few ms,
+ * rarely.
+ */
+export const saveGeneration = (path: string, generation: number): void => replaceFileSync(path, `${generation}\n`)
 
 const readGeneration = (path: string): Effect.Effect<number | undefined, GenerationFileFailed> =>
   Effect.suspend(() => {

@@ -153,8 +153,7 @@ const receive = (visits: Visits, visit: Visit): SwimStreamHandler => ({
     const received = visit.end.receive(bytes)
     // Asked afterwards, for these very bytes may prove the sender.
     if (visit.isUnproven && visit.end.peer() !== undefined) welcome(visits, visit)
-    if (visit.bytes > (visit.isUnproven ? unprovenBytesMax : streamBytesMax))
-      return drop(visits, visit, "too_long")
+    if (visit.bytes > (visit.isUnproven ? unprovenBytesMax : streamBytesMax)) return drop(visits, visit, "too_long")
     if ("_tag" in received) {
       reportRefusedFrame(visits.net, visit, received, bytes)
       return refuse(visits, visit, received)
@@ -266,8 +265,7 @@ const drop = ({ net }: Visits, { leave, stream }: Visit, fault: StreamFault): vo
 }
 
 /** A push/pull is opened in the name of the process that opened the stream. */
-const isOf = (sender: MemberRecord, peer: Sender): boolean =>
-  sender.id === peer.id && sender.instance === peer.instance
+const isOf = (sender: MemberRecord, peer: Sender): boolean => sender.id === peer.id && sender.instance === peer.instance
 
 /** A node that is gone answers no ping. */
 const isPresent = ({ state: { phase } }: StreamNet): boolean => phase !== "left" && phase !== "superseded"

@@ -1,12 +1,14 @@
 /**
  * Carries labels that are too large for a gossip packet.
  *
- * A member's announcement must fit into one packet, or gossip could not spread it, and the member could not refute a suspicion. So if n1 has
- * 4 KB of labels, it announces only their hash, and sets a capability bit. When n2 sees a hash that it does not know, it asks n1 for the
- * labels over a stream, and retries a failed call while n1 is alive or suspect. Until they arrive, n2 shows n1's earlier labels, or none.
+ * A member's announcement must fit into one packet, or gossip could not spread it, and the member could not refute a
+ * suspicion. So if n1 has 4 KB of labels, it announces only their hash, and sets a capability bit. When n2 sees a hash
+ * that it does not know, it asks n1 for the labels over a stream, and retries a failed call while n1 is alive or
+ * suspect. Until they arrive, n2 shows n1's earlier labels, or none.
  *
- * n1 may change its labels again while the call is under way. So n2 accepts a response only if it matches the hash that n1 has announced
- * last, as far as n2 knows. The labels thus follow the order of the announcements, whatever the order of the responses.
+ * n1 may change its labels again while the call is under way. So n2 accepts a response only if it matches the hash that
+ * n1 has announced last, as far as n2 knows. The labels thus follow the order of the announcements, whatever the order
+ * of the responses.
  */
 import { createHash } from "node:crypto"
 
@@ -33,7 +35,10 @@ const hashLabel = "sha256"
 /** Members that are asked at a time. */
 const askedMax = 8
 
-/** For each member present, all wait this much longer before they ask, at random, so that nobody is asked by everybody at once; in ms. */
+/**
+ * For each member present, all wait this much longer before they ask, at random, so that nobody is asked by everybody
+ * at once; in ms.
+ */
 const spreadMillis = 2
 
 /** The labels of all members, of any size. */
@@ -52,7 +57,10 @@ interface Known {
   readonly labels: Metadata
 }
 
-/** Labels of a node and of those around it; `learned` hears whose large labels have come. Others are answered until the scope closes. */
+/**
+ * Labels of a node and of those around it; `learned` hears whose large labels have come. Others are answered until the
+ * scope closes.
+ */
 export const makeLargeLabels = Effect.fnUntraced(function* (
   { driver, peerCalls, random, state }: SwimNode,
   run: RunFork,
@@ -118,7 +126,10 @@ export const makeLargeLabels = Effect.fnUntraced(function* (
   } satisfies LargeLabels
 })
 
-/** Left free in a packet, for a member that tells the labels on may have a longer id, and this one a longer address later. */
+/**
+ * Left free in a packet, for a member that tells the labels on may have a longer id, and this one a longer address
+ * later.
+ */
 const spareBytes = 192
 
 /** Labels as they are, or their hash where no packet has room for them. */

@@ -45,8 +45,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
         return net.turn({ _tag: "SyncEntries", exchange, from, entries, differing, last })
       }
       talk.drop()
-      if (message._tag === "SyncRefused")
-        return fail(`${address} does no push/pull: ${message.reason}`, message.reason)
+      if (message._tag === "SyncRefused") return fail(`${address} does no push/pull: ${message.reason}`, message.reason)
       net.countFault("unexpected")
       fail(`${address} answered a push/pull with ${message._tag}`, undefined)
     }

@@ -1,7 +1,8 @@
 /**
  * Notices that the process stood still, even when no node had anything due: one watch for all nodes that share a clock.
  *
- * A watch per node would wake the process ten times a second for each of them, which costs more than the protocol itself at rest.
+ * A watch per node would wake the process ten times a second for each of them, which costs more than the protocol
+ * itself at rest.
  */
 import type { Clock } from "effect"
 

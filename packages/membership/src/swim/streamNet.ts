@@ -9,7 +9,10 @@ import type { FrameTrust, Refused } from "./seal/frameTrust.ts"
 import type { PeerRefused } from "./Swim.ts"
 import type { SwimTransport } from "./SwimTransport.ts"
 
-/** Why a stream was closed by this node, besides refusals of frames; `unproven`: its opener did not prove itself within 2 s. */
+/**
+ * Why a stream was closed by this node, besides refusals of frames; `unproven`: its opener did not prove itself within
+ * 2 s.
+ */
 export type StreamFault = "too_many" | "too_long" | "unproven" | "unexpected"
 
 /** Where a message came from. */
@@ -46,5 +49,8 @@ export interface StreamNet {
   readonly countFault: (fault: StreamFault) => void
 }
 
-/** How long a stream stays open for the closing push after its answer, in ms: a join first makes sure that its name is free. */
+/**
+ * How long a stream stays open for the closing push after its answer, in ms: a join first makes sure that its name is
+ * free.
+ */
 export const lingerMillis = ({ options }: SwimState): number => 3 * options.probeTimeoutMillis + 1000

@@ -1,7 +1,8 @@
 /**
  * Gives the protocol core its time: one event at a time, one alarm, and a watch on the event loop. Decides nothing.
  *
- * It runs without fibers: an event costs 0.4 us here, and 7 us with the `driveCore` of elections and shards. A ping costs 0.8 us.
+ * It runs without fibers: an event costs 0.4 us here, and 7 us with the `driveCore` of elections and shards. A ping
+ * costs 0.8 us.
  */
 import { type Clock, Effect, type Fiber } from "effect"
 

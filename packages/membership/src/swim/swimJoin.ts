@@ -14,7 +14,10 @@ type LastJoin = Pick<SwimHealth, "lastJoin" | "joinFailure">
 export interface Passages {
   /** Enters through these seeds and returns how many answered. */
   readonly join: (seeds: ReadonlyArray<string>) => Effect.Effect<number, JoinFailed>
-  /** Tries to enter once, and again and again while this node is a member alone; afterwards the protocol itself looks for seeds that are missing. */
+  /**
+   * Tries to enter once, and again and again while this node is a member alone; afterwards the protocol itself looks
+   * for seeds that are missing.
+   */
   readonly enter: (seeds: ReadonlyArray<string>) => Effect.Effect<void>
   /** What came of the last join that ended, if any. */
   readonly lastJoin: () => LastJoin
@@ -35,8 +38,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
   let last: LastJoin = { lastJoin: undefined }
   let settle: (() => void) | undefined
 
-  const isOpen = () =>
-    [...state.exchanges.values()].some(({ reason }) => reason === "join") && failure === undefined
+  const isOpen = () => [...state.exchanges.values()].some(({ reason }) => reason === "join") && failure === undefined
 
   const departed = Effect.callback<void>((resume) => {
     if (state.phase !== "leaving") return resume(Effect.void)
@@ -53,9 +55,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
         if (isOpen()) return
         settle = undefined
         const detail = failure ?? "no seed answered"
-        resume(
-          answered > 0 ? Effect.succeed(answered) : Effect.fail(new JoinFailed({ addresses: seeds, detail }))
-        )
+        resume(answered > 0 ? Effect.succeed(answered) : Effect.fail(new JoinFailed({ addresses: seeds, detail })))
       }
       driver.turn({ _tag: "Join", seeds })
       return Effect.sync(() => (settle = undefined))
@@ -105,10 +105,7 @@ const checkSeeds = (seeds: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<s
 }
 
 const backOff = ({ options }: SwimState) =>
-  Schedule.min([
-    Schedule.exponential("1 second"),
-    Schedule.spaced(Duration.millis(options.seedIntervalMillis))
-  ])
+  Schedule.min([Schedule.exponential("1 second"), Schedule.spaced(Duration.millis(options.seedIntervalMillis))])
 
 const outcomeOf = (news: SwimNews, { joinFailure }: SwimState): LastJoin | undefined => {
   if (news._tag === "JoinSucceeded") return { lastJoin: "answered" }

@@ -84,8 +84,7 @@ const kinds = {
   Left: "left"
 } as const
 
-const hasGone = ({ phase }: SwimState): boolean =>
-  phase === "leaving" || phase === "left" || phase === "superseded"
+const hasGone = ({ phase }: SwimState): boolean => phase === "leaving" || phase === "left" || phase === "superseded"
 
 const ownReason = (state: SwimState, before: Member, now: Member): string => {
   if (now.state === before.state) return "changed its metadata"

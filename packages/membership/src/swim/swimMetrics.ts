@@ -29,24 +29,17 @@ export const runLoop: Effect.Effect<void, never, Scope.Scope> = Effect.gen(funct
   yield* Effect.acquireRelease(add(1), () => add(-1))
 })
 
-const counter = (name: string, description: string) =>
-  Metric.counter(name, { description, incremental: true })
+const counter = (name: string, description: string) => Metric.counter(name, { description, incremental: true })
 
 const refused = counter("swim_refused_total", "Packets and streams that were refused, by reason")
 const streamFaults = counter(
   "swim_streams_dropped_total",
   "Streams that this node closed, by fault: too_many, too_long, unproven or unexpected"
 )
-const skipped = counter(
-  "swim_extensions_skipped_total",
-  "Extensions of newer versions that this node skipped"
-)
+const skipped = counter("swim_extensions_skipped_total", "Extensions of newer versions that this node skipped")
 const oversized = counter("swim_packets_too_large_total", "Packets that no datagram can carry")
 const forgotten = counter("swim_senders_forgotten_total", "Senders whose packets could be replayed again")
-const callsRefused = counter(
-  "swim_calls_refused_total",
-  "Calls of other members that were not answered, by reason"
-)
+const callsRefused = counter("swim_calls_refused_total", "Calls of other members that were not answered, by reason")
 const callsFailed = counter("swim_calls_failed_total", "Calls of this node without a response, by kind")
 const strayReplies = counter(
   "swim_stray_replies_total",
@@ -69,11 +62,7 @@ export interface SwimMetrics {
 }
 
 /** Counts into the registry of this context. */
-export const makeSwimMetrics = (
-  context: Context.Context<never>,
-  state: SwimState,
-  trust: FrameTrust
-): SwimMetrics => {
+export const makeSwimMetrics = (context: Context.Context<never>, state: SwimState, trust: FrameTrust): SwimMetrics => {
   const reported = new Map<string, number>()
   /** What a number grew by since it was last reported; undefined when it is as it was. */
   const news = (name: string, now: number): number | undefined => {

@@ -32,8 +32,7 @@ export const makeSwimPublisher = Effect.fnUntraced(function* (run: RunFork) {
 
   const notice = (news: SwimNotice): void => {
     const cause = causeOf(news)
-    if (cause !== undefined && !mayPublish(cause, Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)))
-      return
+    if (cause !== undefined && !mayPublish(cause, Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n))) return
     notices.publishUnsafe(news)
     run(logNotice(news))
   }
@@ -80,8 +79,7 @@ const logChange = ({ change, current, fact, id, previous }: MemberChanged) =>
   Effect.logInfo("member changed", { member: id, change, from: previous, to: current, fact: fact.kind })
 
 const logNotice = (notice: SwimNotice) => {
-  const { _tag, ...fields } =
-    notice._tag === "Stalled" ? { ...notice, millis: Math.round(notice.millis) } : notice
+  const { _tag, ...fields } = notice._tag === "Stalled" ? { ...notice, millis: Math.round(notice.millis) } : notice
   const isNameTaken = _tag === "JoinFailed" && "reason" in fields && fields.reason === "name_conflict"
   const text = isNameTaken ? `${noticeTexts.JoinFailed}: ${noticeTexts.NameConflict}` : noticeTexts[_tag]
   return _tag === "Refuted" ? Effect.logInfo(text, fields) : Effect.logWarning(text, fields)

@@ -1,4 +1,7 @@
-/** Many entries of a push/pull in pieces, so that neither the event loop nor the memory of a node has to bear them at once. */
+/**
+ * Many entries of a push/pull in pieces, so that neither the event loop nor the memory of a node has to bear them at
+ * once.
+ */
 import { Effect, type Fiber } from "effect"
 
 import type { SyncEntry } from "./core/messages.ts"
@@ -20,7 +23,10 @@ export interface ManyEntries {
   ) => ReadonlyArray<SyncAnswerPart | SyncPushPart>
 }
 
-/** Writes the entries by 500, at least once; each time in a turn of the event loop of its own, after those before have left this process. */
+/**
+ * Writes the entries by 500, at least once; each time in a turn of the event loop of its own, after those before have
+ * left this process.
+ */
 export const writeInPieces = (
   { run }: Pick<StreamNet, "run">,
   { end, entries, partsOf, stream }: ManyEntries

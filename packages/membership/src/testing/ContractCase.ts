@@ -22,21 +22,20 @@ export const broken = (expected: string, found: unknown): ContractBroken =>
   new ContractBroken({ expected, found: typeof found === "string" ? found : Formatter.format(found) })
 
 /** Fails the case unless the condition holds. */
-export const expect = (
-  condition: boolean,
-  expected: string,
-  found: unknown
-): Effect.Effect<void, ContractBroken> => (condition ? Effect.void : Effect.fail(broken(expected, found)))
+export const expect = (condition: boolean, expected: string, found: unknown): Effect.Effect<void, ContractBroken> =>
+  condition ? Effect.void : Effect.fail(broken(expected, found))
 
 const Skip = Context.Reference<(reason: string) => Effect.Effect<void>>(
   "@coterie/membership/testing/ContractCase/Skip",
   {
-    defaultValue: () => (reason) =>
-      Effect.logWarning("contract.skipped").pipe(Effect.annotateLogs({ reason }))
+    defaultValue: () => (reason) => Effect.logWarning("contract.skipped").pipe(Effect.annotateLogs({ reason }))
   }
 )
 
-/** Ends a case that has nothing to try on this layer. Under `skippable` the case is skipped; otherwise it logs a warning and succeeds. */
+/**
+ * Ends a case that has nothing to try on this layer. Under `skippable` the case is skipped; otherwise it logs a warning
+ * and succeeds.
+ */
 export const notApplicable = (reason: string): Effect.Effect<void> => Skip.use((skip) => skip(reason))
 
 /** Runs a case, and calls the test runner's `skip` with the reason if the case does not apply to the layer. */

@@ -1,8 +1,8 @@
 /**
  * A network in memory whose links can be cut and delayed per direction.
  *
- * Messages pass through the wire format, so bounds and bad payloads behave as on a real network. A cut link
- * loses messages silently; an address where nobody lives refuses at once.
+ * Messages pass through the wire format, so bounds and bad payloads behave as on a real network. A cut link loses
+ * messages silently; an address where nobody lives refuses at once.
  */
 import { type Duration, Effect, Layer, type Scope } from "effect"
 
@@ -41,11 +41,8 @@ export const makeMemoryNetwork: Effect.Effect<MemoryNetwork> = Effect.sync(() =>
 
   const sendFrom = (from: string): HeartbeatTransport["Service"]["send"] =>
     Effect.fnUntraced(function* (address, request, options) {
-      const fail = (kind: TransportError["kind"], detail: string) =>
-        new TransportError({ address, kind, detail })
-      const text = yield* Effect.mapError(encodeRequest(request), (error) =>
-        fail("bad_message", error.message)
-      )
+      const fail = (kind: TransportError["kind"], detail: string) => new TransportError({ address, kind, detail })
+      const text = yield* Effect.mapError(encodeRequest(request), (error) => fail("bad_message", error.message))
       if (Buffer.byteLength(text) > messageBytesMax) {
         return yield* fail("too_large", `a request has at most ${messageBytesMax} bytes`)
       }
@@ -58,8 +55,7 @@ export const makeMemoryNetwork: Effect.Effect<MemoryNetwork> = Effect.sync(() =>
       )
       yield* travel(address, from)
       const bytesMax = options?.replyBytesMax ?? messageBytesMax
-      if (Buffer.byteLength(reply) > bytesMax)
-        return yield* fail("too_large", `the reply exceeds ${bytesMax} bytes`)
+      if (Buffer.byteLength(reply) > bytesMax) return yield* fail("too_large", `the reply exceeds ${bytesMax} bytes`)
       return yield* Effect.mapError(decodeReply(reply), (detail) => fail("unreadable", detail))
     })
 

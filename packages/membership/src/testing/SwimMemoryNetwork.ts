@@ -56,9 +56,7 @@ export const makeSwimMemoryNetwork = Effect.gen(function* () {
   const endpoint = Effect.fnUntraced(function* (address: string) {
     const { handler, serve } = makeServing<SwimTransportHandler>()
     yield* Effect.acquireRelease(
-      served.has(address)
-        ? Effect.die(`${address} is taken`)
-        : Effect.sync(() => void served.set(address, handler)),
+      served.has(address) ? Effect.die(`${address} is taken`) : Effect.sync(() => void served.set(address, handler)),
       () => Effect.sync(() => served.delete(address))
     )
     return SwimTransport.of({

@@ -1,4 +1,7 @@
-/** A real transport between whose node and some addresses nothing passes, for tests of partitions without permissions over the network. */
+/**
+ * A real transport between whose node and some addresses nothing passes, for tests of partitions without permissions
+ * over the network.
+ */
 import { Context, Effect, Layer } from "effect"
 
 import { SwimTransport } from "../swim/SwimTransport.ts"

@@ -3,12 +3,7 @@ import { strict as assert } from "node:assert"
 
 import { Context, Deferred, Effect, Exit, Fiber, Scope } from "effect"
 
-import {
-  type Beat,
-  type HeartbeatReply,
-  messageBytesMax,
-  protocolVersion
-} from "../heartbeat/HeartbeatMessage.ts"
+import { type Beat, type HeartbeatReply, messageBytesMax, protocolVersion } from "../heartbeat/HeartbeatMessage.ts"
 import type { HeartbeatHandler, HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
@@ -42,9 +37,7 @@ export const sampleBeat = (riders: Beat["riders"] = {}): Beat => ({
 
 const echo: HeartbeatHandler = (request) =>
   Effect.succeed<HeartbeatReply>(
-    request._tag === "Beat"
-      ? { ...request, from: "b" }
-      : { _tag: "Refusal", reason: "no_answer", detail: "?" }
+    request._tag === "Beat" ? { ...request, from: "b" } : { _tag: "Refusal", reason: "no_answer", detail: "?" }
   )
 
 /** The contract of `HeartbeatTransport`. */
@@ -125,9 +118,7 @@ export const heartbeatTransportContract: ReadonlyArray<ContractCase<TransportWor
     name: "does not send a request beyond 64 KiB",
     run: Effect.gen(function* () {
       const { a, b } = yield* pair(() => Effect.die("must not arrive"))
-      const error = yield* Effect.flip(
-        a.transport.send(b.address, sampleBeat({ big: "x".repeat(messageBytesMax) }))
-      )
+      const error = yield* Effect.flip(a.transport.send(b.address, sampleBeat({ big: "x".repeat(messageBytesMax) })))
       assert.equal(error.kind, "too_large")
     })
   },

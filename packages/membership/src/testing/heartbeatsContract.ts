@@ -1,4 +1,7 @@
-/** What every `Heartbeats` promises its riders, checked between two configured members that see each other. Takes some rounds of real time. */
+/**
+ * What every `Heartbeats` promises its riders, checked between two configured members that see each other. Takes some
+ * rounds of real time.
+ */
 import { strict as assert } from "node:assert"
 
 import { Context, Effect, Exit, Queue } from "effect"
@@ -54,8 +57,7 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
       yield* one.ride({ ...silent, name: "talker", request: () => Effect.succeed(1) })
       yield* other.ride({
         ...silent,
-        onBeat: (from, payload) =>
-          Effect.as(Queue.offer(heard, `${from}: ${JSON.stringify(payload)}`), undefined)
+        onBeat: (from, payload) => Effect.as(Queue.offer(heard, `${from}: ${JSON.stringify(payload)}`), undefined)
       })
       assert.equal(yield* Queue.take(heard), `${one.self}: undefined`)
     })

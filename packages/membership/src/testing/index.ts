@@ -1,11 +1,4 @@
-export {
-  broken,
-  ContractBroken,
-  type ContractCase,
-  expect,
-  notApplicable,
-  skippable
-} from "./ContractCase.ts"
+export { broken, ContractBroken, type ContractCase, expect, notApplicable, skippable } from "./ContractCase.ts"
 export { heartbeatsContract, HeartbeatsWorld } from "./heartbeatsContract.ts"
 export {
   heartbeatTransportContract,

@@ -1,8 +1,7 @@
 /**
  * What every `Membership` promises.
  *
- * Run each case on a fresh member of a cluster in which at least one other member is running and its address
- * is known.
+ * Run each case on a fresh member of a cluster in which at least one other member is running and its address is known.
  */
 import { strict as assert } from "node:assert"
 
@@ -95,10 +94,7 @@ export const membershipContract: ReadonlyArray<ContractCase<Membership>> = [
     run: Effect.gen(function* () {
       const membership = yield* Membership
       const twice = Effect.andThen(membership.leave, membership.leave)
-      const changes = yield* changesDuring(
-        2,
-        Effect.andThen(twice, membership.setMetadata({ after: "leave" }))
-      )
+      const changes = yield* changesDuring(2, Effect.andThen(twice, membership.setMetadata({ after: "leave" })))
       assert.deepEqual(transitions(changes, membership.self), ["left: alive > left", "updated: left > left"])
       assert.equal((yield* self).state, "left")
     })

@@ -1,4 +1,7 @@
-/** What every `PeerCalls` promises, checked between two members of one cluster that see each other alive. Takes real time. */
+/**
+ * What every `PeerCalls` promises, checked between two members of one cluster that see each other alive. Takes real
+ * time.
+ */
 import { strict as assert } from "node:assert"
 
 import { Context, Duration, Effect, Exit, type Schema } from "effect"
@@ -122,6 +125,4 @@ export const peerCallsContract: ReadonlyArray<ContractCase<PeerCallsWorld>> = [
 
 /** The answer of the second member to the first. */
 const ask = (name: string, payload: Schema.Json = null) =>
-  Effect.flatMap(PeerCallsWorld, ({ answerer, asker }) =>
-    asker.calls.call(answerer.id, { name, payload, timeout })
-  )
+  Effect.flatMap(PeerCallsWorld, ({ answerer, asker }) => asker.calls.call(answerer.id, { name, payload, timeout }))

@@ -12,8 +12,8 @@ export class HttpInbox extends Context.Service<
   HttpInbox,
   {
     /**
-     * Handles the text of one request body. Your server must itself stop reading a body at 64 KiB (`messageBytesMax`), or at
-     * `sealedBytesMax(messageBytesMax)` with keys. A longer text is refused with 413.
+     * Handles the text of one request body. Your server must itself stop reading a body at 64 KiB (`messageBytesMax`),
+     * or at `sealedBytesMax(messageBytesMax)` with keys. A longer text is refused with 413.
      */
     handle(body: string): Effect.Effect<HttpAnswer>
   }

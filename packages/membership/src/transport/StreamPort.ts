@@ -17,7 +17,10 @@ export interface StreamTicket {
 
 /** The streams of one port. The receiver of a stream must listen for its errors and destroy it. */
 export interface StreamPort {
-  /** Opens a stream to the port at this address, which expects the ticket. Fails with the reason, in a clause. Sets no deadline. */
+  /**
+   * Opens a stream to the port at this address, which expects the ticket. Fails with the reason, in a clause. Sets no
+   * deadline.
+   */
   connect(address: string, ticket: StreamTicket): Effect.Effect<Duplex, string>
   /** Hands over the stream that comes with this ticket. The ticket expires after 10 s. */
   expect(ticket: StreamTicket, onStream: (stream: Duplex) => void): void

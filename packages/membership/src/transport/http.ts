@@ -1,8 +1,7 @@
 /**
  * Heartbeats over HTTP: one POST per exchange, JSON both ways, at most 64 KiB.
  *
- * Either mount `HttpInbox` in a server you have (`layer`) or open a listener for heartbeats alone
- * (`layerListening`).
+ * Either mount `HttpInbox` in a server you have (`layer`) or open a listener for heartbeats alone (`layerListening`).
  */
 import { Context, Effect, Layer, Schema } from "effect"
 
@@ -51,10 +50,7 @@ export const HttpTransport = {
       Layer.effectContext
     ),
 
-  /**
-   * Sends over HTTP and listens on a port of its own. Fails with `ListenFailed` when the port cannot be
-   * opened.
-   */
+  /** Sends over HTTP and listens on a port of its own. Fails with `ListenFailed` when the port cannot be opened. */
   layerListening: (
     options: HttpListeningOptions
   ): Layer.Layer<HeartbeatTransport | HttpInbox | HttpListener, ListenFailed> =>

@@ -13,7 +13,10 @@ import type { HttpAnswer } from "./HttpAnswer.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { SealedQuestion } from "./sealedQuestions.ts"
 
-/** Options of `HttpTransport.layer` in `@coterie/membership/transport/http`. `layerListening` takes `listen` instead of `path`. */
+/**
+ * Options of `HttpTransport.layer` in `@coterie/membership/transport/http`. `layerListening` takes `listen` instead of
+ * `path`.
+ */
 export interface HttpClientOptions {
   /** The path of heartbeats below each address, the same on all members. Default `/coterie/heartbeat`. */
   readonly path?: string | undefined
@@ -55,8 +58,7 @@ export const makeHttpSend = Effect.fnUntraced(function* (
   const path = options.path ?? defaultPath
 
   return Effect.fnUntraced(function* (address, request, limits) {
-    const fail = (kind: TransportError["kind"], detail: string) =>
-      new TransportError({ address, kind, detail })
+    const fail = (kind: TransportError["kind"], detail: string) => new TransportError({ address, kind, detail })
     const url = URL.parse(address)
     if (url === null || !/^https?:$/.test(url.protocol)) {
       return yield* fail("bad_address", "an address is a URL such as http://10.0.0.5:7070")
@@ -83,8 +85,7 @@ export const makeHttpSend = Effect.fnUntraced(function* (
         : yield* seal
             .ask({ address, text: body, answerBytesMax, post })
             .pipe(Effect.mapError((error) => (typeof error === "string" ? fail("unreadable", error) : error)))
-    if (Buffer.byteLength(answer.body) > answerBytesMax)
-      return yield* fail("too_large", "the reply exceeds the limit")
+    if (Buffer.byteLength(answer.body) > answerBytesMax) return yield* fail("too_large", "the reply exceeds the limit")
     return yield* readReply(answer, fail)
   })
 })

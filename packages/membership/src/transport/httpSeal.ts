@@ -1,18 +1,12 @@
 /**
  * Encrypts HTTP heartbeats with the cluster's keys. Each exchange is a SWIM stream with one request and one response.
  *
- * Such a stream cannot be replayed to the process that received it. To prevent a replay after a restart too, a request names the process
- * that it is for. A sender that names none, or the previous one, is told to retry.
+ * Such a stream cannot be replayed to the process that received it. To prevent a replay after a restart too, a request
+ * names the process that it is for. A sender that names none, or the previous one, is told to retry.
  */
 import { Effect, type Redacted } from "effect"
 
-import {
-  type KeyInvalid,
-  type Keyring,
-  type KeyringFull,
-  makeKeyring,
-  withoutKeys
-} from "../keyring/Keyring.ts"
+import { type KeyInvalid, type Keyring, type KeyringFull, makeKeyring, withoutKeys } from "../keyring/Keyring.ts"
 import type { NodeId } from "../Membership.ts"
 import { drawInstance, makeFrameTrust } from "../swim/seal/frameTrust.ts"
 import { answerStream, openStream } from "../swim/seal/streamSeal.ts"
@@ -26,11 +20,14 @@ export interface HttpSealOptions {
   readonly cluster: string
   /** This node's id. */
   readonly self: NodeId
-  /** Keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts with any of them. */
+  /**
+   * Keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts with any
+   * of them.
+   */
   readonly keys: readonly [Redacted.Redacted, ...ReadonlyArray<Redacted.Redacted>]
   /**
-   * Also talks to nodes without keys, while you are handing the keys out. Until you unset it, the node trusts anyone who reaches the port.
-   * Default false.
+   * Also talks to nodes without keys, while you are handing the keys out. Until you unset it, the node trusts anyone
+   * who reaches the port. Default false.
    */
   readonly acceptPlaintext?: boolean | undefined
 }

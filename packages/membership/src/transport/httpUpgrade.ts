@@ -19,14 +19,11 @@ export const requestUpgrade =
       const url = URL.parse(`${address.replace(/\/$/, "")}${path}`)
       if (url === null) return resume(Effect.fail(`${address} is not a URL`))
       const options = { agent: false, headers: { ...headers, connection: "upgrade", upgrade: protocol } }
-      const request =
-        url.protocol === "https:" ? requestHttps(url, { ...tls, ...options }) : requestHttp(url, options)
+      const request = url.protocol === "https:" ? requestHttps(url, { ...tls, ...options }) : requestHttp(url, options)
       request.on("upgrade", (_, socket) => resume(Effect.succeed(socket.setNoDelay())))
       request.on("error", (error) => resume(Effect.fail(httpFailure(error).detail)))
       request.on("response", ({ statusCode }) => {
-        resume(
-          Effect.fail(`${address} answers an upgrade with HTTP ${statusCode}; a proxy must pass upgrades on`)
-        )
+        resume(Effect.fail(`${address} answers an upgrade with HTTP ${statusCode}; a proxy must pass upgrades on`))
         request.destroy()
       })
       request.end()

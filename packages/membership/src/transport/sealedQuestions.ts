@@ -59,12 +59,7 @@ const makeKnown = () => {
 export const makeAsk = (open: () => StreamEnd, acceptPlaintext: boolean) => {
   const known = makeKnown()
 
-  const askOnce = Effect.fnUntraced(function* <E>({
-    address,
-    answerBytesMax,
-    post,
-    text
-  }: SealedQuestion<E>) {
+  const askOnce = Effect.fnUntraced(function* <E>({ address, answerBytesMax, post, text }: SealedQuestion<E>) {
     const stream = open()
     const body = sealText(stream, `${known.get(address).process ?? ""}\n${text}`)
     const answer = yield* post(body, sealedBytesMax(answerBytesMax))

@@ -20,8 +20,7 @@ export const sealText = (stream: StreamEnd, text: string): string => {
 export const openText = (stream: StreamEnd, body: string): Result.Result<string, string> => {
   if (!isSealed(body)) return Result.fail("it is not authenticated; give all nodes the cluster's keys")
   const messages = stream.receive(Buffer.from(body.slice(1, -1), "base64"))
-  if ("_tag" in messages)
-    return Result.fail(`it failed authentication (${messages.reason}): ${messages.detail}`)
+  if ("_tag" in messages) return Result.fail(`it failed authentication (${messages.reason}): ${messages.detail}`)
   const parts = messages.flatMap((message) => (message._tag === "CallPart" ? [message] : []))
   return parts.length === messages.length && parts.at(-1)?.last === true
     ? Result.succeed(Buffer.concat(parts.map(({ bytes }) => bytes)).toString())

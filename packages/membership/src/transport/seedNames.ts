@@ -91,14 +91,15 @@ const serviceAddresses = Effect.fnUntraced(function* (service: string, names: Na
   )
   if (found.length === 0) return yield* Effect.fail(problems.join("; "))
   if (problems.length > 0) {
-    yield* Effect.logDebug("targets of a service record are left out").pipe(
-      Effect.annotateLogs({ service, problems })
-    )
+    yield* Effect.logDebug("targets of a service record are left out").pipe(Effect.annotateLogs({ service, problems }))
   }
   return oneOfEach(found)
 })
 
-/** Targets in the order to try them: by priority, and at random by weight within one, so that no few that are down are always the first. */
+/**
+ * Targets in the order to try them: by priority, and at random by weight within one, so that no few that are down are
+ * always the first.
+ */
 const inTurn = (targets: ReadonlyArray<ServiceTarget>): Effect.Effect<ReadonlyArray<ServiceTarget>> =>
   Effect.forEach(targets, (target) =>
     // The smallest of exponential draws is each one's with a chance in proportion to its weight.
@@ -117,5 +118,4 @@ const oneOfEach = (lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<s
     lists.flatMap((list) => list.slice(index, index + 1))
   ).flat()
 
-const ask = <A>(asked: () => Promise<A>): Effect.Effect<A, string> =>
-  Effect.tryPromise({ try: asked, catch: String })
+const ask = <A>(asked: () => Promise<A>): Effect.Effect<A, string> => Effect.tryPromise({ try: asked, catch: String })

@@ -10,12 +10,7 @@ import { refusal } from "../heartbeat/messageCodec.ts"
 import { makeAlarm } from "../platform/alarm.ts"
 import { peekLabelHash } from "../swim/core/wire/frameHeader.ts"
 import { hashLabel } from "../swim/seal/frameTrust.ts"
-import type {
-  SwimStream,
-  SwimStreamHandler,
-  SwimTransport,
-  SwimTransportHandler
-} from "../swim/SwimTransport.ts"
+import type { SwimStream, SwimStreamHandler, SwimTransport, SwimTransportHandler } from "../swim/SwimTransport.ts"
 
 /** How long a stream may take to name its cluster, in ms. */
 const unnamedMillis = 2000
@@ -31,19 +26,14 @@ export const splitSwimTransport = Effect.fnUntraced(function* (transport: SwimTr
     },
     onStream: (stream, from) => {
       const only = all.size === 1 ? find(undefined) : undefined
-      return (
-        only?.onStream(stream, from) ??
-        untilNamed(clock, stream, (hash) => find(hash)?.onStream(stream, from))
-      )
+      return only?.onStream(stream, from) ?? untilNamed(clock, stream, (hash) => find(hash)?.onStream(stream, from))
     }
   })
   return (cluster: string): SwimTransport["Service"] => ({ ...transport, serve: serve(hashLabel(cluster)) })
 })
 
 /** The same for heartbeats. */
-export const splitHeartbeatTransport = Effect.fnUntraced(function* (
-  transport: HeartbeatTransport["Service"]
-) {
+export const splitHeartbeatTransport = Effect.fnUntraced(function* (transport: HeartbeatTransport["Service"]) {
   const { find, serve } = makeHandlers<string, HeartbeatHandler>()
   yield* transport.serve(
     (request) =>

@@ -9,7 +9,10 @@ import { parseIpAddress } from "./ipAddress.ts"
 import type { Serving } from "./serving.ts"
 import { codeOf, explainCode } from "./socketErrors.ts"
 
-/** Most TCP connections from others at once, lasting streams aside; more than 128 streams of a node and those that are closing. */
+/**
+ * Most TCP connections from others at once, lasting streams aside; more than 128 streams of a node and those that are
+ * closing.
+ */
 const connectionsMax = 256
 
 /** Most lasting streams from others that are not counted among those. */
@@ -77,7 +80,10 @@ export const makeRoomFor =
     take(socket.once("close", () => (server.maxConnections -= 1)))
   }
 
-/** A connection is a stream of SWIM until its first byte says otherwise: SWIM's limits for strangers hold from the start. */
+/**
+ * A connection is a stream of SWIM until its first byte says otherwise: SWIM's limits for strangers hold from the
+ * start.
+ */
 export const accept = (
   serving: Serving<SwimTransportHandler>,
   socket: TcpSocket,

@@ -48,8 +48,7 @@ export const makeTlsStreams = Effect.fnUntraced(function* (
       "bun" in process.versions
         ? undefined
         : {
-            connect: (address, ticket) =>
-              Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
+            connect: (address, ticket) => Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
             expect: (ticket, onStream) => {
               for (const id of expected.keys()) {
                 if (expected.size < waitingMax && find(id) !== undefined) break

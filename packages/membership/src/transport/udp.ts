@@ -1,8 +1,8 @@
 /**
  * SWIM's transport on a real network: packets over UDP and streams over TCP, on one port.
  *
- * It uses Node's sockets directly, because their events deliver packets in the same turn of the event loop in which they were read.
- * Effect's `DatagramSocket` is a queue between fibers, and does not guarantee that.
+ * It uses Node's sockets directly, because their events deliver packets in the same turn of the event loop in which
+ * they were read. Effect's `DatagramSocket` is a queue between fibers, and does not guarantee that.
  */
 import { createSocket, type SocketOptions, type Socket as UdpSocket } from "node:dgram"
 import { isIP, isIPv6, type Socket as TcpSocket } from "node:net"
@@ -23,11 +23,17 @@ export { splitSwimTransport } from "./split.ts"
 
 /** Options of the transport in `@coterie/membership/transport/udp`. */
 export interface UdpTransportOptions {
-  /** The IP address to bind, or `localhost` for `127.0.0.1`. `0.0.0.0` and `::` (IPv6 only) need `advertise`. Default `127.0.0.1`. */
+  /**
+   * The IP address to bind, or `localhost` for `127.0.0.1`. `0.0.0.0` and `::` (IPv6 only) need `advertise`. Default
+   * `127.0.0.1`.
+   */
   readonly host?: string | undefined
   /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
   readonly port?: number | undefined
-  /** The address at which the others reach this node, as behind NAT: `203.0.113.7:7946`. Port 0 stands for the bound port. */
+  /**
+   * The address at which the others reach this node, as behind NAT: `203.0.113.7:7946`. Port 0 stands for the bound
+   * port.
+   */
   readonly advertise?: string | undefined
 }
 
@@ -84,9 +90,7 @@ const build = Effect.fnUntraced(function* ({ port = 7946, ...options }: UdpTrans
   const parsed = parseIpAddress(address)
   if (parsed === undefined) return yield* failed(`${address} is not an address such as 203.0.113.7:7946`)
   if (isWildcard(parsed.host)) {
-    return yield* failed(
-      `other nodes cannot reach this node at ${address}; set advertise to one of its addresses`
-    )
+    return yield* failed(`other nodes cannot reach this node at ${address}; set advertise to one of its addresses`)
   }
 
   let packets = 0
@@ -136,9 +140,7 @@ const lookup: NonNullable<SocketOptions["lookup"]> = (host, _, callback) => call
 const bind = Effect.fnUntraced(function* (host: string, port: number) {
   const udp = yield* Effect.acquireRelease(
     Effect.callback<UdpSocket, string>((resume) => {
-      const socket = createSocket(
-        isIPv6(host) ? { type: "udp6", ipv6Only: true, lookup } : { type: "udp4", lookup }
-      )
+      const socket = createSocket(isIPv6(host) ? { type: "udp6", ipv6Only: true, lookup } : { type: "udp4", lookup })
       socket.once("error", (error) => {
         socket.close()
         resume(Effect.fail(codeOf(error)))

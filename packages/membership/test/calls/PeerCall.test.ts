@@ -16,8 +16,7 @@ const ping = PeerCall.make({ name: "ping", timeout: "5 seconds" })
 const pair = Effect.map(startCluster(["a", "b"]), ({ members }) => ({
   a: members.a.calls,
   b: members.b.calls,
-  raw: (name: string, payload: Schema.Json) =>
-    members.a.calls.call("b", { name, payload, timeout: "1 second" })
+  raw: (name: string, payload: Schema.Json) => members.a.calls.call("b", { name, payload, timeout: "1 second" })
 }))
 
 it.effect("a reply that cannot fail travels bare", () =>
@@ -32,9 +31,7 @@ it.effect("a reply that cannot fail travels bare", () =>
 it.effect("the handler's error reaches the caller, in the envelope of a Result", () =>
   Effect.gen(function* () {
     const { a, b, raw } = yield* pair
-    yield* take.serve(b, ({ count }) =>
-      count > 1 ? Effect.fail(new Empty({ shelf: "top" })) : Effect.succeed(1)
-    )
+    yield* take.serve(b, ({ count }) => (count > 1 ? Effect.fail(new Empty({ shelf: "top" })) : Effect.succeed(1)))
     assert.instanceOf(yield* Effect.flip(take.call(a, "b", { count: 2 })), Empty)
     assert.deepStrictEqual(yield* raw("take", { count: 1 }), { _tag: "Success", success: 1 })
     assert.deepStrictEqual(yield* raw("take", { count: 2 }), {
@@ -61,8 +58,7 @@ it.effect("a request or a reply that does not fit its schema fails the call", ()
   Effect.gen(function* () {
     const { a, b } = yield* pair
     yield* b.answer("double", () => Effect.succeed("eight"))
-    const kindFor = (count: number) =>
-      Effect.map(Effect.flip(double.call(a, "b", { count })), ({ kind }) => kind)
+    const kindFor = (count: number) => Effect.map(Effect.flip(double.call(a, "b", { count })), ({ kind }) => kind)
     assert.strictEqual(yield* kindFor(-1), "bad_message")
     assert.strictEqual(yield* kindFor(4), "unreadable")
   }).pipe(isolated)

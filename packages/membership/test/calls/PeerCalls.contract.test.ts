@@ -40,8 +40,7 @@ for (const [world, pair] of Object.entries(worlds)) {
       Effect.gen(function* () {
         const { a, b }: Pair = yield* pair
         yield* b.calls.answer("broken", () => Effect.die("broken"))
-        const refusal = (name: string) =>
-          Effect.flip(a.calls.call("b", { name, payload: null, timeout: "5 seconds" }))
+        const refusal = (name: string) => Effect.flip(a.calls.call("b", { name, payload: null, timeout: "5 seconds" }))
         assert.strictEqual((yield* refusal("nothing")).reason, "no_answer")
         assert.strictEqual((yield* refusal("broken")).reason, "internal")
       }).pipe(isolated)

@@ -19,10 +19,7 @@ const documentOn = (member: TestMember, options: Options = {}) =>
     schema: Settings,
     initial: { value: settings("initial"), version: 0 },
     ...options
-  }).pipe(
-    Effect.provideService(Heartbeats, member.heartbeats),
-    Effect.provideService(PeerCalls, member.calls)
-  )
+  }).pipe(Effect.provideService(Heartbeats, member.heartbeats), Effect.provideService(PeerCalls, member.calls))
 
 /** What a stream emits from now on. */
 const record = <A>(stream: Stream.Stream<A>) =>
@@ -82,9 +79,7 @@ describe("spreading", () => {
         const b = yield* documentOn(members.b, {
           initial: { value: { weights: { b: 2, a: 1 }, mode: "initial" }, version: 0 }
         })
-        const seen = yield* Effect.forEach([a.changes, b.changes, a.divergences], (stream) =>
-          record<unknown>(stream)
-        )
+        const seen = yield* Effect.forEach([a.changes, b.changes, a.divergences], (stream) => record<unknown>(stream))
         yield* TestClock.adjust("5 seconds")
         assert.deepStrictEqual(seen, [[], [], []])
         assert.strictEqual(yield* metric("document_pull_iterations_total"), 0)
@@ -142,8 +137,7 @@ describe("spreading", () => {
         for (const member of [members.b, members.c, members.d, members.e]) {
           yield* documentOn(member, { initial: { value: settings("newer"), version: 7 } })
         }
-        for (const id of ["b", "c", "d", "e"])
-          yield* network.delay(addressOf(id), addressOf("a"), "100 millis")
+        for (const id of ["b", "c", "d", "e"]) yield* network.delay(addressOf(id), addressOf("a"), "100 millis")
         let pulls = 0
         const call: PeerCalls["Service"]["call"] = (peer, question) =>
           Effect.suspend(() => (pulls++, members.a.calls.call(peer, question)))
@@ -157,23 +151,21 @@ describe("spreading", () => {
 })
 
 describe("divergence", () => {
-  it.effect(
-    "equal versions with different content are reported once on both sides, and adopted by neither",
-    () =>
-      isolated(
-        Effect.gen(function* () {
-          const { members } = yield* startCluster(["a", "b"])
-          const a = yield* documentOn(members.a, { initial: { value: settings("left"), version: 4 } })
-          const b = yield* documentOn(members.b, { initial: { value: settings("right"), version: 4 } })
-          const [atA, atB] = [yield* record(a.divergences), yield* record(b.divergences)]
-          yield* TestClock.adjust("10 seconds")
-          const [left, right] = [(yield* a.current).digest, (yield* b.current).digest]
-          assert.deepStrictEqual(atA, [{ peer: "b", version: 4, localDigest: left, peerDigest: right }])
-          assert.deepStrictEqual(atB, [{ peer: "a", version: 4, localDigest: right, peerDigest: left }])
-          assert.strictEqual(yield* metric("document_divergences_total", { document: "settings" }), 2)
-          assert.strictEqual((yield* a.current).value.mode, "left")
-        })
-      )
+  it.effect("equal versions with different content are reported once on both sides, and adopted by neither", () =>
+    isolated(
+      Effect.gen(function* () {
+        const { members } = yield* startCluster(["a", "b"])
+        const a = yield* documentOn(members.a, { initial: { value: settings("left"), version: 4 } })
+        const b = yield* documentOn(members.b, { initial: { value: settings("right"), version: 4 } })
+        const [atA, atB] = [yield* record(a.divergences), yield* record(b.divergences)]
+        yield* TestClock.adjust("10 seconds")
+        const [left, right] = [(yield* a.current).digest, (yield* b.current).digest]
+        assert.deepStrictEqual(atA, [{ peer: "b", version: 4, localDigest: left, peerDigest: right }])
+        assert.deepStrictEqual(atB, [{ peer: "a", version: 4, localDigest: right, peerDigest: left }])
+        assert.strictEqual(yield* metric("document_divergences_total", { document: "settings" }), 2)
+        assert.strictEqual((yield* a.current).value.mode, "left")
+      })
+    )
   )
 
   it.effect("ends when a higher version is written", () =>
@@ -246,11 +238,7 @@ it.effect("a node adopts a document with a field that it does not know, and pass
     const { members } = yield* startCluster(["a", "b", "c"])
     const Old = Schema.Struct({ mode: Schema.String })
     const New = Schema.Struct({ ...Old.fields, limit: Schema.optionalKey(Schema.Int) })
-    const open = <A>(
-      schema: Schema.Codec<A, unknown>,
-      value: NoInfer<A>,
-      { calls, heartbeats }: typeof members.a
-    ) =>
+    const open = <A>(schema: Schema.Codec<A, unknown>, value: NoInfer<A>, { calls, heartbeats }: typeof members.a) =>
       VersionedDocument.make({ name: "settings", schema, initial: { value, version: 0 } }).pipe(
         Effect.provideService(Heartbeats, heartbeats),
         Effect.provideService(PeerCalls, calls)

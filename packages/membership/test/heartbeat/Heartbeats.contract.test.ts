@@ -55,11 +55,7 @@ for (const [where, world] of Object.entries(worlds)) {
   describe.concurrent(`heartbeats ${where}`, () => {
     for (const { name, run } of heartbeatsContract) {
       it.live(name, () =>
-        isolated(
-          Effect.flatMap(world as typeof overHttp, (pair) =>
-            Effect.provideService(run, HeartbeatsWorld, pair)
-          )
-        )
+        isolated(Effect.flatMap(world as typeof overHttp, (pair) => Effect.provideService(run, HeartbeatsWorld, pair)))
       )
     }
   })

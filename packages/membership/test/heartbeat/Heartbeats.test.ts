@@ -120,9 +120,7 @@ describe("riders", () => {
         yield* Effect.scoped(
           Effect.gen(function* () {
             yield* heartbeats.ride(logging("a", log))
-            assert.isTrue(
-              Exit.isFailure(yield* Effect.exit(Effect.scoped(heartbeats.ride(logging("a", log)))))
-            )
+            assert.isTrue(Exit.isFailure(yield* Effect.exit(Effect.scoped(heartbeats.ride(logging("a", log))))))
             yield* TestClock.adjust("1 second")
           })
         )

@@ -58,11 +58,7 @@ const startAll = Effect.fnUntraced(function* <const Id extends string>(
 const ride = (member: Services, rider: HeartbeatPiggyback) => Context.get(member, Heartbeats).ride(rider)
 
 /** Notes what it is called for; says its own name to the peers of `speaks`. */
-const noting = (
-  own: string,
-  log: Array<string>,
-  more: Partial<HeartbeatPiggyback> = {}
-): HeartbeatPiggyback => ({
+const noting = (own: string, log: Array<string>, more: Partial<HeartbeatPiggyback> = {}): HeartbeatPiggyback => ({
   name: "noting",
   request: (peer) => Effect.as(note(log, `${own} asks ${peer}`), own),
   onTick: note(log, `${own} ticks`),
@@ -96,13 +92,7 @@ describe("beats over SWIM", () => {
         yield* ride(a, noting("a", log))
         yield* ride(b, noting("b", log, { request: () => Effect.undefined, onTick: Effect.void }))
         yield* pass(1.1)
-        assert.deepStrictEqual(log, [
-          "a asks b",
-          "a asks c",
-          "a ticks",
-          'b hears a: "a"',
-          'a is answered by b: "b"'
-        ])
+        assert.deepStrictEqual(log, ["a asks b", "a asks c", "a ticks", 'b hears a: "a"', 'a is answered by b: "b"'])
       })
     )
   )
@@ -249,9 +239,7 @@ describe("beats over SWIM", () => {
       Effect.gen(function* () {
         const { a, b } = yield* startAll(network, ["a", "b"])
         const beat = (payload: Schema.Json) =>
-          Effect.forkScoped(
-            Context.get(a, PeerCalls).call("b", { name: "beat", payload, timeout: "1 second" })
-          )
+          Effect.forkScoped(Context.get(a, PeerCalls).call("b", { name: "beat", payload, timeout: "1 second" }))
         const log: Array<string> = []
         yield* ride(b, noting("b", log, { request: () => Effect.undefined, onTick: Effect.void }))
         for (const payload of [7, { "Bad Name": 1 }, Object.fromEntries(names(33)), { unknown: 1 }]) {
@@ -325,19 +313,17 @@ describe("a member of the cluster that breaks the rules", () => {
     yield* pass(1)
   })
 
-  it.effect(
-    "cannot send an answer that nobody waits for, nor keep one waiting beyond a question's size",
-    () =>
-      onNetwork((network) =>
-        Effect.gen(function* () {
-          yield* startAll(network, ["a", "b"])
-          yield* Effect.scoped(saying(network, "b", 60_000))
-          assert.strictEqual(yield* metric("swim_stray_replies_total"), 1)
-          yield* Effect.scoped(saying(network, "b", 200_000))
-          assert.strictEqual(yield* metric("swim_streams_dropped_total", { fault: "too_long" }), 1)
-          assert.strictEqual(yield* metric("swim_stray_replies_total"), 1)
-        })
-      )
+  it.effect("cannot send an answer that nobody waits for, nor keep one waiting beyond a question's size", () =>
+    onNetwork((network) =>
+      Effect.gen(function* () {
+        yield* startAll(network, ["a", "b"])
+        yield* Effect.scoped(saying(network, "b", 60_000))
+        assert.strictEqual(yield* metric("swim_stray_replies_total"), 1)
+        yield* Effect.scoped(saying(network, "b", 200_000))
+        assert.strictEqual(yield* metric("swim_streams_dropped_total", { fault: "too_long" }), 1)
+        assert.strictEqual(yield* metric("swim_stray_replies_total"), 1)
+      })
+    )
   )
 
   it.effect("that nobody has seen join gets no answers", () =>

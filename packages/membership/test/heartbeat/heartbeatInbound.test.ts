@@ -57,10 +57,7 @@ describe("who may speak", () => {
         })
         const { metadata: _, riders: __, ...envelope } = sampleBeat()
         assert.strictEqual((yield* peer.send(addressOf("b"), sampleBeat()))._tag, "Beat")
-        assert.strictEqual(
-          (yield* peer.send(addressOf("b"), { ...envelope, _tag: "Goodbye" }))._tag,
-          "Farewell"
-        )
+        assert.strictEqual((yield* peer.send(addressOf("b"), { ...envelope, _tag: "Goodbye" }))._tag, "Farewell")
         assert.include(yield* peer.send(addressOf("b"), sampleBeat()), { _tag: "Refusal", reason: "left" })
         assert.deepStrictEqual(heard, ["a"])
       })

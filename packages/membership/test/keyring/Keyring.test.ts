@@ -52,10 +52,7 @@ describe("a key ring", () => {
     "16 bytes": [Buffer.alloc(16, "ab").toString("base64"), /decodes to 16 bytes.*exactly 32/],
     "33 bytes": [Buffer.alloc(33, "ab").toString("base64"), /decodes to 33 bytes/],
     "no padding": [Buffer.alloc(32, "ab").toString("base64").slice(0, -1), /exactly 32/],
-    "bits beyond the last byte": [
-      `${Buffer.alloc(32, "ab").toString("base64").slice(0, -2)}J=`,
-      /exactly 32/
-    ],
+    "bits beyond the last byte": [`${Buffer.alloc(32, "ab").toString("base64").slice(0, -2)}J=`, /exactly 32/],
     nothing: ["", /decodes to 0 bytes/],
     zeros: [Buffer.alloc(32).toString("base64"), /all of its bytes are the same/]
   }

@@ -9,11 +9,7 @@ const family = (name: string, help: string, type: string, ...lines: ReadonlyArra
   `# TYPE ${name} ${type}`,
   ...lines
 ]
-const expected = (
-  name: string,
-  [iterations, seconds, up]: ReadonlyArray<number>,
-  errors: ReadonlyArray<string>
-) => [
+const expected = (name: string, [iterations, seconds, up]: ReadonlyArray<number>, errors: ReadonlyArray<string>) => [
   ...family(
     `${name}_iterations_total`,
     `Total completed iterations of the ${name} driver.`,

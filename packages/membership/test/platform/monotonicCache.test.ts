@@ -25,9 +25,7 @@ it.effect("callers that come during a slow run share it", () =>
   Effect.gen(function* () {
     const { get } = yield* makeSteadyCache(Effect.delay(counting(), "5 seconds"), "1 second")
     for (const run of [1, 2]) {
-      const both = yield* Effect.forkChild(
-        Effect.all([get, Effect.delay(get, "3 seconds")], { concurrency: 2 })
-      )
+      const both = yield* Effect.forkChild(Effect.all([get, Effect.delay(get, "3 seconds")], { concurrency: 2 }))
       yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* Fiber.join(both), [run, run])
     }

@@ -67,17 +67,9 @@ describe("a wrong option", () => {
     [{ lease: Number.NaN }, "lease", `lease ${time}, not NaN`],
     [{ lease: [Number.NaN, 1] }, "lease", `lease ${time}, not [null,1]`],
     [{ lease: -1 }, "lease", "lease must be more than zero, and finite, not -1 ms"],
-    [
-      { poll: "90 seconds" },
-      "poll",
-      "poll must be shorter than lease, not 1 m 30 s: nobody would notice its end"
-    ],
+    [{ poll: "90 seconds" }, "poll", "poll must be shorter than lease, not 1 m 30 s: nobody would notice its end"],
     [{ share: 1.5 }, "share", "share must be a value between 0 and 1, not 1.5"],
-    [
-      { urls: [{ url: "http://me:pw@b" }] },
-      "urls[0].url",
-      'urls[0].url must be "http://a", not "http://***@b"'
-    ],
+    [{ urls: [{ url: "http://me:pw@b" }] }, "urls[0].url", 'urls[0].url must be "http://a", not "http://***@b"'],
     [{ password: "hush" }, "password", "password must be Redacted"],
     [{ password: Redacted.make("") }, "password", "password must be a valid value"]
   ] as ReadonlyArray<[object, string, string]>)("%j is named in one sentence", ([wrong, option, detail]) =>

@@ -51,6 +51,4 @@ export const startCluster = Effect.fnUntraced(function* <const Id extends string
 
 /** States by id, as one member sees them. */
 export const states = (member: TestMember): Effect.Effect<Record<string, MemberState>> =>
-  Effect.map(member.membership.members, (view) =>
-    Object.fromEntries(view.map(({ id, state }) => [id, state]))
-  )
+  Effect.map(member.membership.members, (view) => Object.fromEntries(view.map(({ id, state }) => [id, state])))

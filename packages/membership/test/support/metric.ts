@@ -7,8 +7,5 @@ export const metric = (id: string, labels: Record<string, string> = {}): Effect.
       .filter((series) => series.id === id)
       .filter((series) => Object.entries(labels).every(([key, value]) => series.attributes?.[key] === value))
       .map((series) => series.state)
-      .reduce(
-        (sum, state) => sum + Number("count" in state ? state.count : "value" in state ? state.value : 0),
-        0
-      )
+      .reduce((sum, state) => sum + Number("count" in state ? state.count : "value" in state ? state.value : 0), 0)
   )

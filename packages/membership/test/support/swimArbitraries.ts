@@ -21,10 +21,7 @@ export const nodeId = fc.string({ unit: characters(0x21, 0x7e), minLength: 1, ma
 
 const u8 = fc.integer({ min: 0, max: 255 })
 const u32 = fc.oneof(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.constantFrom(0, 127, 128, 2 ** 32 - 1))
-const u53 = fc.oneof(
-  fc.maxSafeNat(),
-  fc.constantFrom(0, 127, 128, 16_383, 16_384, 2 ** 32, Number.MAX_SAFE_INTEGER)
-)
+const u53 = fc.oneof(fc.maxSafeNat(), fc.constantFrom(0, 127, 128, 16_383, 16_384, 2 ** 32, Number.MAX_SAFE_INTEGER))
 const generation = fc.oneof(
   fc.integer({ min: 0, max: generationMax }),
   fc.constantFrom(0, 127, 128, 16_383, 16_384, 2 ** 32, generationMax)

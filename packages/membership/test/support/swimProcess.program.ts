@@ -23,10 +23,7 @@ const refusals = Effect.map(Metric.snapshot, (snapshot) =>
   Object.fromEntries(
     snapshot
       .filter(({ id }) => id === "swim_refused_total")
-      .map(({ attributes, state }) => [
-        attributes?.["reason"] ?? "",
-        "count" in state ? Number(state.count) : 0
-      ])
+      .map(({ attributes, state }) => [attributes?.["reason"] ?? "", "count" in state ? Number(state.count) : 0])
   )
 )
 
@@ -68,9 +65,7 @@ const program = Effect.gen(function* () {
   yield* membership.changes.pipe(
     Stream.runForEach(({ member, previous, reason }) =>
       Effect.andThen(
-        Effect.sync(() =>
-          tell({ kind: "change", id: member.id, text: `${previous} > ${member.state}`, reason })
-        ),
+        Effect.sync(() => tell({ kind: "change", id: member.id, text: `${previous} > ${member.state}`, reason })),
         tellStates
       )
     ),

@@ -25,19 +25,17 @@ describe("the generation on disk", () => {
     })
   )
 
-  it.effect.each([generationMax, Number.MAX_SAFE_INTEGER])(
-    "%d is too great, says so and what to do",
-    (stored) =>
-      Effect.gen(function* () {
-        const path = yield* generationFile
-        writeFileSync(path, `${stored}\n`)
-        const { _tag, message } = yield* Effect.flip(nextGeneration(path, 1))
-        assert.strictEqual(_tag, "GenerationFileFailed")
-        assert.match(
-          message,
-          /the greatest that members accept is 4503599627370495; remove it and start under another id/
-        )
-        assert.strictEqual(readFileSync(path, "utf8"), `${stored}\n`)
-      })
+  it.effect.each([generationMax, Number.MAX_SAFE_INTEGER])("%d is too great, says so and what to do", (stored) =>
+    Effect.gen(function* () {
+      const path = yield* generationFile
+      writeFileSync(path, `${stored}\n`)
+      const { _tag, message } = yield* Effect.flip(nextGeneration(path, 1))
+      assert.strictEqual(_tag, "GenerationFileFailed")
+      assert.match(
+        message,
+        /the greatest that members accept is 4503599627370495; remove it and start under another id/
+      )
+      assert.strictEqual(readFileSync(path, "utf8"), `${stored}\n`)
+    })
   )
 })

@@ -74,10 +74,7 @@ describe("streams that others open", () => {
           strangers.filter(({ isOpen }) => isOpen),
           0
         )
-        assert.strictEqual(
-          yield* metric("swim_streams_dropped_total", { fault: "unproven" }),
-          streamsMax - gone.length
-        )
+        assert.strictEqual(yield* metric("swim_streams_dropped_total", { fault: "unproven" }), streamsMax - gone.length)
       })
     )
   )
@@ -191,9 +188,7 @@ describe("a large answer", () => {
     Effect.gen(function* () {
       const { answer, next } = yield* answering
       answer([])
-      assert.deepStrictEqual(yield* next, [
-        { _tag: "SyncAnswer", differing: [3, 7], entries: [], last: true }
-      ])
+      assert.deepStrictEqual(yield* next, [{ _tag: "SyncAnswer", differing: [3, 7], entries: [], last: true }])
     })
   )
 

@@ -5,12 +5,7 @@ import { Effect, Redacted } from "effect"
 
 import { makeKeyring } from "../../src/keyring/Keyring.ts"
 import type { Accusation, Departure, MemberRecord } from "../../src/swim/core/memberRecord.ts"
-import {
-  bucketsMax,
-  type GossipItem,
-  type PacketMessage,
-  type UserEvent
-} from "../../src/swim/core/messages.ts"
+import { bucketsMax, type GossipItem, type PacketMessage, type UserEvent } from "../../src/swim/core/messages.ts"
 import { type CallMessage, callRefusals } from "../../src/swim/core/wire/callCodec.ts"
 import { identityOffset } from "../../src/swim/core/wire/frameHeader.ts"
 import { wireLimits } from "../../src/swim/core/wire/limits.ts"
@@ -31,8 +26,7 @@ const unpadded = protocol.replaceAll(/ +/g, " ")
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex")
 const plainText = (value: unknown) =>
   JSON.stringify(value, (_, field: unknown) => (field instanceof Uint8Array ? `hex:${hex(field)}` : field))
-const vector = (name: string, value: unknown, bytes: Uint8Array) =>
-  `${name} ${plainText(value)}\n  ${hex(bytes)}`
+const vector = (name: string, value: unknown, bytes: Uint8Array) => `${name} ${plainText(value)}\n  ${hex(bytes)}`
 
 const instance = "00112233445566778899aabbccddeeff"
 const key = { id: "node-a", generation: 1_700_000_000_000, instance, incarnation: 3 }
@@ -102,9 +96,7 @@ const gossip = { _tag: "Gossip" } as const
 
 const bodyVectors = (): string =>
   [
-    ...[...messages, ...calls].map((message) =>
-      vector(message._tag, message, encode({ message, gossip: [] }))
-    ),
+    ...[...messages, ...calls].map((message) => vector(message._tag, message, encode({ message, gossip: [] }))),
     ...items.map((item) => vector(`Gossip and`, item, encode({ message: gossip, gossip: [item] })))
   ].join("\n")
 
@@ -121,11 +113,7 @@ const frameVectors = (): string =>
       const keys: FrameKeys = mode === "plain" ? { mode } : { mode, keyring }
       const packet = makePacketSeal(trustOf(keys, instance)).seal(key, { message: gossip, gossip: [left] })
       assert.isDefined(packet)
-      const subkey = deriveSubkey(
-        keyBytes,
-        `coterie swim packet ${mode}`,
-        packet.subarray(identityOffset, 52)
-      )
+      const subkey = deriveSubkey(keyBytes, `coterie swim packet ${mode}`, packet.subarray(identityOffset, 52))
       const opener = openStream(trustOf(keys, instance), key)
       const answerer = answerStream(trustOf(keys, "f".repeat(32)), { id: "node-b", generation: 7 })
       const asked = opener.seal({ _tag: "SyncRefused", reason: "version" })

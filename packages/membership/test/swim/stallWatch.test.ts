@@ -10,28 +10,26 @@ const pass = (millis: number) =>
   Effect.forEach(Array.from({ length: millis / 10 }), () => TestClock.adjust("10 millis"), { discard: true })
 
 describe("watchStalls", () => {
-  it.effect(
-    "says how late it is while it is late, also as that grows, and tells every node when it looks",
-    () =>
-      Effect.gen(function* () {
-        const { clock, jump, nowMillis } = yield* jumpingClock
-        const told: Array<string> = []
-        const one = watchStalls(clock, (millis) => told.push(`one ${millis}`))
-        const other = watchStalls(clock, (millis) => told.push(`other ${millis}`))
-        yield* pass(1000)
-        assert.deepStrictEqual(told, [])
-        assert.strictEqual(one.late(nowMillis()), 0)
-        jump(300)
-        const noticed = one.late(nowMillis())
-        assert.isAbove(noticed, 150)
-        jump(5000)
-        assert.strictEqual(one.late(nowMillis()), noticed + 5000)
-        yield* pass(200)
-        assert.strictEqual(one.late(nowMillis()), 0)
-        assert.match(told.join(), /^one 5[123]\d\d[.\d]*,other 5[123]\d\d[.\d]*$/)
-        one.leave()
-        other.leave()
-      })
+  it.effect("says how late it is while it is late, also as that grows, and tells every node when it looks", () =>
+    Effect.gen(function* () {
+      const { clock, jump, nowMillis } = yield* jumpingClock
+      const told: Array<string> = []
+      const one = watchStalls(clock, (millis) => told.push(`one ${millis}`))
+      const other = watchStalls(clock, (millis) => told.push(`other ${millis}`))
+      yield* pass(1000)
+      assert.deepStrictEqual(told, [])
+      assert.strictEqual(one.late(nowMillis()), 0)
+      jump(300)
+      const noticed = one.late(nowMillis())
+      assert.isAbove(noticed, 150)
+      jump(5000)
+      assert.strictEqual(one.late(nowMillis()), noticed + 5000)
+      yield* pass(200)
+      assert.strictEqual(one.late(nowMillis()), 0)
+      assert.match(told.join(), /^one 5[123]\d\d[.\d]*,other 5[123]\d\d[.\d]*$/)
+      one.leave()
+      other.leave()
+    })
   )
 
   it.effect("looks once for all nodes, and not at all when all have left", () =>

@@ -14,9 +14,7 @@ it.effect("a process that stalls again and again still counts the turns of its l
   Effect.gen(function* () {
     const network = yield* makeSwimMemoryNetwork
     const { clock, jump } = yield* jumpingClock
-    yield* startSwimMember(network.layer("memory://a"), { self: "a" }).pipe(
-      Effect.provideService(Clock.Clock, clock)
-    )
+    yield* startSwimMember(network.layer("memory://a"), { self: "a" }).pipe(Effect.provideService(Clock.Clock, clock))
     for (const _ of [1, 2, 3]) {
       const before = yield* turns
       for (let stall = 0; stall < 10; stall++) {

@@ -2,12 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import {
-  heartbeatTransportContract,
-  makeMemoryNetwork,
-  sampleBeat,
-  TransportWorld
-} from "../../src/testing/index.ts"
+import { heartbeatTransportContract, makeMemoryNetwork, sampleBeat, TransportWorld } from "../../src/testing/index.ts"
 import { isolated } from "../support/isolated.ts"
 
 const world = Layer.effect(

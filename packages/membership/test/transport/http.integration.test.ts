@@ -33,30 +33,23 @@ const selfSigned = () => {
 const identity = selfSigned()
 
 describe("HttpTransport over TLS", () => {
-  it.live.skipIf(identity === undefined)(
-    "trusts a peer by the given authority, and nobody else (needs openssl)",
-    () =>
-      Effect.gen(function* () {
-        const { key, cert } = identity ?? { key: "", cert: "" }
-        const server = yield* Layer.build(
-          HttpTransport.layerListening({ listen: { port: 0, tls: { key, cert } } })
-        )
-        yield* Context.get(server, HeartbeatTransport).serve(() => Effect.succeed(sampleBeat({ pong: 1 })))
-        const { address } = Context.get(server, HttpListener)
-        assert.match(address, /^https:/)
-        const trusting = Context.get(
-          yield* Layer.build(HttpTransport.layer({ tls: { ca: cert } })),
-          HeartbeatTransport
-        )
-        assert.deepStrictEqual(yield* trusting.send(address, sampleBeat()), sampleBeat({ pong: 1 }))
-        const wary = Context.get(yield* Layer.build(HttpTransport.layer()), HeartbeatTransport)
-        const error = yield* Effect.flip(wary.send(address, sampleBeat()))
-        assert.strictEqual(error.kind, "unreachable")
-        assert.include(error.message, "certificate")
-        const dropped = metric("heartbeat_http_dropped_connections_total")
-        yield* Effect.repeat(Effect.andThen(Effect.sleep("5 millis"), dropped), {
-          until: (count) => count > 0
-        })
-      }).pipe(isolated)
+  it.live.skipIf(identity === undefined)("trusts a peer by the given authority, and nobody else (needs openssl)", () =>
+    Effect.gen(function* () {
+      const { key, cert } = identity ?? { key: "", cert: "" }
+      const server = yield* Layer.build(HttpTransport.layerListening({ listen: { port: 0, tls: { key, cert } } }))
+      yield* Context.get(server, HeartbeatTransport).serve(() => Effect.succeed(sampleBeat({ pong: 1 })))
+      const { address } = Context.get(server, HttpListener)
+      assert.match(address, /^https:/)
+      const trusting = Context.get(yield* Layer.build(HttpTransport.layer({ tls: { ca: cert } })), HeartbeatTransport)
+      assert.deepStrictEqual(yield* trusting.send(address, sampleBeat()), sampleBeat({ pong: 1 }))
+      const wary = Context.get(yield* Layer.build(HttpTransport.layer()), HeartbeatTransport)
+      const error = yield* Effect.flip(wary.send(address, sampleBeat()))
+      assert.strictEqual(error.kind, "unreachable")
+      assert.include(error.message, "certificate")
+      const dropped = metric("heartbeat_http_dropped_connections_total")
+      yield* Effect.repeat(Effect.andThen(Effect.sleep("5 millis"), dropped), {
+        until: (count) => count > 0
+      })
+    }).pipe(isolated)
   )
 })

@@ -62,10 +62,7 @@ describe("bad requests are refused and counted, and the next good one is served"
     },
     {
       name: "a rider named __proto__",
-      body: JSON.stringify({ ...sampleBeat(), riders: "@" }).replace(
-        '"@"',
-        '{"__proto__":{"polluted":true}}'
-      ),
+      body: JSON.stringify({ ...sampleBeat(), riders: "@" }).replace('"@"', '{"__proto__":{"polluted":true}}'),
       status: 400,
       reason: "malformed",
       says: ""
@@ -207,8 +204,7 @@ describe("bad servers cost the caller one typed error", () => {
     },
     {
       name: "megabytes",
-      answer: (_, response) =>
-        response.end(JSON.stringify({ ...reply, riders: { big: "x".repeat(5_000_000) } })),
+      answer: (_, response) => response.end(JSON.stringify({ ...reply, riders: { big: "x".repeat(5_000_000) } })),
       kind: "too_large"
     },
     { name: "a closed connection", answer: (request) => request.socket.destroy(), kind: "unreachable" },
@@ -274,12 +270,7 @@ describe("the client", () => {
       Effect.gen(function* () {
         const seen: Array<unknown> = []
         const address = yield* badServer((request, response) => {
-          seen.push([
-            request.method,
-            request.url,
-            request.headers["authorization"],
-            request.headers["content-type"]
-          ])
+          seen.push([request.method, request.url, request.headers["authorization"], request.headers["content-type"]])
           response.end(JSON.stringify(sampleBeat()))
         })
         const layer = HttpTransport.layer({ path: "/beat", headers: { authorization: "Bearer t" } })
@@ -392,9 +383,7 @@ const badServer = (answer: RequestListener) =>
 const rawRequest = (address: string, talk: (write: (text: string) => void) => void) =>
   Effect.callback<string>((resume) => {
     let received = ""
-    const socket = connect(Number(new URL(address).port), "127.0.0.1", () =>
-      talk((text) => socket.write(text))
-    )
+    const socket = connect(Number(new URL(address).port), "127.0.0.1", () => talk((text) => socket.write(text)))
     socket.on("data", (data) => (received += data.toString()))
     socket.on("error", () => undefined)
     socket.on("close", () => resume(Effect.succeed(received)))
@@ -402,6 +391,4 @@ const rawRequest = (address: string, talk: (write: (text: string) => void) => vo
   })
 
 const until = (condition: () => boolean): Effect.Effect<void> =>
-  Effect.suspend(() =>
-    condition() ? Effect.void : Effect.andThen(Effect.sleep("5 millis"), until(condition))
-  )
+  Effect.suspend(() => (condition() ? Effect.void : Effect.andThen(Effect.sleep("5 millis"), until(condition))))

@@ -60,9 +60,7 @@ const listenIn = (address: string) =>
           incoming.on("data", (chunk: Buffer) => (body += chunk.toString()))
           incoming.on("end", () => {
             heard.push(body)
-            void Effect.runPromise(post(address, body)).then(({ status, text }) =>
-              response.writeHead(status).end(text)
-            )
+            void Effect.runPromise(post(address, body)).then(({ status, text }) => response.writeHead(status).end(text))
           })
         })
         server.listen(0, "127.0.0.1", () => {
@@ -132,9 +130,7 @@ describe("a sealed heartbeat", () => {
       Effect.gen(function* () {
         const m = yield* start(old)
         const server = createServer((_, response) => response.end(JSON.stringify(sampleBeat())))
-        yield* Effect.callback<void>(
-          (resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void))
-        )
+        yield* Effect.callback<void>((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
         yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
         const { port } = server.address() as AddressInfo
         assert.strictEqual(yield* ask(m, { address: `http://127.0.0.1:${port}` }), "unreadable")

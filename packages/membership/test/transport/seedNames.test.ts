@@ -19,8 +19,7 @@ const names: NameService = {
     name === "db.example"
       ? Promise.resolve(["10.0.0.1", "2001:db8::1"])
       : Promise.reject(new Error(`ENOTFOUND ${name}`)),
-  services: (name) =>
-    name === "_coterie._udp.example" ? Promise.resolve([target("db.example")]) : Promise.resolve([])
+  services: (name) => (name === "_coterie._udp.example" ? Promise.resolve([target("db.example")]) : Promise.resolve([]))
 }
 
 describe("resolveSeed", () => {
@@ -50,7 +49,10 @@ describe("resolveSeed", () => {
   }
 })
 
-/** A record with these targets; the hosts have the addresses given, none when there are none, and never an answer when undefined. */
+/**
+ * A record with these targets; the hosts have the addresses given, none when there are none, and never an answer when
+ * undefined.
+ */
 const resolve = (
   targets: ReadonlyArray<ServiceTarget>,
   hosts: Readonly<Record<string, ReadonlyArray<string> | undefined>>

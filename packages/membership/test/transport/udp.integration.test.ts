@@ -88,38 +88,34 @@ describe("UdpTransport", () => {
     })
   )
 
-  it.effect(
-    "gives the other side 5 s to close, whatever it sends, and no more than 64 others at a time",
-    () =>
-      Effect.gen(function* () {
-        const transport = yield* open()
-        const heard: Array<string> = []
-        yield* transport.serve({
-          onPacket: () => undefined,
-          onUnreachable: () => undefined,
-          onStream: (stream) => ({
-            onBytes: (bytes) => {
-              heard.push(Buffer.from(bytes).toString())
-              stream.write(Buffer.from("no"))
-              stream.end()
-            },
-            onClosed: () => undefined
-          })
+  it.effect("gives the other side 5 s to close, whatever it sends, and no more than 64 others at a time", () =>
+    Effect.gen(function* () {
+      const transport = yield* open()
+      const heard: Array<string> = []
+      yield* transport.serve({
+        onPacket: () => undefined,
+        onUnreachable: () => undefined,
+        onStream: (stream) => ({
+          onBytes: (bytes) => {
+            heard.push(Buffer.from(bytes).toString())
+            stream.write(Buffer.from("no"))
+            stream.end()
+          },
+          onClosed: () => undefined
         })
-        const strangers = yield* Effect.forEach(Array.from({ length: 100 }), () =>
-          dripping(transport.address)
-        )
-        const isClosed = (wanted: number) =>
-          untilTurn(() => strangers.filter(({ socket }) => socket.closed).length === wanted)
-        yield* isClosed(36)
-        assert.deepStrictEqual([...new Set(strangers.map(({ said }) => said()))], ["no"])
-        yield* TestClock.adjust("4999 millis")
-        yield* untilTurn(() => strangers.every(({ drips }) => drips() > 20))
-        yield* isClosed(36)
-        yield* TestClock.adjust("1 millis")
-        yield* isClosed(100)
-        assert.lengthOf(heard, 100, "nothing is heard after the end")
-      }).pipe(isolated)
+      })
+      const strangers = yield* Effect.forEach(Array.from({ length: 100 }), () => dripping(transport.address))
+      const isClosed = (wanted: number) =>
+        untilTurn(() => strangers.filter(({ socket }) => socket.closed).length === wanted)
+      yield* isClosed(36)
+      assert.deepStrictEqual([...new Set(strangers.map(({ said }) => said()))], ["no"])
+      yield* TestClock.adjust("4999 millis")
+      yield* untilTurn(() => strangers.every(({ drips }) => drips() > 20))
+      yield* isClosed(36)
+      yield* TestClock.adjust("1 millis")
+      yield* isClosed(100)
+      assert.lengthOf(heard, 100, "nothing is heard after the end")
+    }).pipe(isolated)
   )
 
   it.live("strangers that hold streams, or fill them, cost nothing lasting", () =>

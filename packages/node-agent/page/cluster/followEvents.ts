@@ -1,8 +1,9 @@
 /**
- * Has the page read again as soon as something happens. It also reads every few seconds, so it stays correct behind a proxy that holds
- * server-sent events back.
+ * Has the page read again as soon as something happens. It also reads every few seconds, so it stays correct behind a
+ * proxy that holds server-sent events back.
  *
- * A browser opens only six connections to a server. So one tab, the latest to become visible, has the stream and tells the others.
+ * A browser opens only six connections to a server. So one tab, the latest to become visible, has the stream and tells
+ * the others.
  */
 import { outdate, ownHeaders } from "../kit.ts"
 

@@ -33,7 +33,10 @@ const noticeTones = new Map<string, Tone>([
   ["ReloadFailed", "warn"]
 ])
 
-/** The events of members, and notices. Changes of leaders are left to the history, which has their causes, as far as it knows them. */
+/**
+ * The events of members, and notices. Changes of leaders are left to the history, which has their causes, as far as it
+ * knows them.
+ */
 export const fromEvents = (
   events: ReadonlyArray<AgentEvent>,
   changes: ReadonlyArray<Change> | undefined
@@ -129,10 +132,7 @@ export const stretchesOfMember = (
 }
 
 /** The leaders of one group, oldest first. The leader before the first change is drawn from `startMs` on. */
-export const stretchesOfLeaders = (
-  changes: ReadonlyArray<Change>,
-  startMs: number
-): ReadonlyArray<Stretch<string>> => {
+export const stretchesOfLeaders = (changes: ReadonlyArray<Change>, startMs: number): ReadonlyArray<Stretch<string>> => {
   const [first] = changes
   const before =
     first?.from === undefined || Date.parse(first.at) < startMs

@@ -25,8 +25,7 @@ export const bandsOf = (places: ReadonlyArray<Place>): ReadonlyArray<Band> => {
   const sorted = places.toSorted((a, b) => byName(a.zone ?? "", b.zone ?? "") || byName(a.name, b.name))
   if (sorted.length <= bandsMax) return sorted.map((place) => ({ label: place.name, places: [place] }))
   const zones = Map.groupBy(sorted, ({ zone }) => zone ?? "no zone")
-  if (zones.size > 1 && zones.size <= bandsMax)
-    return [...zones].map(([label, inZone]) => ({ label, places: inZone }))
+  if (zones.size > 1 && zones.size <= bandsMax) return [...zones].map(([label, inZone]) => ({ label, places: inZone }))
   const size = Math.max(10, Math.ceil(sorted.length / bandsMax))
   return [...Map.groupBy(sorted, (_, index) => Math.floor(index / size)).values()].map((run) => ({
     label: run.length === 1 ? (run[0]?.name ?? "") : `${run[0]?.name} – ${run.at(-1)?.name}`,
@@ -47,9 +46,7 @@ export const linksBetween = (links: ReadonlyArray<RttLink>) => {
   )
   return (row: Band, column: Band): ReadonlyArray<RttLink> =>
     row.places.flatMap(({ place: a }) =>
-      column.places.flatMap(({ place: b }) =>
-        a === b ? [] : (from.get(a)?.get(b) ?? from.get(b)?.get(a) ?? [])
-      )
+      column.places.flatMap(({ place: b }) => (a === b ? [] : (from.get(a)?.get(b) ?? from.get(b)?.get(a) ?? [])))
     )
 }
 

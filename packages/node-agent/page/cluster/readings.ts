@@ -53,7 +53,10 @@ export const useShards = (): Reading<ShardsReport> => {
 export const useReplicas = (): Reading<ReplicasReport> =>
   useReading<ReplicasReport>(hasReplicas(useStatus().data) ? "v1/replicas" : undefined, 1000)
 
-/** Whether the agent has the feature `replicas`. A user's feature may have taken the field's name, but cannot also have its keys. */
+/**
+ * Whether the agent has the feature `replicas`. A user's feature may have taken the field's name, but cannot also have
+ * its keys.
+ */
 export const hasReplicas = (status: Status | undefined): boolean => status?.replicas?.mode !== undefined
 
 /** The path of a node's drain. */

@@ -1,4 +1,7 @@
-/** Every change goes through this dialog: it shows what will happen and the command that does the same, and then does exactly that. */
+/**
+ * Every change goes through this dialog: it shows what will happen and the command that does the same, and then does
+ * exactly that.
+ */
 import { shellLine } from "@coterie/election/rules"
 import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
@@ -71,11 +74,7 @@ interface ProposeProps {
 
 /** A button that opens the dialog. */
 export const Propose = ({ change, children, isPrimary = false, name }: ProposeProps) => (
-  <button
-    class={isPrimary ? "primary" : undefined}
-    aria-label={name}
-    onClick={() => (proposed.value = change)}
-  >
+  <button class={isPrimary ? "primary" : undefined} aria-label={name} onClick={() => (proposed.value = change)}>
     {children}
   </button>
 )
@@ -131,8 +130,7 @@ const useSending = (change: Change) => {
       if (proposed.peek() === change) close()
     } catch (error) {
       setSent(failureOf(error))
-      if (proposed.peek() !== change)
-        latestOutcome.value = { tone: "bad", text: describeFailure(failureOf(error)) }
+      if (proposed.peek() !== change) latestOutcome.value = { tone: "bad", text: describeFailure(failureOf(error)) }
       isSending.current = false
     }
     readAgain()
@@ -164,11 +162,7 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
       {failure === undefined && <Effects preview={preview} />}
       <label>
         Reason, for the audit log (optional)
-        <input
-          maxLength={256}
-          value={reason}
-          onInput={({ currentTarget }) => setReason(currentTarget.value)}
-        />
+        <input maxLength={256} value={reason} onInput={({ currentTarget }) => setReason(currentTarget.value)} />
       </label>
       {preview !== undefined && <Command words={preview.command} reason={reason.trim()} />}
       <Obstacles readOnly={readOnly} error={error} />
@@ -216,9 +210,7 @@ const endpointFlag = /^http:\/\/(127\.0\.0\.1|localhost):7480$/.test(endpoint) ?
 const Command = ({ reason, words }: { readonly words: ReadonlyArray<string>; readonly reason: string }) => (
   <div>
     <h3>The same on the command line</h3>
-    <pre>
-      {shellLine(["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason]), ...endpointFlag])}
-    </pre>
+    <pre>{shellLine(["coterie", ...words, ...(reason === "" ? [] : ["--reason", reason]), ...endpointFlag])}</pre>
   </div>
 )
 

@@ -27,8 +27,7 @@ export const SignIn = () => {
   const [refusal, setRefusal] = useState<string>()
   const submit = async () => {
     const text = typed.trim()
-    if (!/^[!-~]+$/.test(text))
-      return setRefusal("a token has only letters, digits and punctuation, and no spaces")
+    if (!/^[!-~]+$/.test(text)) return setRefusal("a token has only letters, digits and punctuation, and no spaces")
     try {
       await ask("v1/status", { headers: { "coterie-token": text } })
       keepToken(text)
@@ -40,8 +39,8 @@ export const SignIn = () => {
   return (
     <Dialog title="Sign in" onClose={close} onSubmit={() => void submit()}>
       <p>
-        Ask the operator of this cluster for a token. The role viewer shows the cluster, and the role operator
-        can also change it.
+        Ask the operator of this cluster for a token. The role viewer shows the cluster, and the role operator can also
+        change it.
       </p>
       {!isSecureContext && (
         <Note tone="warn">This connection is not encrypted, so others may read the token. Set api.tls.</Note>

@@ -33,8 +33,7 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
       effects: (
         <>
           <p>
-            Node {nameOf(to)} takes over{leader && ` from node ${nameOf(leader)}`}. Writes pause until it
-            leads.
+            Node {nameOf(to)} takes over{leader && ` from node ${nameOf(leader)}`}. Writes pause until it leads.
           </p>
           <LeaderChanged shown={group} />
           {now !== undefined && then !== undefined && (
@@ -59,16 +58,13 @@ const LeaderChanged = ({ shown }: { readonly shown: Group }) => {
   const { leader } = placementOf(current)
   return current.leader === shown.leader ? null : (
     <Note tone="warn">
-      The leader has changed since this dialog opened:{" "}
-      {leader === undefined ? "no node" : `node ${nameOf(leader)}`} leads now.
+      The leader has changed since this dialog opened: {leader === undefined ? "no node" : `node ${nameOf(leader)}`}{" "}
+      leads now.
     </Note>
   )
 }
 
-const describeTransfer = (
-  { group, replicas }: Group,
-  { leader, next, outcome, to }: GroupTransferReport
-): Outcome => {
+const describeTransfer = ({ group, replicas }: Group, { leader, next, outcome, to }: GroupTransferReport): Outcome => {
   const named = (id = "no node") => replicas.filter((replica) => replica.id === id).map(nameOf)[0] ?? id
   if (outcome === "unknown")
     return {
@@ -81,7 +77,10 @@ const describeTransfer = (
   return { tone: "good", text: `Node ${named(leader)} now leads ${groupPhrase(group)}.${later}` }
 }
 
-/** Fails a shard over to one of these replicas. The request names the shard by its primary, because its slots may have moved. */
+/**
+ * Fails a shard over to one of these replicas. The request names the shard by its primary, because its slots may have
+ * moved.
+ */
 export const failOver = (group: string, leader: string, replicas: ReadonlyArray<string>): Change => ({
   title: `Fail over shard ${group}`,
   verb: "Fail over",
@@ -112,8 +111,8 @@ export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
   preview: (to) => ({
     effects: (
       <p>
-        The agents' leader resigns in favour of {to}, which then coordinates moves. The engine's leaders stay
-        where they are.
+        The agents' leader resigns in favour of {to}, which then coordinates moves. The engine's leaders stay where they
+        are.
       </p>
     ),
     command: ["leader", "--transfer", to],
@@ -126,9 +125,7 @@ const describeWorkload = ({ count, kind, name }: Workload): string => {
   if (kind === "leadership") return "the agents' leadership"
   if (kind === "group") return `the leader of ${groupPhrase(name, "the engine")}`
   if (kind === "slots" && count !== undefined) return counted(count, "slot")
-  return kind === "shards"
-    ? name.replace(/^\d+/, (digits) => counted(Number(digits), "shard"))
-    : `${kind} of ${name}`
+  return kind === "shards" ? name.replace(/^\d+/, (digits) => counted(Number(digits), "shard")) : `${kind} of ${name}`
 }
 
 /** What is on a node, in part of a sentence. */
@@ -136,22 +133,17 @@ export const describeHolds = (holds: ReadonlyArray<Workload>): string => {
   const groups = holds.filter(({ kind }) => kind === "group")
   const isMany = groups.length > 3
   const single = isMany ? holds.filter(({ kind }) => kind !== "group") : holds
-  return listed([
-    ...(isMany ? [`the leaders of ${whole(groups.length)} groups`] : []),
-    ...single.map(describeWorkload)
-  ])
+  return listed([...(isMany ? [`the leaders of ${whole(groups.length)} groups`] : []), ...single.map(describeWorkload)])
 }
 
 /** Why work stays on a node, and what a drain leads to. */
 export const DrainNotes = ({ report: { holds, notes = [] } }: { readonly report: NodeDrainReport }) => (
   <>
-    {[...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))]
-      .slice(0, 5)
-      .map((reason) => (
-        <Note key={reason} tone="warn">
-          {sentence(reason)}
-        </Note>
-      ))}
+    {[...new Set(holds.flatMap(({ stays, waitsFor }) => stays ?? waitsFor ?? []))].slice(0, 5).map((reason) => (
+      <Note key={reason} tone="warn">
+        {sentence(reason)}
+      </Note>
+    ))}
     {notes.map((note) => (
       <Note key={note} tone="info">
         {sentence(note)}
@@ -214,8 +206,7 @@ export const pause: Change = {
   preview: (length) => ({
     effects: (
       <p>
-        The agents move no leader, slot or shard to improve its place. Failovers, drains and moves by hand
-        continue.
+        The agents move no leader, slot or shard to improve its place. Failovers, drains and moves by hand continue.
       </p>
     ),
     command: ["pause", "--for", length],
@@ -272,8 +263,8 @@ export const stopPlan: Change = {
   preview: () => ({
     effects: (
       <p>
-        Migrations in progress finish, and the other slots stay where they are. On the command line, Ctrl-C
-        stops the command below.
+        Migrations in progress finish, and the other slots stay where they are. On the command line, Ctrl-C stops the
+        command below.
       </p>
     ),
     command: ["rebalance", "apply"],

@@ -1,4 +1,7 @@
-/** Which replicas would remain after the loss of each host and zone. Whether a failover would work is for `ok-to-stop` to say. */
+/**
+ * Which replicas would remain after the loss of each host and zone. Whether a failover would work is for `ok-to-stop`
+ * to say.
+ */
 import { fewOf } from "@coterie/election/rules"
 
 import { onlyGroup } from "../../src/core/groupPhrase.ts"

@@ -143,28 +143,18 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
         keyOf={({ id }) => id}
         columns={placeColumns(group, { zones, sizes }, status.locality?.mode === "act")}
       />
-      {why.data !== undefined &&
-        why.failure === undefined &&
-        why.data.explanation.leader === group.leader && (
-          <p class="foot">
-            <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
-            {why.data.explanation.decidedAgoMillis > 10_000 &&
-              ` Decided ${duration(why.data.explanation.decidedAgoMillis)} ago.`}
-          </p>
-        )}
+      {why.data !== undefined && why.failure === undefined && why.data.explanation.leader === group.leader && (
+        <p class="foot">
+          <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
+          {why.data.explanation.decidedAgoMillis > 10_000 &&
+            ` Decided ${duration(why.data.explanation.decidedAgoMillis)} ago.`}
+        </p>
+      )}
     </Card>
   )
 }
 
-const Cost = ({
-  max,
-  replica,
-  tone
-}: {
-  readonly replica: Replica
-  readonly max: number
-  readonly tone: Tone
-}) =>
+const Cost = ({ max, replica, tone }: { readonly replica: Replica; readonly max: number; readonly tone: Tone }) =>
   replica.answers === false ? (
     <span title={replica.detail}>
       <State tone="bad">does not answer</State>

@@ -2,20 +2,7 @@
 import type { LocalityPlanReport } from "../../src/features/locality/responses.ts"
 import { leadersByNode, nameOf } from "../cluster/placement.ts"
 import { type Status, useReplicas, useShards, useStore } from "../cluster/readings.ts"
-import {
-  Bar,
-  byName,
-  Card,
-  counted,
-  Empty,
-  fromTo,
-  largest,
-  Name,
-  Space,
-  Table,
-  useReading,
-  whole
-} from "../kit.ts"
+import { Bar, byName, Card, counted, Empty, fromTo, largest, Name, Space, Table, useReading, whole } from "../kit.ts"
 import { isShowroom, Showroom } from "./Showroom.tsx"
 import { Slots } from "./Slots.tsx"
 
@@ -48,9 +35,7 @@ const LeadersPerNode = ({ isPlanned }: { readonly isPlanned: boolean }) => {
   const groups = store.data?.groups ?? []
   const targets = new Map(plan.data?.groups.map(({ before, group }) => [group, before.target]))
   const planned = Map.groupBy(
-    groups.flatMap(({ group, leader, replicas }) =>
-      replicas.filter(({ id }) => id === (targets.get(group) ?? leader))
-    ),
+    groups.flatMap(({ group, leader, replicas }) => replicas.filter(({ id }) => id === (targets.get(group) ?? leader))),
     nameOf
   )
   const empty = useReplicas().data?.nodes.map(({ node }) => [node, { leads: 0, replicas: 0 }] as const) ?? []

@@ -5,20 +5,7 @@ import type { RttLink, RttReport } from "../../src/features/locality/responses.t
 import { type Band, bandsOf, isOld, linksBetween, medianOf, type Place } from "../cluster/matrix.ts"
 import { nameOf } from "../cluster/placement.ts"
 import { type Status, useMembers, useStore } from "../cluster/readings.ts"
-import {
-  Badge,
-  Bar,
-  byName,
-  Card,
-  counted,
-  Empty,
-  largest,
-  millis,
-  Name,
-  Table,
-  useReading,
-  whole
-} from "../kit.ts"
+import { Badge, Bar, byName, Card, counted, Empty, largest, millis, Name, Table, useReading, whole } from "../kit.ts"
 
 /** The matrix where the agents measure one, and the round trips of this agent's own probes. */
 export const Network = ({ status }: { readonly status: Status }) => (
@@ -39,9 +26,7 @@ const Matrix = () => {
   const reading = useReading<RttReport>("v1/rtt", 5000)
   const replicas = useStore().data?.groups.flatMap((group) => group.replicas)
   const names = new Map(replicas?.map((replica) => [replica.address || replica.id, nameOf(replica)]))
-  const down = new Set(
-    replicas?.flatMap(({ address, answers, id }) => (answers === false ? [address || id] : []))
-  )
+  const down = new Set(replicas?.flatMap(({ address, answers, id }) => (answers === false ? [address || id] : [])))
   const [zooms, setZooms] = useState<ReadonlyArray<Zoom>>([])
   const links = reading.data?.links
   const between = useMemo(() => linksBetween(links ?? []), [links])
@@ -114,18 +99,11 @@ const Grid = ({ between, columns, open, rows }: GridProps) => (
               <Name>{row.label}</Name>
               {isOld(row) && <Badge tone="bad">down: old values</Badge>}
               <small>
-                <Name>
-                  {row.places.length > 1 ? counted(row.places.length, "place") : (row.places[0]?.zone ?? "")}
-                </Name>
+                <Name>{row.places.length > 1 ? counted(row.places.length, "place") : (row.places[0]?.zone ?? "")}</Name>
               </small>
             </th>
             {columns.map((column) => (
-              <Cell
-                key={column.places[0]?.place}
-                zoom={[row, column]}
-                links={between(row, column)}
-                open={open}
-              />
+              <Cell key={column.places[0]?.place} zoom={[row, column]} links={between(row, column)} open={open} />
             ))}
           </tr>
         ))}
@@ -168,19 +146,14 @@ const Cell = ({
     .join(", ")
   return (
     <td class={zoom.some(isOld) ? "is-old" : heatOf(p50Ms)} title={details}>
-      {row.places.length + column.places.length > 2 ? (
-        <button onClick={() => open(zoom)}>{text}</button>
-      ) : (
-        text
-      )}
+      {row.places.length + column.places.length > 2 ? <button onClick={() => open(zoom)}>{text}</button> : text}
     </td>
   )
 }
 
 const FromHere = ({ node }: { readonly node: string }) => {
   const reading = useMembers()
-  const others =
-    reading.data?.members.filter(({ rttMs, state }) => rttMs !== undefined && state === "alive") ?? []
+  const others = reading.data?.members.filter(({ rttMs, state }) => rttMs !== undefined && state === "alive") ?? []
   const max = largest(others.map(({ rttMs = 0 }) => rttMs))
   return (
     <Card

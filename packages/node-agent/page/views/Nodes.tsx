@@ -102,9 +102,7 @@ const nameCell = ({ id, leader }: MemberReport) => (
 )
 
 const AgentsLeaderButton = ({ members }: { readonly members: ReadonlyArray<MemberReport> }) => {
-  const successors = members.filter(
-    ({ draining, leader, state }) => state === "alive" && !leader && draining !== true
-  )
+  const successors = members.filter(({ draining, leader, state }) => state === "alive" && !leader && draining !== true)
   return members.some(({ leader }) => leader) && successors.length > 0 ? (
     <Propose change={handOverAgents(successors.map(({ id }) => id))}>Change the agents' leader</Propose>
   ) : null
@@ -120,13 +118,7 @@ export const DrainButton = ({ isDrained, node }: { readonly node: string; readon
   )
 }
 
-const MemberState = ({
-  isDrained,
-  member
-}: {
-  readonly member: MemberReport
-  readonly isDrained: boolean
-}) => {
+const MemberState = ({ isDrained, member }: { readonly member: MemberReport; readonly isDrained: boolean }) => {
   const { reason, sinceMs, state, tags } = member
   const labels = Object.entries(tags)
     .filter(([key]) => key !== "zone")
@@ -183,8 +175,7 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
   const processes = useShards().data?.spaces.flatMap((space) => space.processes) ?? []
   const leaders = leadersByNode(groups)
   const replicas = new Map(useReplicas().data?.nodes.map(({ node, replicas }) => [node, replicas]))
-  const shardsOf = (id: string) =>
-    processes.reduce((all, { node, shards }) => all + (node === id ? shards : 0), 0)
+  const shardsOf = (id: string) => processes.reduce((all, { node, shards }) => all + (node === id ? shards : 0), 0)
   const slotsOf = (id: string) => {
     const shard = valkey?.shards.find(({ servers }) => servers.some(({ agents }) => agents.includes(id)))
     return shard && (shard.servers[0]?.agents.includes(id) === true ? whole(shard.slots) : "replica")

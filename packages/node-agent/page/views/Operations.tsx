@@ -47,9 +47,7 @@ export const Operations = ({ status }: { readonly status: Status }) => {
           <Paused until={pausedUntil} />
         </Card>
       )}
-      {leaving.failure !== undefined && leaving.failure.status !== 404 && (
-        <Card title="Replacements" from={leaving} />
-      )}
+      {leaving.failure !== undefined && leaving.failure.status !== 404 && <Card title="Replacements" from={leaving} />}
       {operations.map((operation) => (
         <Leaving key={operation.member} operation={operation} />
       ))}

@@ -8,14 +8,7 @@ import type { ReplicasReport } from "../../src/features/replicas/model/responses
 import { causesFirst } from "../../src/runtime/status/core/causes.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
-import {
-  type Group,
-  hasReplicas,
-  type Status,
-  useReplicas,
-  useShards,
-  useStore
-} from "../cluster/readings.ts"
+import { type Group, hasReplicas, type Status, useReplicas, useShards, useStore } from "../cluster/readings.ts"
 import {
   Card,
   counted,
@@ -47,9 +40,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const platform = useReplicas().data
   const [tone, headline] =
     alarmOf(status, problems.length, groups, platform) ?? calmVerdictOf(status, groups, platform?.moves)
-  const leaders = (groups.length > 0 || status.backend !== undefined) && (
-    <Leaders status={status} store={store} />
-  )
+  const leaders = (groups.length > 0 || status.backend !== undefined) && <Leaders status={status} store={store} />
   const findings = bySentence(listWith(status.findings, "code"))
   const draw = (text: string) => {
     const finding = findings.get(text)
@@ -127,9 +118,7 @@ const Found = ({ finding: { code, command, remedy, summary } }: { readonly findi
   <>
     {sentence(summary)} <span class="why">[{code}]</span>
     {(remedy ?? command) !== undefined && <br />}
-    {remedy !== undefined && (
-      <span class="why">{command === undefined ? sentence(remedy) : `${remedy}: `}</span>
-    )}
+    {remedy !== undefined && <span class="why">{command === undefined ? sentence(remedy) : `${remedy}: `}</span>}
     {command !== undefined && <code>{command}</code>}
   </>
 )
@@ -153,10 +142,7 @@ const uncheckedNote = ({ needs, what }: Unchecked) => (
 )
 
 /** A user's feature may have taken the field's name for something else. */
-const listWith = <Item extends object>(
-  list: ReadonlyArray<Item> | undefined,
-  key: keyof Item
-): ReadonlyArray<Item> =>
+const listWith = <Item extends object>(list: ReadonlyArray<Item> | undefined, key: keyof Item): ReadonlyArray<Item> =>
   typeof list?.filter === "function" ? list.filter((item: Item | null) => item?.[key] !== undefined) : []
 
 /** The page has views of its own for these fields of the status. */
@@ -230,15 +216,11 @@ const calmVerdictOf = (
   groups: ReadonlyArray<Group>,
   moves: ReadonlyArray<unknown> = []
 ): Headline => {
-  if (moves.length > 0)
-    return ["info", `The cluster is healthy, and is moving ${counted(moves.length, "replica")}`]
+  if (moves.length > 0) return ["info", `The cluster is healthy, and is moving ${counted(moves.length, "replica")}`]
   const placed = groups.map((group) => Object.assign(placementOf(group), { name: group.group }))
   const held = placed.find(({ leader }) => leader?.draining === true)
   if (held?.leader !== undefined)
-    return [
-      "warn",
-      `Node ${nameOf(held.leader)} is draining, but still leads ${groupPhrase(held.name, "the engine")}`
-    ]
+    return ["warn", `Node ${nameOf(held.leader)} is draining, but still leads ${groupPhrase(held.name, "the engine")}`]
   if (status === "draining") return ["info", `Node ${node} is draining, and the cluster is healthy`]
   const [far, ...others] = placed.filter(({ isFar }) => isFar)
   if (far === undefined) return ["good", "The cluster is healthy"]
@@ -264,9 +246,7 @@ const factsOf = ({
   [
     `${whole(alive)} of ${counted(alive + suspect + dead, "agent")} alive`,
     election &&
-      (election.leader === undefined
-        ? "the agents have no leader"
-        : `node ${election.leader} leads the agents`),
+      (election.leader === undefined ? "the agents have no leader" : `node ${election.leader} leads the agents`),
     backend && counted(replicas?.groups ?? backend.groups, `${backend.engine} group`),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
     locality?.mode === "advise" && "mode advise: no leader moves by itself",

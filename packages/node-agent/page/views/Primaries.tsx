@@ -9,11 +9,7 @@ export const Primaries = () => {
   const reading = useReading<PrimariesReport>("v1/primaries", 10_000)
   const { groups = [], mode, wanted = [] } = reading.data ?? {}
   return (
-    <Card
-      title="Placement of primaries"
-      about={mode === undefined ? undefined : `mode ${mode}`}
-      from={reading}
-    >
+    <Card title="Placement of primaries" about={mode === undefined ? undefined : `mode ${mode}`} from={reading}>
       {wanted.slice(0, 1).map(({ from, reason, to }) => (
         <Note key={to} tone="warn">
           {sentence(`${to} should take over from ${from}, because ${reason}`)}

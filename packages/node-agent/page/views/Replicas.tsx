@@ -79,9 +79,7 @@ export const Replicas = () => {
           rows={isNarrowed ? unsettled : rows}
           pageSize={pageSize}
           keyOf={({ group }) => group}
-          textOf={({ group, port, replicas, state }) =>
-            [group, port, state, ...replicas.map(placeOf)].join(" ")
-          }
+          textOf={({ group, port, replicas, state }) => [group, port, state, ...replicas.map(placeOf)].join(" ")}
           columns={[
             { title: "Group", cell: ({ group }) => <Name>{group}</Name> },
             { title: "Port", when: rows.some(({ port }) => port !== undefined), cell: ({ port }) => port },
@@ -145,8 +143,7 @@ const placeOf = ({ name, node }: Replica): string => node ?? name
 
 const placeColumns = (nodes: ReadonlyArray<Node>, rows: ReadonlyArray<Row>): ReadonlyArray<Column<Row>> => {
   const columns = nodes.length > columnsMax ? [] : nodes
-  const rest = ({ replicas }: Row) =>
-    replicas.filter((replica) => !columns.some(({ node }) => node === replica.node))
+  const rest = ({ replicas }: Row) => replicas.filter((replica) => !columns.some(({ node }) => node === replica.node))
   return [
     ...columns.map((node) => ({
       title: node.node,

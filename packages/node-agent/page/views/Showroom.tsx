@@ -26,12 +26,9 @@ const labelOf = (label: string, faults: ReadonlyArray<Fault>): string =>
   label === "Kill" && faults.includes("killed") ? "Start" : label
 
 const set = (node: string, fault: Fault, isOn: boolean) =>
-  ask(`dev/nodes/${node}/${fault}`, { method: isOn ? "POST" : "DELETE" }).then(
-    readAgain,
-    (error: unknown) => {
-      latestOutcome.value = { tone: "bad", text: sentence(failureOf(error).message) }
-    }
-  )
+  ask(`dev/nodes/${node}/${fault}`, { method: isOn ? "POST" : "DELETE" }).then(readAgain, (error: unknown) => {
+    latestOutcome.value = { tone: "bad", text: sentence(failureOf(error).message) }
+  })
 
 /** A switch for each node and fault. */
 export const Showroom = () => {
@@ -86,16 +83,11 @@ const Chart = ({ values }: { readonly values: ShowroomReport["writeMs"] }) => {
     const element = box.current
     if (element === null) return
     const made = (plot.current = new Plot(optionsFor(element), [[], []], element))
-    const sizes = new ResizeObserver(() =>
-      made.setSize({ width: element.clientWidth, height: element.clientHeight })
-    )
+    const sizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: element.clientHeight }))
     sizes.observe(element)
     return () => (sizes.disconnect(), made.destroy())
   }, [])
-  useEffect(
-    () => plot.current?.setData([values.map((_, index) => index + 1 - values.length), [...values]]),
-    [values]
-  )
+  useEffect(() => plot.current?.setData([values.map((_, index) => index + 1 - values.length), [...values]]), [values])
   return <div class="chart" ref={box} role="img" aria-label="The time of writes over the last two minutes" />
 }
 
@@ -128,9 +120,6 @@ const optionsFor = (element: HTMLElement): Plot.Options => {
         values: (_, times) => times.map((ms) => `${ms} ms`)
       }
     ],
-    series: [
-      {},
-      { stroke: () => style.caretColor, fill: "rgb(70 120 230 / 0.12)", width: 2, points: { show: false } }
-    ]
+    series: [{}, { stroke: () => style.caretColor, fill: "rgb(70 120 230 / 0.12)", width: 2, points: { show: false } }]
   }
 }

@@ -210,9 +210,7 @@ const columnsOf = (
       title: "Replicas",
       kind: "number minor",
       cell: ({ servers: [, ...replicas] }) => {
-        const following = replicas.filter(
-          ({ answers, replicating }) => answers && replicating !== false
-        ).length
+        const following = replicas.filter(({ answers, replicating }) => answers && replicating !== false).length
         return following === replicas.length ? (
           following
         ) : (

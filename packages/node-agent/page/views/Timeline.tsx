@@ -29,9 +29,7 @@ export const Timeline = ({ status }: { readonly status: Status }) => {
   const history = useReading<HistoryReport>("v1/history?limit=200", 10_000)
   const shards = useShards()
   const names = new Map(
-    useStore().data?.groups.flatMap(({ replicas }) =>
-      replicas.map((replica) => [replica.id, nameOf(replica)])
-    )
+    useStore().data?.groups.flatMap(({ replicas }) => replicas.map((replica) => [replica.id, nameOf(replica)]))
   )
   const named = (id: string) => names.get(id) ?? id
   const events = recent.data?.events ?? []

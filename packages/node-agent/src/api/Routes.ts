@@ -1,4 +1,7 @@
-/** The routes of the operators' API. The runtime and the features add theirs while the agent starts; all but static files are served behind one guard. */
+/**
+ * The routes of the operators' API. The runtime and the features add theirs while the agent starts; all but static
+ * files are served behind one guard.
+ */
 import { Context, Effect, type Layer, Record } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import type { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
@@ -8,11 +11,7 @@ import { NotThere } from "./problems.ts"
 type AnyHandler = (request: never) => Effect.Effect<unknown, unknown, unknown>
 
 export type HandlersOf<Group extends HttpApiGroup.Constraint> = {
-  readonly [Name in keyof Group["endpoints"]]: HttpApiEndpoint.Handler<
-    Group["endpoints"][Name],
-    never,
-    unknown
-  >
+  readonly [Name in keyof Group["endpoints"]]: HttpApiEndpoint.Handler<Group["endpoints"][Name], never, unknown>
 }
 
 /** Endpoints with their handlers, by endpoint or as a layer of `HttpApiBuilder.group`. */
@@ -29,13 +28,19 @@ interface PlainOptions {
   readonly replace?: boolean
 }
 
-/** What has been added so far. A later endpoint replaces an earlier one of the same group, name, method and path. Other clashes are defects, which stop the start. */
+/**
+ * What has been added so far. A later endpoint replaces an earlier one of the same group, name, method and path. Other
+ * clashes are defects, which stop the start.
+ */
 export class Routes extends Context.Service<
   Routes,
   {
     add(served: ServedGroup): Effect.Effect<void>
     addPlain(route: PlainRoute, options?: PlainOptions): Effect.Effect<void>
-    /** Adds a GET route that tells nothing of the cluster, and so needs no token. Any other route of its path takes its place. */
+    /**
+     * Adds a GET route that tells nothing of the cluster, and so needs no token. Any other route of its path takes its
+     * place.
+     */
     addStatic(route: PlainRoute): Effect.Effect<void>
     readonly groups: Effect.Effect<ReadonlyArray<ServedGroup>>
     readonly plain: Effect.Effect<ReadonlyArray<PlainRoute>>
@@ -75,9 +80,7 @@ export const makeRoutes = (): Routes["Service"] => {
     plain: Effect.sync(() => [...plain.values()]),
     static: Effect.sync(() => {
       // The router ignores a slash at the end.
-      const taken = new Set(
-        [...plain.keys(), ...routeOfEndpoint.values()].map((route) => route.replace(/\/$/, ""))
-      )
+      const taken = new Set([...plain.keys(), ...routeOfEndpoint.values()].map((route) => route.replace(/\/$/, "")))
       return files.filter(({ path }) => !taken.has(`GET ${path}`.replace(/\/$/, "")))
     })
   }

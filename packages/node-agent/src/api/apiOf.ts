@@ -4,7 +4,10 @@ import { HttpApi, type HttpApiEndpoint, type HttpApiGroup, HttpApiMiddleware, Op
 
 import { declareBearer } from "./guard/declareBearer.ts"
 
-/** Marks a group whose changes carry secrets. Other machines may then make them only with a token over TLS, and no audit line has their body. */
+/**
+ * Marks a group whose changes carry secrets. Other machines may then make them only with a token over TLS, and no audit
+ * line has their body.
+ */
 export const CarriesSecrets: Context.Reference<boolean> = Context.Reference(
   "@coterie/node-agent/api/apiOf/CarriesSecrets",
   { defaultValue: () => false }
@@ -33,9 +36,7 @@ export function joinGroups(first: HttpApiGroup.Top, second: HttpApiGroup.Top): H
   )
 }
 
-export const apiOf = <
-  const Groups extends readonly [HttpApiGroup.Constraint, ...Array<HttpApiGroup.Constraint>]
->(
+export const apiOf = <const Groups extends readonly [HttpApiGroup.Constraint, ...Array<HttpApiGroup.Constraint>]>(
   ...groups: Groups
 ) =>
   HttpApi.make("coterie")

@@ -1,6 +1,6 @@
 /**
- * Forwards a request to the agent of the node that it concerns, by a call between peers. Only agents with keys forward: otherwise anyone
- * who reaches the peer port could control the other agents.
+ * Forwards a request to the agent of the node that it concerns, by a call between peers. Only agents with keys forward:
+ * otherwise anyone who reaches the peer port could control the other agents.
  */
 import { type CallFailed, PeerCall } from "@coterie/membership"
 import { Context, Deferred, Duration, Effect, Option, Schema } from "effect"
@@ -66,13 +66,10 @@ const putTo = Effect.fnUntraced(function* (node: string, { timeout, ...question 
 })
 
 /**
- * Has another node's agent answer the request that is being answered here, and gives its answer. So the same path must mean the same on every
- * node. Where that is impossible the answer is a problem that says why.
+ * Has another node's agent answer the request that is being answered here, and gives its answer. So the same path must
+ * mean the same on every node. Where that is impossible the answer is a problem that says why.
  */
-export const forwardTo = Effect.fnUntraced(function* (
-  node: string,
-  timeout: Duration.Duration = answerTimeout
-) {
+export const forwardTo = Effect.fnUntraced(function* (node: string, timeout: Duration.Duration = answerTimeout) {
   const config = yield* CurrentConfig
   const { via } = yield* Caller
   if (via !== undefined)
@@ -136,11 +133,7 @@ const explain = (error: CallFailed): NotAnswered =>
         detail: `the agent of ${error.peer} does not answer (${error.message}): start it, or try again`
       }
 
-const problem = ({
-  detail,
-  status,
-  type = "urn:coterie:not-forwarded"
-}: NotAnswered & { readonly type?: string }) =>
+const problem = ({ detail, status, type = "urn:coterie:not-forwarded" }: NotAnswered & { readonly type?: string }) =>
   ProblemDetails.toResponse({ type, status, title: "Not forwarded", detail })
 
 /** The type of the problem of an agent that was the right one a moment ago. Nothing was done. */

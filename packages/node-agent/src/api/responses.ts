@@ -1,7 +1,8 @@
 /**
  * What the API answers; each shape names its version in `schema`, and only a new version may drop or change a field.
  *
- * Times are RFC 3339 UTC, durations are in ms with the suffix `Ms`. A part of the agent that is off leaves its fields out.
+ * Times are RFC 3339 UTC, durations are in ms with the suffix `Ms`. A part of the agent that is off leaves its fields
+ * out.
  */
 import { DateTime, Effect, Schema } from "effect"
 

@@ -19,7 +19,10 @@ export interface Program {
   readonly description?: string
   /** Default: the version of `@coterie/node-agent`. */
   readonly version?: string
-  /** Sets V8's flags as `coterie` does: the daemon needs less memory, but code that computes can be several times slower. Default false. */
+  /**
+   * Sets V8's flags as `coterie` does: the daemon needs less memory, but code that computes can be several times
+   * slower. Default false.
+   */
   readonly savesMemory?: boolean
 }
 
@@ -92,10 +95,7 @@ const grouped = (commands: ReadonlyArray<Runnable>, byTask: CommandsByTask) => {
   ]
 }
 
-const withChildren = (
-  command: Command.Command.Any,
-  children: ReadonlyArray<Command.Command.Any>
-): Runnable => {
+const withChildren = (command: Command.Command.Any, children: ReadonlyArray<Command.Command.Any>): Runnable => {
   const own = command.subcommands.flatMap(({ commands }) => commands)
   if (children.length === 0) return command
   return Command.withSubcommands(command as Runnable, [...own, ...children] as Array<Runnable>)

@@ -88,9 +88,7 @@ export const configCommand = (features: ReadonlyArray<Feature>) =>
           examples: { "coterie config show coterie.yaml": "Show all values, with the defaults" }
         })
       ),
-      Command.make("schema", {}, () =>
-        Effect.flatMap(configCommands, ({ showSchema }) => showSchema(features))
-      ).pipe(
+      Command.make("schema", {}, () => Effect.flatMap(configCommands, ({ showSchema }) => showSchema(features))).pipe(
         withHelp({
           description: "Print the JSON Schema of the configuration, for editors",
           uses: [],

@@ -29,10 +29,7 @@ const ConfigReport = Schema.Struct({
 })
 
 /** `coterie config check`: lists everything that is wrong and ends with exit code 9, or says that nothing is. */
-export const checkConfig = Effect.fnUntraced(function* (
-  features: ReadonlyArray<Feature>,
-  sources: ConfigSources
-) {
+export const checkConfig = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, sources: ConfigSources) {
   const schema = configSchema(features)
   const { notices, problems } = yield* readConfig(schema, sources).pipe(
     Effect.flatMap((loaded) => noticesOf(schema, loaded)),
@@ -41,8 +38,7 @@ export const checkConfig = Effect.fnUntraced(function* (
   )
   const ok = problems.length === 0
   const report = { schema: "config-check/v1", ok, problems } as const
-  if (yield* Json)
-    yield* printReport(CheckReport, notices.length === 0 ? report : { ...report, notices }, () => [])
+  if (yield* Json) yield* printReport(CheckReport, notices.length === 0 ? report : { ...report, notices }, () => [])
   else if (ok) yield* note(["the configuration is valid", ...notices].join("\n"))
   if (!ok) return yield* configFailure(problems)
 })
@@ -56,14 +52,9 @@ const noticesOf = Effect.fnUntraced(function* (
 })
 
 /** `coterie config show`: every value and where it was written, secrets as `***`. */
-export const showConfig = Effect.fnUntraced(function* (
-  features: ReadonlyArray<Feature>,
-  sources: ConfigSources
-) {
+export const showConfig = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, sources: ConfigSources) {
   const schema = configSchema(features)
-  const loaded = yield* readConfig(schema, sources).pipe(
-    Effect.catch(({ problems }) => configFailure(problems))
-  )
+  const loaded = yield* readConfig(schema, sources).pipe(Effect.catch(({ problems }) => configFailure(problems)))
   const described = describeConfig(schema, loaded)
   const values = yield* Effect.orDie(
     Effect.forEach(described, ({ value, ...rest }) =>

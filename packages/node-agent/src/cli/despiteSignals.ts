@@ -7,7 +7,10 @@ import { StopSignal } from "./StopSignal.ts"
 
 const say = (sentence: string) => note(printable(`coterie: ${sentence}`))
 
-/** After a signal it prints the outcome itself, because the command then stops before it can. Only one may run at a time. */
+/**
+ * After a signal it prints the outcome itself, because the command then stops before it can. Only one may run at a
+ * time.
+ */
 export const despiteSignals = Effect.fnUntraced(function* <A, E extends { readonly detail: string }, R>(
   title: string,
   handover: Effect.Effect<A, E, R>,
@@ -17,10 +20,7 @@ export const despiteSignals = Effect.fnUntraced(function* <A, E extends { readon
   const signals = Option.getOrUndefined(yield* Effect.serviceOption(StopSignal))
   yield* signals?.defer?.(() => Deferred.doneUnsafe(signalled, Effect.void)) ?? Effect.void
   yield* Effect.forkScoped(
-    Effect.andThen(
-      Deferred.await(signalled),
-      say(`finishing the handover of ${title} first, within about 30 s`)
-    )
+    Effect.andThen(Deferred.await(signalled), say(`finishing the handover of ${title} first, within about 30 s`))
   )
   const result = yield* Effect.result(handover)
   if (yield* Deferred.isDone(signalled))

@@ -1,6 +1,4 @@
-/**
- * How a command ends. The codes are stable; scripts rely on them.
- */
+/** How a command ends. The codes are stable; scripts rely on them. */
 import { Runtime, Schema } from "effect"
 
 /** Exit codes of `coterie`. */
@@ -61,6 +59,4 @@ export const refusedError = (detail: string): CliFailure => new CliFailure({ cod
 
 /** The failure of a command that may have changed something already: `refused` would promise that it has not. */
 export const afterChange = (failure: CliFailure): CliFailure =>
-  failure.code === exitCode.refused
-    ? new CliFailure({ code: exitCode.underWay, detail: failure.detail })
-    : failure
+  failure.code === exitCode.refused ? new CliFailure({ code: exitCode.underWay, detail: failure.detail }) : failure

@@ -44,9 +44,7 @@ export const Json = GlobalFlag.Setting("json")({
 export const Timeout = GlobalFlag.Setting("timeout")({
   flag: Flag.String("timeout").pipe(
     Flag.withMetavar("DURATION"),
-    Flag.withDescription(
-      `Maximum time to wait for a response, such as 500ms or 5s (default ${timeoutDefault})`
-    ),
+    Flag.withDescription(`Maximum time to wait for a response, such as 500ms or 5s (default ${timeoutDefault})`),
     Flag.withDefault(timeoutDefault),
     Flag.withSchema(durationBetween("1ms", "1h"))
   )
@@ -70,15 +68,16 @@ export const Reason = GlobalFlag.Setting("reason")({
 export const TokenFile = GlobalFlag.Setting("token-file")({
   flag: Flag.String("token-file").pipe(
     Flag.withMetavar("FILE"),
-    Flag.withDescription(
-      "File with your token (env COTERIE_TOKEN_FILE; or the token itself in COTERIE_TOKEN)"
-    ),
+    Flag.withDescription("File with your token (env COTERIE_TOKEN_FILE; or the token itself in COTERIE_TOKEN)"),
     Flag.withFallbackConfig(Config.String("COTERIE_TOKEN_FILE")),
     Flag.optional
   )
 })
 
-/** File with the CA of the API's certificate. `httpClient` reads `COTERIE_CA_FILE`, so that commands without an agent warn only of the flag. */
+/**
+ * File with the CA of the API's certificate. `httpClient` reads `COTERIE_CA_FILE`, so that commands without an agent
+ * warn only of the flag.
+ */
 export const CaFile = GlobalFlag.Setting("ca-file")({
   flag: Flag.String("ca-file").pipe(
     Flag.withMetavar("FILE"),

@@ -53,7 +53,10 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   return code
 })
 
-/** Makes a function that reads what was printed. It prints one note for each recommended command that this program lacks. */
+/**
+ * Makes a function that reads what was printed. It prints one note for each recommended command that this program
+ * lacks.
+ */
 const makeNotes = (root: Root, print: (note: string) => void) => {
   const noted = new Set<string>()
   const has = (command: string) =>
@@ -99,10 +102,7 @@ const withoutPasswords = (message: string, args: ReadonlyArray<string>): string 
   args
     .flatMap((argument) => argument.match(passwordInUrl) ?? [])
     .flatMap((found) => [found, JSON.stringify(found).slice(1, -1)])
-    .reduce(
-      (rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"),
-      message
-    )
+    .reduce((rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"), message)
 
 /** What follows `--` belongs to the user's own command. */
 const ownWords = (args: ReadonlyArray<string>): ReadonlyArray<string> =>

@@ -20,9 +20,7 @@ const fileBytesMax = 1024 * 1024
 /** Prints a new token, the only time that anybody sees it, and adds its hash to the file. */
 export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, file: Option.Option<string>) {
   if (!holderName.test(holder.name))
-    return yield* usageError(
-      `"${holder.name}" is not a valid name: use 1 to 64 ASCII letters, digits and _.@-`
-    )
+    return yield* usageError(`"${holder.name}" is not a valid name: use 1 to 64 ASCII letters, digits and _.@-`)
   const token = newToken()
   const line = tokenLine(token, holder)
   if (Option.isSome(file)) yield* addLine(file.value, line, holder.name)
@@ -43,13 +41,10 @@ const addLine = Effect.fnUntraced(function* (file: string, line: string, name: s
   const known = parseTokens(text)
   if (Result.isFailure(known)) return yield* usageError(`${file} ${known.failure}`)
   if ([...known.success.values()].some((holder) => holder.name === name))
-    return yield* usageError(
-      `${file} already has a token for ${name}; remove its line first, or choose another name`
-    )
+    return yield* usageError(`${file} already has a token for ${name}; remove its line first, or choose another name`)
   const gap = text === "" || text.endsWith("\n") ? "" : "\n"
   yield* Effect.tryPromise({
     try: () => appendFile(file, `${gap}${line}\n`, { mode: 0o600 }),
-    catch: (cause) =>
-      usageError(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
+    catch: (cause) => usageError(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
   })
 })

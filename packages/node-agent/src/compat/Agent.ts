@@ -26,7 +26,10 @@ import { AgentElection } from "../runtime/election/AgentElection.ts"
 import { EventLog } from "../runtime/events/EventLog.ts"
 import { slotBalanceOf } from "./SlotBalance.ts"
 
-/** Parts that replace what the configuration would choose: a program that embeds the agent may give its own engine, network or probe. */
+/**
+ * Parts that replace what the configuration would choose: a program that embeds the agent may give its own engine,
+ * network or probe.
+ */
 export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts, RebalancerParts {
   readonly config: AgentConfig
 }
@@ -48,10 +51,7 @@ export const Agent = {
 
 /** Every service of the agent, and `AgentBlocks`. */
 export const layerWithBlocks = ({ config, ...parts }: AgentParts) =>
-  Layer.provideMerge(
-    Layer.effect(AgentBlocks, blocksOf(config)),
-    makeAgent(builtInFeatures).layer(config, parts)
-  )
+  Layer.provideMerge(Layer.effect(AgentBlocks, blocksOf(config)), makeAgent(builtInFeatures).layer(config, parts))
 
 const ifRunning = <Id, Service>(key: Context.Key<Id, Service>) =>
   Effect.map(Effect.serviceOption(key), Option.getOrUndefined)

@@ -1,4 +1,7 @@
-/** The routes of the built-in features as one typed contract, for users' clients. The agent itself serves what its features add to `Routes`. */
+/**
+ * The routes of the built-in features as one typed contract, for users' clients. The agent itself serves what its
+ * features add to `Routes`.
+ */
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Schema } from "effect"
 
@@ -7,13 +10,7 @@ import { DecommissionGroup, QuorumGroup } from "../features/decommission/api.ts"
 import { decommissionStatus } from "../features/decommission/status.ts"
 import { OverridesApi } from "../features/drain/api.ts"
 import { overridesStatus } from "../features/drain/status.ts"
-import {
-  GroupPinsApi,
-  GroupsApi,
-  GroupTransferApi,
-  PrimariesApi,
-  StepDownApi
-} from "../features/groups/api.ts"
+import { GroupPinsApi, GroupsApi, GroupTransferApi, PrimariesApi, StepDownApi } from "../features/groups/api.ts"
 import { backendStatus } from "../features/groups/status.ts"
 import { KeyringGroup } from "../features/keyring/api.ts"
 import { DecisionsApi, LocalityGroup } from "../features/locality/api.ts"

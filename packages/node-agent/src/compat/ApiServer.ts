@@ -21,8 +21,9 @@ import { makeStatus, Status } from "../runtime/status/Status.ts"
 /** Tells where the agent's API is listening. It is the same service as `ApiServer` of `@coterie/node-agent/compose`. */
 export class ApiServer extends Listener {
   /**
-   * Serves an agent's API on `api.ops` until the scope closes. Of blocks that `Agent.layer` did not make, it serves the probes, metrics, status,
-   * members, events and the agents' leader. Fails with `AgentFailed` when the port cannot be opened.
+   * Serves an agent's API on `api.ops` until the scope closes. Of blocks that `Agent.layer` did not make, it serves the
+   * probes, metrics, status, members, events and the agents' leader. Fails with `AgentFailed` when the port cannot be
+   * opened.
    */
   static readonly layer = (config: AgentConfig): Layer.Layer<ApiServer, AgentFailed, AgentBlocks | Health> =>
     Layer.provide(listen(config), Layer.effectContext(AgentBlocks.use(servicesOf)))

@@ -42,9 +42,7 @@ const firstMembers = ({ apply, cluster, plans, problems, runs, settings }: Slots
     Effect.mapBoth(plans.whatIf(assumptions), {
       onSuccess: withPremises,
       onFailure: (error) =>
-        error._tag === "PlacementUnavailable"
-          ? error
-          : new EditRefused({ text: error.text, expected: error.expected })
+        error._tag === "PlacementUnavailable" ? error : new EditRefused({ text: error.text, expected: error.expected })
     }),
   commands: (plan: SlotPlan) => plans.commands(plan),
   apply: (id: string) => Effect.mapError(apply(id), ({ message }) => new RunRefused({ detail: message })),
@@ -52,25 +50,14 @@ const firstMembers = ({ apply, cluster, plans, problems, runs, settings }: Slots
   stop: runs.stop
 })
 
-const laterMembers = ({
-  checkDrain,
-  drainRefusal,
-  failover,
-  plans,
-  problems,
-  servers,
-  waits
-}: Slots["Service"]) => ({
+const laterMembers = ({ checkDrain, drainRefusal, failover, plans, problems, servers, waits }: Slots["Service"]) => ({
   servers,
   failover,
   drainRefusal,
   checkDrain,
   leaderMode: problems.leaderMode,
-  stuck: Effect.map(problems.current, (problem) =>
-    problem?.isStuck === true ? problem.sentence : undefined
-  ),
-  largeKeyNotes: (slot?: number) =>
-    Effect.map(problems.largeKeySlots, (ranges) => largeKeyNotes(ranges, slot)),
+  stuck: Effect.map(problems.current, (problem) => (problem?.isStuck === true ? problem.sentence : undefined)),
+  largeKeyNotes: (slot?: number) => Effect.map(problems.largeKeySlots, (ranges) => largeKeyNotes(ranges, slot)),
   waits: Effect.map(waits.fresh, waitSentences),
   recentWaits: Effect.map(waits.recent, waitSentences),
   retry: problems.retry,

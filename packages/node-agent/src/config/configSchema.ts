@@ -1,4 +1,7 @@
-/** Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and code all decode through it. */
+/**
+ * Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and
+ * code all decode through it.
+ */
 import { Record, Schema, type SchemaAST, type Types } from "effect"
 
 import type { Feature, TypesOf } from "../Feature.ts"

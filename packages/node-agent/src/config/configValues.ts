@@ -15,10 +15,7 @@ export const matching = (pattern: RegExp, expected: string) =>
 
 /** Text of 1 to `length` printable ASCII characters without spaces. */
 export const name = (length: number) =>
-  matching(
-    new RegExp(`^[\\x21-\\x7e]{1,${length}}$`),
-    `1 to ${length} printable ASCII characters without spaces`
-  )
+  matching(new RegExp(`^[\\x21-\\x7e]{1,${length}}$`), `1 to ${length} printable ASCII characters without spaces`)
 
 /** The name of a cluster or an engine. */
 export const identifier = (length: number) =>
@@ -35,16 +32,15 @@ const unitMillis: Readonly<Record<string, number>> = {
 }
 const durationPattern = /^\d+(?:\.\d+)?(?:ms|s|m|h|d| (?:milli|second|minute|hour|day|week)s?)$/u
 
-const parseDuration = (text: string): Duration.Duration =>
-  Option.getOrElse(readTime(text), () => Duration.zero)
+const parseDuration = (text: string): Duration.Duration => Option.getOrElse(readTime(text), () => Duration.zero)
 
-/** Writes a duration the way the configuration accepts it, in the largest unit that is exact: 90000 ms is "90s", 120000 ms is "2m". */
+/**
+ * Writes a duration the way the configuration accepts it, in the largest unit that is exact: 90000 ms is "90s", 120000
+ * ms is "2m".
+ */
 export const formatDuration = (duration: Duration.Duration): string => {
   const millis = Duration.toMillis(duration)
-  const [unit, size] = Object.entries(unitMillis).find(([, size]) => millis > 0 && millis % size === 0) ?? [
-    "ms",
-    1
-  ]
+  const [unit, size] = Object.entries(unitMillis).find(([, size]) => millis > 0 && millis % size === 0) ?? ["ms", 1]
   return `${millis / size}${unit}`
 }
 
@@ -79,11 +75,7 @@ const parsePart = (text: string): number => Number.parseFloat(text) / (text.ends
 export const percentUpTo = (most: number) => {
   const expected = `a percentage from 0% to ${most}%, such as 10%`
   return matching(/^\d+(\.\d+)?( ?%)?$/u, expected)
-    .check(
-      Schema.makeFilter((text: string) =>
-        parsePart(text) <= most / 100 ? undefined : `expected ${expected}`
-      )
-    )
+    .check(Schema.makeFilter((text: string) => (parsePart(text) <= most / 100 ? undefined : `expected ${expected}`)))
     .pipe(
       Schema.decodeTo(Schema.Finite, {
         decode: SchemaGetter.transform(parsePart),
@@ -159,8 +151,7 @@ const isDialable = (text: string): boolean => parseHostPort(text) !== undefined
 export const engineUrl = (example: string, isRight: (text: string) => boolean) =>
   url(`an address such as ${example}, without path, user name or password`, isRight)
 
-const isOrigin = (text: string): boolean =>
-  isHttpUrl(text) && new URL(text).href === `${new URL(text).origin}/`
+const isOrigin = (text: string): boolean => isHttpUrl(text) && new URL(text).href === `${new URL(text).origin}/`
 
 /** The origin of an engine's HTTP API: scheme, host and port. */
 export const httpOrigin = (example: string) => engineUrl(example, isOrigin)
@@ -171,7 +162,10 @@ const pathOf = (content: "any" | "pem") =>
     Schema.isPattern(/^[^\0]+$/, { message: "expected a path" })
   )
 
-/** The path of a file or directory, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is read into `x`. */
+/**
+ * The path of a file or directory, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is
+ * read into `x`.
+ */
 export const FilePath = pathOf("any")
 
 /** The path of a file with certificates, keys or credentials. */
@@ -206,10 +200,7 @@ export const optional = <S extends Schema.Top>(schema: S, description: string) =
 
 /** Documents a key and gives it the default that applies when it is left out, as an operator would write it. */
 export const withDefault = <S extends Schema.Top>(schema: S, fallback: S["Encoded"], description: string) =>
-  schema.pipe(
-    Schema.withDecodingDefaultKey(Effect.succeed(fallback)),
-    Schema.annotateKey({ description, fallback })
-  )
+  schema.pipe(Schema.withDecodingDefaultKey(Effect.succeed(fallback)), Schema.annotateKey({ description, fallback }))
 
 /** How the message on a key that a section does not know begins; its keys follow. */
 export const unknownKey = "unknown key; known here: "

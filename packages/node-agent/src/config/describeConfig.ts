@@ -1,6 +1,4 @@
-/**
- * A configuration as text: each value with where it came from, secrets as `***`.
- */
+/** A configuration as text: each value with where it came from, secrets as `***`. */
 import { dirname, resolve, sep } from "node:path"
 
 import { Schema } from "effect"
@@ -51,8 +49,8 @@ export const writtenValues = <Config>(
 }
 
 /**
- * Where the value itself was written: a variable sets all that is below its key, a line of a file only its own value. A secret out of a file of its
- * own has the place that names that file.
+ * Where the value itself was written: a variable sets all that is below its key, a line of a file only its own value. A
+ * secret out of a file of its own has the place that names that file.
  */
 const ownOrigin = (origins: ReadonlyMap<string, Origin>, path: Path): Origin | undefined => {
   const nearest = originOf(origins, path)
@@ -62,15 +60,10 @@ const ownOrigin = (origins: ReadonlyMap<string, Origin>, path: Path): Origin | u
   return origins.get(pathKey(path)) ?? origins.get(pathKey(fileKey))
 }
 
-const leaves = (
-  value: unknown,
-  path: Path
-): ReadonlyArray<{ readonly path: Path; readonly value: unknown }> => {
+const leaves = (value: unknown, path: Path): ReadonlyArray<{ readonly path: Path; readonly value: unknown }> => {
   if (typeof value !== "object" || value === null) return [{ path, value }]
   const entries = Array.isArray(value)
     ? value.map((inner: unknown, index): readonly [PropertyKey, unknown] => [index, inner])
     : Object.entries(value)
-  return entries.length === 0
-    ? [{ path, value }]
-    : entries.flatMap(([key, inner]) => leaves(inner, [...path, key]))
+  return entries.length === 0 ? [{ path, value }] : entries.flatMap(([key, inner]) => leaves(inner, [...path, key]))
 }

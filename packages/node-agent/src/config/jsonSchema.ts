@@ -1,7 +1,8 @@
 /**
  * The configuration as a JSON Schema (draft 7), for editors.
  *
- * It accepts every file that `config check` accepts. It cannot see ranges of durations, rules that relate keys, or the files that keys name.
+ * It accepts every file that `config check` accepts. It cannot see ranges of durations, rules that relate keys, or the
+ * files that keys name.
  */
 import { Schema, SchemaAST } from "effect"
 
@@ -18,8 +19,7 @@ export const jsonSchemaText = (schema: Schema.Top): string => {
 
 const convert = (ast: SchemaAST.AST): Json => {
   const written = SchemaAST.toEncoded(ast)
-  if (SchemaAST.isDeclaration(ast) && SchemaAST.isDeclaration(written))
-    return sectionByTag(ast.typeParameters)
+  if (SchemaAST.isDeclaration(ast) && SchemaAST.isDeclaration(written)) return sectionByTag(ast.typeParameters)
   if (SchemaAST.isObjects(written)) return sectionOf(SchemaAST.isObjects(ast) ? ast : written)
   const [item] = SchemaAST.isArrays(ast) ? ast.rest : []
   return item === undefined ? scalar(written) : { type: "array", items: convert(item) }
@@ -61,10 +61,7 @@ const scalar = (ast: SchemaAST.AST): Json => {
   const converted = Schema.toJsonSchemaDocument(schema).schema
   if (!SchemaAST.isString(ast)) return converted
   const takes = Schema.is(schema)
-  const others = [
-    ...(["0", "1234567890123456"].some(takes) ? ["number"] : []),
-    ...(takes("true") ? ["boolean"] : [])
-  ]
+  const others = [...(["0", "1234567890123456"].some(takes) ? ["number"] : []), ...(takes("true") ? ["boolean"] : [])]
   return { ...converted, type: ["string", ...others] }
 }
 
@@ -86,15 +83,10 @@ const sectionByTag = ([shared, ...cases]: ReadonlyArray<SchemaAST.AST>): Json =>
     properties: { [name]: orEmpty(keyOf(tag.type)), ...Object.fromEntries(anyCase) },
     additionalProperties: false,
     allOf: [
-      ...(shared?.annotations?.["infersTag"] === true
-        ? []
-        : [when({ minProperties: 1 }, { required: [name] })]),
+      ...(shared?.annotations?.["infersTag"] === true ? [] : [when({ minProperties: 1 }, { required: [name] })]),
       ...sections.map((section) => {
         const literal = section.propertySignatures.map(({ type }) => type).find(SchemaAST.isLiteral)
-        return when(
-          { properties: { [name]: { const: literal?.literal } }, required: [name] },
-          sectionOf(section)
-        )
+        return when({ properties: { [name]: { const: literal?.literal } }, required: [name] }, sectionOf(section))
       })
     ]
   }
@@ -108,7 +100,5 @@ const when = (condition: Json, consequence: Json): Json => ({
 
 const oneOrAny = (values: ReadonlyArray<Json>): Json => {
   const distinct = [...new Map(values.map((value) => [JSON.stringify(value), value])).values()]
-  return distinct.length === 1
-    ? { ...distinct[0] }
-    : { description: distinct[0]?.["description"], anyOf: distinct }
+  return distinct.length === 1 ? { ...distinct[0] } : { description: distinct[0]?.["description"], anyOf: distinct }
 }

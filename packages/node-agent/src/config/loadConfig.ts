@@ -38,8 +38,7 @@ export const readConfig = Effect.fn("loadConfig")(function* <Config extends Runt
   schema: Schema.Codec<Config, unknown>,
   { environment, file }: ConfigSources
 ) {
-  const { problems, tree } =
-    file === undefined ? { tree: emptyTree(), problems: [] } : yield* readFile(schema, file)
+  const { problems, tree } = file === undefined ? { tree: emptyTree(), problems: [] } : yield* readFile(schema, file)
   const overrides = overrideFromEnvironment(schema, tree, environment)
   // A file that cannot be read says nothing about its keys: only its own problems help.
   const decoded = problems.length === 0 ? decodeConfig(schema, tree) : Result.fail([])

@@ -1,10 +1,13 @@
 /**
- * Tells the user of a custom agent which of our features a refused setting needs. Importing the features would put them all into every
- * agent, so this lists their settings, and a test compares the list with them.
+ * Tells the user of a custom agent which of our features a refused setting needs. Importing the features would put them
+ * all into every agent, so this lists their settings, and a test compares the list with them.
  */
 import type { Path } from "./sources/SourceTree.ts"
 
-/** By key, or by `key=value`. The keys of a section need the section's feature, and are listed only if several features share it. */
+/**
+ * By key, or by `key=value`. The keys of a section need the section's feature, and are listed only if several features
+ * share it.
+ */
 const features: ReadonlyMap<string, string> = new Map(
   Object.entries({
     decommission: ["decommission"],
@@ -24,9 +27,7 @@ const features: ReadonlyMap<string, string> = new Map(
       "rebalancer.acceptEvictions",
       "rebalancer.enableSlotStats"
     ]
-  }).flatMap(([feature, settings]) =>
-    settings.map((setting) => [setting.toLowerCase().replace("_", ""), feature])
-  )
+  }).flatMap(([feature, settings]) => settings.map((setting) => [setting.toLowerCase().replace("_", ""), feature]))
 )
 
 /** The remedy for an unknown key, or for an unknown value of a key. Undefined unless one of our features has it. */

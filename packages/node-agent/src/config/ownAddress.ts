@@ -6,8 +6,8 @@ import { parseHostPort } from "@coterie/membership/hostPort"
 import type { RuntimeConfig } from "./runtimeConfig.ts"
 
 /**
- * `node.advertise`, or this node's own entry among the peers, with SWIM only when that is an IP address; undefined when neither is given, and the
- * listener's address must do.
+ * `node.advertise`, or this node's own entry among the peers, with SWIM only when that is an IP address; undefined when
+ * neither is given, and the listener's address must do.
  */
 export const ownAddress = (config: Pick<RuntimeConfig, "membership" | "node">): string | undefined => {
   const { membership, node } = config

@@ -45,8 +45,7 @@ const Node = section({
   id: name(128).pipe(
     Schema.withDecodingDefaultKey(Effect.sync(hostname)),
     Schema.annotateKey({
-      description:
-        "Unique id of this node. Keep it the same across restarts. Default: the machine's host name."
+      description: "Unique id of this node. Keep it the same across restarts. Default: the machine's host name."
     })
   ),
   zone: optional(name(64), "Failure domain of this node. The other members see it as the label `zone`."),
@@ -108,11 +107,7 @@ const Drain = section({
     "5s",
     "How long readiness answers 503 while everything still works, so that load balancers notice."
   ),
-  deadline: withDefault(
-    durationBetween("0s", "10m"),
-    "25s",
-    "Maximum duration of a stop, including `readinessDelay`."
-  )
+  deadline: withDefault(durationBetween("0s", "10m"), "25s", "Maximum duration of a stop, including `readinessDelay`.")
 }).check(
   Schema.makeFilter(({ deadline, readinessDelay }) =>
     Duration.isLessThan(deadline, Duration.sum(readinessDelay, stopTime))

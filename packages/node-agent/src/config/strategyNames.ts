@@ -1,4 +1,7 @@
-/** The names of election strategies. Users write `voters` and `store`; code, JSON and earlier releases know them as `leased` and `lease`. */
+/**
+ * The names of election strategies. Users write `voters` and `store`; code, JSON and earlier releases know them as
+ * `leased` and `lease`.
+ */
 import { Schema, SchemaGetter } from "effect"
 
 const writtenNames: ReadonlyMap<string, string> = new Map([

@@ -13,18 +13,19 @@ export const votersOf = (config: Configured): ReadonlyArray<string> => {
 }
 
 /** Whether any agent may lead, as a store decides who does. The election then has no voters. */
-export const electsByStore = ({ election }: Pick<Configured, "election">): boolean =>
-  election.strategy === "lease"
+export const electsByStore = ({ election }: Pick<Configured, "election">): boolean => election.strategy === "lease"
 
 /** Whether a member votes, or may lead without votes; by default this node. */
 export const hasVote = (config: Configured, member: string = config.node.id): boolean =>
   electsByStore(config) || votersOf(config).includes(member)
 
-/** What an operator should know of a node that follows the election without a vote: that may be meant, or a list made for heartbeats. */
+/**
+ * What an operator should know of a node that follows the election without a vote: that may be meant, or a list made
+ * for heartbeats.
+ */
 export const noVoteNotice = (config: Configured): string | undefined => {
   if (config.election.strategy === "none" || hasVote(config)) return undefined
-  const list =
-    config.election.voters === undefined ? "membership.peers, with SWIM the voters," : "election.voters"
+  const list = config.election.voters === undefined ? "membership.peers, with SWIM the voters," : "election.voters"
   return `${config.node.id} has no vote and never leads: ${list} does not list it; to give it a vote, add it to that list on every node`
 }
 

@@ -7,22 +7,15 @@ export const hostIn = (address = ""): string | undefined => {
 }
 
 export const portIn = (address: string): number => Number(/:(\d+)\/?$/.exec(address)?.[1] ?? 0)
-export const withPlace = (address: string, place: string): string =>
-  address.replace(/^(\w+:\/\/)?[^/]*/, `$1${place}`)
+export const withPlace = (address: string, place: string): string => address.replace(/^(\w+:\/\/)?[^/]*/, `$1${place}`)
 
 /** All loopback addresses are one machine, whose agents all answer commands on 127.0.0.1. */
 const machineOf = (address: string) => hostIn(address)?.replace(/^(127\.[\d.]+|localhost|\[::1\])$/, "")
 
 /** The old agent's port on the new host, or the next one that no agent has on that machine, ten apart as with `init`. */
-export const newAgentAddress = (
-  old: string,
-  host: string,
-  taken: ReadonlyArray<string | undefined>
-): string => {
+export const newAgentAddress = (old: string, host: string, taken: ReadonlyArray<string | undefined>): string => {
   if (hostIn(old) === host && !taken.includes(old)) return old
-  const ports = new Set(
-    taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : []))
-  )
+  const ports = new Set(taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : [])))
   let port = portIn(old)
   while (ports.has(port)) port += 10
   return withPlace(old, `${host}:${port}`)

@@ -11,8 +11,8 @@ export interface Located {
 }
 
 /**
- * Finds the member on a replica's node: the member that the replica is named after, otherwise the only member on its host. Undefined if several
- * members share the host.
+ * Finds the member on a replica's node: the member that the replica is named after, otherwise the only member on its
+ * host. Undefined if several members share the host.
  */
 export const colocatedMember = <M extends Located>(
   members: ReadonlyArray<M>

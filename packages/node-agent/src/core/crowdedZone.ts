@@ -2,7 +2,10 @@
 
 type Zones = ReadonlyArray<string | undefined>
 
-/** The zone whose loss leaves no majority, given each voter's zone. With fewer than three zones in all, no choice of voters avoids one. */
+/**
+ * The zone whose loss leaves no majority, given each voter's zone. With fewer than three zones in all, no choice of
+ * voters avoids one.
+ */
 export const crowdedZone = (ofVoters: Zones, ofMachines: Zones): string | undefined =>
   new Set(ofMachines.filter((zone) => zone !== undefined)).size < 3
     ? undefined

@@ -11,20 +11,16 @@ export const explainTls = (
   if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|HANDSHAKE_FAILURE)/.test(code))
     return `${address} requires a client certificate that it trusts; give one with --tls-cert and --tls-key, or check the CA, expiry and clientAuth usage of yours`
   if (code === "CERT_NOT_YET_VALID") return `the certificate of ${address} is not valid yet; check the clocks`
-  if (code === "INVALID_PURPOSE")
-    return `the certificate of ${address} is not for servers; issue one with serverAuth`
+  if (code === "INVALID_PURPOSE") return `the certificate of ${address} is not for servers; issue one with serverAuth`
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
     return `the certificate of ${address} is for another host; use a name or address that it lists`
   if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired, or its CA has; renew it`
-  return /CERT|SIGNATURE/.test(code)
-    ? `the certificate of ${address} is not trusted (${code}); ${caAdvice}`
-    : undefined
+  return /CERT|SIGNATURE/.test(code) ? `the certificate of ${address} is not trusted (${code}); ${caAdvice}` : undefined
 }
 
 /** The remedy for an agent's TLS error, by the words of OpenSSL or Go. Undefined if they name no cause. */
 export const tlsRemedy = (detail: string): string | undefined => {
-  if (/alert.certificate.expired/i.test(detail))
-    return "renew Coterie's client certificate, which has expired"
+  if (/alert.certificate.expired/i.test(detail)) return "renew Coterie's client certificate, which has expired"
   if (/expired/i.test(detail)) return "renew the expired certificate"
   if (/altname|is valid for|IP SANs/i.test(detail)) return "issue a certificate that names this address"
   if (/alert.unknown.ca/i.test(detail))

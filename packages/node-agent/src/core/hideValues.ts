@@ -3,7 +3,10 @@
 /** A shorter value would also match ordinary words and numbers, so it is hidden only in quotes or beside its flag. */
 const lengthMin = 4
 
-/** A program may quote one item of a list or one part of a URL, and languages differ in how they escape unusual characters. */
+/**
+ * A program may quote one item of a list or one part of a URL, and languages differ in how they escape unusual
+ * characters.
+ */
 const separators = /[^!-~]|[,;=@:&?"'\\<>]/
 
 const escaped = (text: string): string => JSON.stringify(text).slice(1, -1)

@@ -1,6 +1,12 @@
-/** Messages recommend commands of the bundled `coterie`. A composed program may lack them, so it says which feature would add each one. */
+/**
+ * Messages recommend commands of the bundled `coterie`. A composed program may lack them, so it says which feature
+ * would add each one.
+ */
 
-/** The feature that adds each command. The runtime's commands are absent, because every program has them. A test compares this with the features. */
+/**
+ * The feature that adds each command. The runtime's commands are absent, because every program has them. A test
+ * compares this with the features.
+ */
 export const featureOfCommand: ReadonlyMap<string, string> = new Map(
   Object.entries({
     check: ["check", "explain"],
@@ -32,9 +38,6 @@ export const missingCommands = (text: string, has: (command: string) => boolean)
   )
   return [...new Set(named)]
     .filter((command) => featureOfCommand.has(command) && !has(command))
-    .map(
-      (command) =>
-        `\`${command}\` needs the feature ${featureOfCommand.get(command)}, which this program lacks`
-    )
+    .map((command) => `\`${command}\` needs the feature ${featureOfCommand.get(command)}, which this program lacks`)
     .filter((sentence) => !text.includes(sentence))
 }

@@ -4,9 +4,7 @@
 export const nearestWord = (word: string, known: ReadonlyArray<string>): string | undefined => {
   const near = known
     .map((other) => ({ other, distance: editDistance(word.toLowerCase(), other.toLowerCase()) }))
-    .filter(
-      ({ distance, other }) => distance <= Math.max(1, Math.floor(Math.max(other.length, word.length) / 3))
-    )
+    .filter(({ distance, other }) => distance <= Math.max(1, Math.floor(Math.max(other.length, word.length) / 3)))
   return near.toSorted((a, b) => a.distance - b.distance)[0]?.other
 }
 

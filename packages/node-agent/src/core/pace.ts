@@ -23,10 +23,7 @@ export const notePace = (before: Pace | undefined, count: number, nowMillis: num
 }
 
 /** How long the rest takes at the pace so far; undefined until something has left. */
-export const etaMillis = (
-  { count, startCount, startMillis }: Pace,
-  nowMillis: number
-): number | undefined => {
+export const etaMillis = ({ count, startCount, startMillis }: Pace, nowMillis: number): number | undefined => {
   if (count === 0) return 0
   const gone = startCount - count
   return gone === 0 ? undefined : (count * (nowMillis - startMillis)) / gone

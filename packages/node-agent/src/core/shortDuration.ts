@@ -21,8 +21,7 @@ export const shortDuration = (millis: number): string => {
 }
 
 /** A measured time in ms, to a tenth below 10 ms. */
-export const shortMillis = (millis: number): string =>
-  `${millis < 10 ? millis.toFixed(1) : Math.round(millis)}ms`
+export const shortMillis = (millis: number): string => `${millis < 10 ? millis.toFixed(1) : Math.round(millis)}ms`
 
 /** The same as `shortMillis` for use in a sentence, such as "1.4 ms". */
 export const proseMillis = (millis: number): string => shortMillis(millis).replace("ms", " ms")

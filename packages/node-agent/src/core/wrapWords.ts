@@ -1,4 +1,7 @@
-/** Fills lines of at most `width` columns; a longer word gets a line of its own. The first line begins with `first`, and the others with `rest`. */
+/**
+ * Fills lines of at most `width` columns; a longer word gets a line of its own. The first line begins with `first`, and
+ * the others with `rest`.
+ */
 export const wrapWords = (
   words: ReadonlyArray<string>,
   width: number,

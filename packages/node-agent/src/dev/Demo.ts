@@ -78,10 +78,7 @@ const startTimeout = Duration.seconds(90)
 /** Another program may take a port between finding it free and using it. */
 const startAttempts = 3
 
-const make = Effect.fnUntraced(function* (
-  program: NodeProgram,
-  { latencies, membership, ...shown }: DemoPlan
-) {
+const make = Effect.fnUntraced(function* (program: NodeProgram, { latencies, membership, ...shown }: DemoPlan) {
   const ids = Object.keys(latencies)
   const firstLeader = farthestNode(latencies)
   const beganMillis = yield* monotonicMillis
@@ -92,8 +89,7 @@ const make = Effect.fnUntraced(function* (
   const stateFolder = yield* temporaryFolder
   const fleet = yield* makeNodeFleet(program, {
     onReport: listenerFor(record, writes),
-    onDeath: (node, lastWords) =>
-      Effect.andThen(writes.abandon(node), record({ _tag: "Died", node, lastWords }))
+    onDeath: (node, lastWords) => Effect.andThen(writes.abandon(node), record({ _tag: "Died", node, lastWords }))
   })
 
   const load = (node: string) => Effect.andThen(record({ _tag: "Spawned", node }), fleet.load(node))
@@ -201,9 +197,7 @@ const startAll = Effect.fnUntraced(
     )
     const together = { concurrency: "unbounded", discard: true } as const
     yield* Effect.forEach(ids, fleet.load, together).pipe(
-      Effect.andThen(
-        Effect.forEach(starts, ([id, start]) => fleet.begin(id, { ...start, bootstrapLeader }), together)
-      ),
+      Effect.andThen(Effect.forEach(starts, ([id, start]) => fleet.begin(id, { ...start, bootstrapLeader }), together)),
       Effect.mapError(({ message }) => new DemoFailed({ detail: message })),
       Effect.timeoutOrElse({
         duration: startTimeout,

@@ -1,8 +1,9 @@
 /**
- * The consensus group that the demo's nodes host themselves: `LeasedQuorumElection` says who leads, and a majority acknowledges each write.
+ * The consensus group that the demo's nodes host themselves: `LeasedQuorumElection` says who leads, and a majority
+ * acknowledges each write.
  *
- * Its messages are calls between members, so they take the same delayed links as heartbeats. The value is in memory only, and the demo only
- * times its reads, so a new leader does not look for the newest one.
+ * Its messages are calls between members, so they take the same delayed links as heartbeats. The value is in memory
+ * only, and the demo only times its reads, so a new leader does not look for the newest one.
  */
 import {
   askLeader,
@@ -124,9 +125,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   const writeOnce = Effect.fn("EmbeddedGroup.write")(function* (payload: string | null) {
     // `NoLeader` alone does not say whether the write may have happened.
     if ((yield* election.leadership).leader === undefined) return yield* notLeading()
-    return yield* Effect.catchTag(writeAtLeader(payload), "NoLeader", ({ detail }) =>
-      Effect.fail(failed(detail))
-    )
+    return yield* Effect.catchTag(writeAtLeader(payload), "NoLeader", ({ detail }) => Effect.fail(failed(detail)))
   })
   const write = (payload: string | null) =>
     Effect.retry(writeOnce(payload), { ...untilLed, while: ({ refused }) => refused })

@@ -1,8 +1,9 @@
 /**
- * Delays everything that one node says to another, as a long line would: half the round trip before a request leaves, half before its
- * answer is delivered.
+ * Delays everything that one node says to another, as a long line would: half the round trip before a request leaves,
+ * half before its answer is delivered.
  *
- * Heartbeats, group messages, probes and forwarded writes all go through it, because all of them go through `HeartbeatTransport`.
+ * Heartbeats, group messages, probes and forwarded writes all go through it, because all of them go through
+ * `HeartbeatTransport`.
  */
 import { HeartbeatTransport } from "@coterie/membership"
 import { Duration, Effect, Layer, Runtime, Schema } from "effect"
@@ -38,7 +39,10 @@ export const readLatencies = (
     }
   )
 
-/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link that is cut. */
+/**
+ * The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link
+ * that is cut.
+ */
 export const layerDelayed = (
   rttMillis: (address: string) => number
 ): Layer.Layer<HeartbeatTransport, never, HeartbeatTransport> =>
@@ -50,9 +54,7 @@ export const layerDelayed = (
         send: Effect.fnUntraced(function* (address, request, options) {
           // The caller has a deadline, so it notices a cut link as it would in a real network.
           const oneWay = Effect.suspend(() =>
-            rttMillis(address) === Infinity
-              ? Effect.never
-              : Effect.sleep(Duration.millis(rttMillis(address) / 2))
+            rttMillis(address) === Infinity ? Effect.never : Effect.sleep(Duration.millis(rttMillis(address) / 2))
           )
           yield* oneWay
           const answer = yield* Effect.exit(transport.send(address, request, options))

@@ -16,13 +16,7 @@ import { runLive } from "./view/live.ts"
 import { renderReport } from "./view/renderReport.ts"
 
 /** Runs the demo. Fails with `CliFailure` when the leader is not well placed in time, and with `LatencyInvalid`. */
-export const runDev = Effect.fn("runDev")(function* ({
-  advise,
-  deadlineSeconds,
-  latency,
-  membership,
-  once
-}: DevFlags) {
+export const runDev = Effect.fn("runDev")(function* ({ advise, deadlineSeconds, latency, membership, once }: DevFlags) {
   const latencies = yield* readLatencies(nodes, latency)
   const demo = Demo.layer(yield* thisProgram, {
     latencies,

@@ -17,10 +17,7 @@ export const devFlags = {
     Flag.withDefault("swim")
   ),
   advise: onOff("advise", "The agents only advise, so that you can move the leader yourself"),
-  once: onOff(
-    "once",
-    "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
-  ),
+  once: onOff("once", "Stop when the leader is well placed and print before and after; exit code 1 on timeout"),
   deadlineSeconds: Flag.Int("deadline-seconds").pipe(
     Flag.withDescription("How long --once may take, 1 to 3600 (default 45)"),
     Flag.withDefault(45),

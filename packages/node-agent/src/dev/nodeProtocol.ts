@@ -1,6 +1,6 @@
 /**
- * What the demo and its node processes say to each other: one JSON object a line, commands on the node's standard input, reports on its
- * standard output. The end of its input is the end of the node, so no node outlives the demo.
+ * What the demo and its node processes say to each other: one JSON object a line, commands on the node's standard
+ * input, reports on its standard output. The end of its input is the end of the node, so no node outlives the demo.
  */
 import { Decision } from "@coterie/locality"
 import { MemberState } from "@coterie/membership"
@@ -108,12 +108,8 @@ export const commandsFrom = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>) =>
   Stream.mapEffect(linesOf(bytes), (line) => Schema.decodeEffect(CommandLine)(line))
 
 /** Reports from a node's standard output. Other lines are passed on as text. */
-export const reportsFrom = <E, R>(
-  bytes: Stream.Stream<Uint8Array, E, R>
-): Stream.Stream<NodeReport | string, E, R> =>
-  Stream.mapEffect(linesOf(bytes), (line) =>
-    Effect.orElseSucceed(Schema.decodeEffect(ReportLine)(line), () => line)
-  )
+export const reportsFrom = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>): Stream.Stream<NodeReport | string, E, R> =>
+  Stream.mapEffect(linesOf(bytes), (line) => Effect.orElseSucceed(Schema.decodeEffect(ReportLine)(line), () => line))
 
 /** A command as a line. */
 export const commandLine = (command: NodeCommand) =>

@@ -1,6 +1,6 @@
 /**
- * The page of the demo, on a port of the demo's own process: it survives whichever node a visitor kills. Requests for the API go on to a node
- * that is well. The routes that hurt nodes exist only here, never in an agent.
+ * The page of the demo, on a port of the demo's own process: it survives whichever node a visitor kills. Requests for
+ * the API go on to a node that is well. The routes that hurt nodes exist only here, never in an agent.
  */
 import { once } from "node:events"
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http"
@@ -22,11 +22,7 @@ export const serveShowroom = Effect.gen(function* () {
   const run = yield* FiberSet.makeRuntime()
   const forwarded = new Map<ServerResponse, string>()
   const server = createServer((asked, response) =>
-    run(
-      Effect.onError(answer({ demo, forwarded }, asked, response), () =>
-        Effect.sync(() => response.destroy())
-      )
-    )
+    run(Effect.onError(answer({ demo, forwarded }, asked, response), () => Effect.sync(() => response.destroy())))
   )
   yield* Effect.acquireRelease(
     Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening")),
@@ -42,11 +38,7 @@ interface Showroom {
   readonly forwarded: Map<ServerResponse, string>
 }
 
-const answer = Effect.fnUntraced(function* (
-  showroom: Showroom,
-  asked: IncomingMessage,
-  response: ServerResponse
-) {
+const answer = Effect.fnUntraced(function* (showroom: Showroom, asked: IncomingMessage, response: ServerResponse) {
   const { demo } = showroom
   const [path = ""] = (asked.url ?? "").split("?")
   if (!isLoopback(URL.parse(`http://${asked.headers.host}`)?.hostname ?? "unknown"))
@@ -54,8 +46,7 @@ const answer = Effect.fnUntraced(function* (
   const pagePath = pagePaths.find((known) => known === path)
   if (pagePath !== undefined) {
     const { body, headers, status } = yield* Effect.promise(() => agentPage(pagePath, {}))
-    const sent =
-      pagePath === "/ui" ? Buffer.from(body).toString().replace("<body", "<body data-showroom") : body
+    const sent = pagePath === "/ui" ? Buffer.from(body).toString().replace("<body", "<body data-showroom") : body
     return void response.writeHead(status, headers).end(sent)
   }
   if (path === "/dev/state")
@@ -63,8 +54,7 @@ const answer = Effect.fnUntraced(function* (
   if (path.startsWith("/dev/")) return yield* hurt(showroom, path, asked, response)
   const { nodes } = yield* demo.state
   const node =
-    nodes.find(isPresent) ??
-    nodes.find(({ faults, phase }) => phase === "running" && !faults.includes("stopped"))
+    nodes.find(isPresent) ?? nodes.find(({ faults, phase }) => phase === "running" && !faults.includes("stopped"))
   if (node?.opsUrl === undefined || !path.startsWith("/")) return void response.destroy()
   showroom.forwarded.set(response, node.id)
   response.on("close", () => showroom.forwarded.delete(response))
@@ -80,15 +70,9 @@ const hurt = Effect.fnUntraced(function* (
 ) {
   const [, node = "", name] = /^\/dev\/nodes\/(\w+)\/(\w+)$/.exec(path) ?? []
   const fault = faults.find((known) => known === name)
-  if (
-    fault === undefined ||
-    !Object.hasOwn(demo.latencies, node) ||
-    (method !== "POST" && method !== "DELETE")
-  )
+  if (fault === undefined || !Object.hasOwn(demo.latencies, node) || (method !== "POST" && method !== "DELETE"))
     return sendJson(response, 404, { detail: "no such node, fault or method" })
-  const headers = Object.fromEntries(
-    Object.entries(headersDistinct).map(([key, values]) => [key, values?.[0]])
-  )
+  const headers = Object.fromEntries(Object.entries(headersDistinct).map(([key, values]) => [key, values?.[0]]))
   if (ownPageOf(headers)?.isLoopback !== true)
     return sendJson(response, 403, { detail: "only the demo's own page may do this" })
   yield* demo.setFault(node, fault, method === "POST")
@@ -99,15 +83,11 @@ const hurt = Effect.fnUntraced(function* (
 
 /** The headers go on as they are, so that the agent's own guard decides. */
 const forward = (opsUrl: string, asked: IncomingMessage, response: ServerResponse): void => {
-  const onward = request(
-    opsUrl,
-    { path: asked.url, method: asked.method, headers: asked.headers },
-    (answered) => {
-      // `close` comes some time after `destroy`, and until then `pipeline` would throw.
-      if (response.destroyed) return
-      pipeline(answered, response.writeHead(answered.statusCode ?? 502, answered.headers), () => undefined)
-    }
-  )
+  const onward = request(opsUrl, { path: asked.url, method: asked.method, headers: asked.headers }, (answered) => {
+    // `close` comes some time after `destroy`, and until then `pipeline` would throw.
+    if (response.destroyed) return
+    pipeline(answered, response.writeHead(answered.statusCode ?? 502, answered.headers), () => undefined)
+  })
   onward.on("error", () => response.destroy())
   response.on("close", () => onward.destroy())
   asked.pipe(onward)

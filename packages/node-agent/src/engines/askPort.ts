@@ -19,9 +19,7 @@ interface PortRequest {
 /** The beginning of the response; empty if there is none in time. */
 export const askPort = (url: URL, tls: Access["tls"], request: PortRequest): Effect.Effect<string> =>
   readTls(tls ?? { verify: true }, "backend").pipe(
-    Effect.flatMap(({ key, ...rest }) =>
-      ask(url, { ...rest, ...(key && { key: Redacted.value(key) }) }, request)
-    ),
+    Effect.flatMap(({ key, ...rest }) => ask(url, { ...rest, ...(key && { key: Redacted.value(key) }) }, request)),
     Effect.timeout(request.timeout),
     Effect.orElseSucceed(() => "")
   )

@@ -19,7 +19,10 @@ export interface Access {
 const describeFailure = ({ key }: Access, url: string, cause: unknown): string =>
   `the request to ${url} failed: ${messageOf(cause)}; check ${key}.tls and the profile`
 
-/** Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request is a POST. */
+/**
+ * Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request
+ * is a POST.
+ */
 export const askReplica = Effect.fnUntraced(function* (access: Access, url: string, body?: string | object) {
   const response = yield* openResponse(access, url, body)
   if (response === undefined) return undefined
@@ -30,11 +33,7 @@ export const askReplica = Effect.fnUntraced(function* (access: Access, url: stri
 }, Effect.scoped)
 
 /** As `askReplica`, for a response that may be large. The connection closes with the scope. */
-export const openResponse = Effect.fnUntraced(function* (
-  { engine, key }: Access,
-  url: string,
-  body?: string | object
-) {
+export const openResponse = Effect.fnUntraced(function* ({ engine, key }: Access, url: string, body?: string | object) {
   const { auth, tls } = yield* Effect.mapError(groupedOptions(engine, key), ({ message }) => message)
   const options = {
     ...tls,
@@ -47,9 +46,7 @@ export const openResponse = Effect.fnUntraced(function* (
   return yield* Effect.callback<http.IncomingMessage | undefined, string>((resume) => {
     const fail = (cause: Error) =>
       resume(
-        codeOf(cause) === "ECONNREFUSED"
-          ? Effect.undefined
-          : Effect.fail(describeFailure({ engine, key }, url, cause))
+        codeOf(cause) === "ECONNREFUSED" ? Effect.undefined : Effect.fail(describeFailure({ engine, key }, url, cause))
       )
     const request = (url.startsWith("https:") ? https : http).request(url, { ...options, signal })
     request.on("error", fail).on("response", (response) => resume(Effect.succeed(response)))
@@ -64,7 +61,10 @@ const openingMinutes = 30
 /** A listener may drop a few connections while it starts. */
 const failuresMax = 20
 
-/** Polls a replica that is starting, until a response passes the test. It gives up early on a wrong certificate or wrong credentials. */
+/**
+ * Polls a replica that is starting, until a response passes the test. It gives up early on a wrong certificate or wrong
+ * credentials.
+ */
 export const awaitResponse = (
   access: Access,
   url: string,
@@ -86,8 +86,7 @@ export const awaitResponse = (
       for (;;) {
         const { body = "", status } = (yield* ask) ?? {}
         if (status === 200 && isAwaited(body)) return
-        if (status !== undefined)
-          lastError = status === 200 ? "" : `; it responded with ${status}: ${excerpt(body)}`
+        if (status !== undefined) lastError = status === 200 ? "" : `; it responded with ${status}: ${excerpt(body)}`
         yield* Effect.sleep("100 millis")
       }
     })

@@ -1,6 +1,6 @@
 /**
- * Shows the files that the single executable contains in `embeddedFolder`, without writing them to a disk. So the executable runs the same
- * files as the installed program, and loads them on demand as that does.
+ * Shows the files that the single executable contains in `embeddedFolder`, without writing them to a disk. So the
+ * executable runs the same files as the installed program, and loads them on demand as that does.
  */
 import fs from "node:fs"
 import { isBuiltin, registerHooks } from "node:module"
@@ -50,7 +50,10 @@ const answer = <Owner extends object>(
   })
 }
 
-/** Lets this thread import the embedded files, and read them with those functions of `fs` that the program and PGlite use for it. */
+/**
+ * Lets this thread import the embedded files, and read them with those functions of `fs` that the program and PGlite
+ * use for it.
+ */
 export const mountEmbeddedFiles = (): void => {
   registerHooks({
     resolve: (specifier, context, next) =>
@@ -66,8 +69,6 @@ export const mountEmbeddedFiles = (): void => {
   answer(fs, "existsSync", () => true)
   answer(fs, "statSync", (name) => ({ size: getRawAsset(name).byteLength }))
   answer(fs, "readFileSync", bytesOf)
-  answer(fs, "createReadStream", (name) =>
-    process.getBuiltinModule("node:stream").Readable.from(bytesOf(name))
-  )
+  answer(fs, "createReadStream", (name) => process.getBuiltinModule("node:stream").Readable.from(bytesOf(name)))
   answer(fs.promises, "readFile", (name) => Promise.resolve(bytesOf(name)))
 }

@@ -1,4 +1,7 @@
-/** The main script of the single executable. It runs `bin.js`, or the script that `nodeCommand` has put on the command line. */
+/**
+ * The main script of the single executable. It runs `bin.js`, or the script that `nodeCommand` has put on the command
+ * line.
+ */
 import { createRequire } from "node:module"
 
 import { keepDebuggerClosed } from "../cli/process/keepDebuggerClosed.ts"
@@ -17,14 +20,13 @@ const run = (script: string, args: ReadonlyArray<string>): void => {
 }
 
 /**
- * The executable takes no flags for Node, neither from its command line nor from NODE_OPTIONS. A thread does take them, `--permission`
- * included. So a script that needs flags runs in a thread, and this one only waits for it.
+ * The executable takes no flags for Node, neither from its command line nor from NODE_OPTIONS. A thread does take them,
+ * `--permission` included. So a script that needs flags runs in a thread, and this one only waits for it.
  */
 const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: ReadonlyArray<string>): void => {
   // A debugger would run in this thread, which has no restrictions.
   keepDebuggerClosed()
-  for (const flag of flags)
-    if (!isNodeFlag(flag)) process.getBuiltinModule("node:v8").setFlagsFromString(flag)
+  for (const flag of flags) if (!isNodeFlag(flag)) process.getBuiltinModule("node:v8").setFlagsFromString(flag)
   const { Worker } = process.getBuiltinModule("node:worker_threads")
   const thread = new Worker(textOf("start.cjs"), {
     eval: true,

@@ -1,4 +1,7 @@
-/** The features of the `coterie` program. `builtInFeatures` leaves out the last two, so that a custom agent can add a host of its own. */
+/**
+ * The features of the `coterie` program. `builtInFeatures` leaves out the last two, so that a custom agent can add a
+ * host of its own.
+ */
 import { Layer } from "effect"
 
 import type { Feature } from "../Feature.ts"
@@ -13,8 +16,7 @@ type Config = HostConfig & ReplicasConfig & { readonly rebalancer: { readonly en
 const hasHost = ({ replicas }: HostConfig): boolean => replicas.host !== undefined
 
 /** These keys would do nothing without a host. */
-const needsHost = ({ replicas }: Config): boolean =>
-  replicas.mode === "act" || replicas.profiles !== undefined
+const needsHost = ({ replicas }: Config): boolean => replicas.mode === "act" || replicas.profiles !== undefined
 
 const optionalHost: Feature = {
   ...processHost,
@@ -33,8 +35,7 @@ const optionalReplicas: Feature = {
   findsGroups: { ifSet: "replicas.host" },
   check: (config: Config, kinds) => (hasHost(config) ? replicasProblems(config, kinds) : []),
   layer: async (config: Config, parts) =>
-    (hasHost(config) ? await replicas.layer?.(config, parts) : undefined) ??
-    (await import("./withoutHost.ts")).offLayer
+    (hasHost(config) ? await replicas.layer?.(config, parts) : undefined) ?? (await import("./withoutHost.ts")).offLayer
 }
 
 /** The host and `replicas` are off without `replicas.host`. */

@@ -3,7 +3,10 @@ import { Cause, Effect, Schedule } from "effect"
 
 import type { Health } from "../Health.ts"
 
-/** Checks that must fail in a row. They are counted, not timed, so that a process that was suspended gets time to catch up. */
+/**
+ * Checks that must fail in a row. They are counted, not timed, so that a process that was suspended gets time to catch
+ * up.
+ */
 const checksMax = 6
 const checkInterval = "10 seconds"
 

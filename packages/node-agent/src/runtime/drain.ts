@@ -41,14 +41,12 @@ const giveUpLeadership = Effect.fnUntraced(function* (
 const noticeRounds = 2
 
 /**
- * Gives leadership up while this node drains, and stands aside until it serves again. Waits first until it is known who else drains, as leadership
- * would only be passed around among nodes that all stop. Looks again for as long as the drain lasts: a strategy may know no standing aside, and a
- * node that nobody could follow may be followed later. Runs until interrupted.
+ * Gives leadership up while this node drains, and stands aside until it serves again. Waits first until it is known who
+ * else drains, as leadership would only be passed around among nodes that all stop. Looks again for as long as the
+ * drain lasts: a strategy may know no standing aside, and a node that nobody could follow may be followed later. Runs
+ * until interrupted.
  */
-export const withholdLeadership = Effect.fnUntraced(function* (
-  election: Election["Service"],
-  neighbours: Neighbours
-) {
+export const withholdLeadership = Effect.fnUntraced(function* (election: Election["Service"], neighbours: Neighbours) {
   const health = yield* Health
   const { interval } = neighbours.agents.config().membership
   const notice = Duration.times(interval, noticeRounds)
@@ -77,8 +75,9 @@ export const withholdLeadership = Effect.fnUntraced(function* (
 })
 
 /**
- * Drains an agent so that it may stop: readiness answers 503, the other members are informed, and the engine's and the agents' leadership
- * are transferred. Returns `drain.readinessDelay` after the drain began, so that load balancers have noticed.
+ * Drains an agent so that it may stop: readiness answers 503, the other members are informed, and the engine's and the
+ * agents' leadership are transferred. Returns `drain.readinessDelay` after the drain began, so that load balancers have
+ * noticed.
  */
 export const drain = Effect.gen(function* () {
   const health = yield* Health

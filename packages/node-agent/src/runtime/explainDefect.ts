@@ -1,8 +1,9 @@
 /**
  * Explains why a feature's layer died at its start, if the cause is the way in which the agent was composed.
  *
- * The types cannot rule these mistakes out. A layer such as `Reachability.layer` compiles in any feature, but the runtime has started it
- * already, and a node has only one handler for each call. The message names what to use instead.
+ * The types cannot rule these mistakes out. A layer such as `Reachability.layer` compiles in any feature, but the
+ * runtime has started it already, and a node has only one handler for each call. The message names what to use
+ * instead.
  */
 import { Election, LeaderLease } from "@coterie/election"
 import { Context, Effect } from "effect"
@@ -16,7 +17,10 @@ export const explainDefect = (feature: string, defect: unknown): Effect.Effect<n
   return name === undefined ? Effect.die(defect) : Effect.fail(startedTwice(feature, name))
 }
 
-/** The type checker reports a missing feature too, but many programs run without it. A built-in service has its feature's name in its key. */
+/**
+ * The type checker reports a missing feature too, but many programs run without it. A built-in service has its
+ * feature's name in its key.
+ */
 const missingService = (feature: string, key: string): AgentFailed => {
   if (key === Election.key)
     return new AgentFailed({
@@ -46,10 +50,7 @@ const remedies: ReadonlyArray<readonly [RegExp, string]> = [
     /^(lease|election(\.config)?|leader\.(changed|explain|now|transfer))$/,
     "the agent runs an election already; leave your election's layer out, and use the service Election that every feature has"
   ],
-  [
-    /^reachability\./,
-    "leave Reachability.layer out, and use the service Reachability that every feature has"
-  ],
+  [/^reachability\./, "leave Reachability.layer out, and use the service Reachability that every feature has"],
   [/^beat$/, "leave SwimHeartbeats.layer out, and use the service Heartbeats that every feature has"],
   [
     /^(locality\.rows|rtt)$/,

@@ -1,6 +1,6 @@
 /**
- * Explains files that belong to another user. One run as root replaces some of the service's files by files that only root can open. They are
- * intact, so the remedy is `chown`, and never to delete or restore them.
+ * Explains files that belong to another user. One run as root replaces some of the service's files by files that only
+ * root can open. They are intact, so the remedy is `chown`, and never to delete or restore them.
  */
 import { constants, readFileSync } from "node:fs"
 import { access, readdir, stat } from "node:fs/promises"

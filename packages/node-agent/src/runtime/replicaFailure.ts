@@ -1,4 +1,7 @@
-/** How work on a node's replicas fails. Each message is a sentence for an operator; ports and calls between agents carry only that. */
+/**
+ * How work on a node's replicas fails. Each message is a sentence for an operator; ports and calls between agents carry
+ * only that.
+ */
 import { Data, Effect } from "effect"
 
 import { codeOf, messageOf } from "./engines/attempt.ts"
@@ -37,38 +40,29 @@ const kindsByCode = new Map<string, ReplicaFailure["_tag"]>([
 /** A failure of the kind that the cause has, or that its system error means. */
 export const failureFrom = (cause: unknown, reword: (text: string) => string = String): ReplicaFailure => {
   const Kind =
-    Object.values(kinds).find((kind) => cause instanceof kind) ??
-    kinds[kindsByCode.get(codeOf(cause)) ?? "Failed"]
+    Object.values(kinds).find((kind) => cause instanceof kind) ?? kinds[kindsByCode.get(codeOf(cause)) ?? "Failed"]
   return new Kind({ message: reword(messageOf(cause)) })
 }
 
 /** Calls the operating system. `what` completes "cannot ...". */
-export const tryTo = <A>(
-  what: string,
-  run: (signal: AbortSignal) => Promise<A>
-): Effect.Effect<A, ReplicaFailure> =>
+export const tryTo = <A>(what: string, run: (signal: AbortSignal) => Promise<A>): Effect.Effect<A, ReplicaFailure> =>
   Effect.tryPromise({ try: run, catch: (cause) => ({ cause }) }).pipe(
     Effect.catch(({ cause }) =>
       Effect.flatMap(ownerIn(cause), (owner) =>
         Effect.fail(
-          failureFrom(
-            cause,
-            (text) => `cannot ${what}: ${owner === undefined ? text : `permission denied: ${owner}`}`
-          )
+          failureFrom(cause, (text) => `cannot ${what}: ${owner === undefined ? text : `permission denied: ${owner}`}`)
         )
       )
     )
   )
 
 /** For a port, or a call between agents. */
-export const toSentence = <A, R>(
-  work: Effect.Effect<A, ReplicaFailure | string, R>
-): Effect.Effect<A, string, R> => Effect.mapError(work, messageOf)
+export const toSentence = <A, R>(work: Effect.Effect<A, ReplicaFailure | string, R>): Effect.Effect<A, string, R> =>
+  Effect.mapError(work, messageOf)
 
 /** For the result of a port. */
-export const fromSentence = <A, R>(
-  work: Effect.Effect<A, Error | string, R>
-): Effect.Effect<A, ReplicaFailure, R> => Effect.mapError(work, (cause) => failureFrom(cause))
+export const fromSentence = <A, R>(work: Effect.Effect<A, Error | string, R>): Effect.Effect<A, ReplicaFailure, R> =>
+  Effect.mapError(work, (cause) => failureFrom(cause))
 
 /** For `Effect.catch`. */
 export const warnOf =

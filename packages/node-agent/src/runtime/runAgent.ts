@@ -25,7 +25,10 @@ import { Reloader } from "./reload/Reloader.ts"
 import { agentLayer } from "./startAgent.ts"
 import { Status } from "./status/Status.ts"
 
-/** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its loops. */
+/**
+ * Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its
+ * loops.
+ */
 export const runAgent = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
   sources: ConfigSources,

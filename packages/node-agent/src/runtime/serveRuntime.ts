@@ -10,7 +10,10 @@ import { serveReload } from "./reload/handlers.ts"
 import { serveStatus } from "./status/handlers.ts"
 import { statusFieldsOf } from "./status/StatusField.ts"
 
-/** Serves the probes, the agents' leader and reloads, and the events and the status with what these features add to them. */
+/**
+ * Serves the probes, the agents' leader and reloads, and the events and the status with what these features add to
+ * them.
+ */
 export const serveRuntime = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
   yield* serveHealth
   yield* serveElection

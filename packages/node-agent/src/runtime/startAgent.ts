@@ -75,10 +75,7 @@ const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, p
         Effect.map(followMuted(features), (muted) => makeStatus(muted, noteMissingCommands(features)))
       )
     ]),
-    Layer.provideMerge([
-      Layer.succeed(CurrentConfig, config),
-      Layer.succeed(Engines, engineKindsOf(features))
-    ])
+    Layer.provideMerge([Layer.succeed(CurrentConfig, config), Layer.succeed(Engines, engineKindsOf(features))])
   )
 
 const startFeatures = Effect.fnUntraced(function* (

@@ -11,15 +11,13 @@ import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { describeForeign, foreignFiles, ownerIn, warnOfRoot } from "./ownership.ts"
 
 /**
- * This node's directory below `node.stateFolder`, created for this user only if it is missing. Fails with `AgentFailed` if it cannot be
- * created or written, so that the node fails before it joins an election.
+ * This node's directory below `node.stateFolder`, created for this user only if it is missing. Fails with `AgentFailed`
+ * if it cannot be created or written, so that the node fails before it joins an election.
  */
 export const openStateFolder = Effect.fn("openStateFolder")(function* (config: RuntimeConfig) {
   const folder = yield* stateFolderOf(config)
   yield* attempt(`cannot create ${folder}`, () => mkdir(folder, { recursive: true, mode: 0o700 }))
-  yield* attempt(`cannot write to ${folder}`, () =>
-    access(folder, constants.R_OK | constants.W_OK | constants.X_OK)
-  )
+  yield* attempt(`cannot write to ${folder}`, () => access(folder, constants.R_OK | constants.W_OK | constants.X_OK))
   return folder
 })
 
@@ -28,8 +26,8 @@ const stateFolderOf = Effect.fnUntraced(function* ({ cluster, node }: RuntimeCon
 })
 
 /**
- * Warns at the start if the state belongs to another user. If the start then fails at such a file, the failure names its owner, whatever its
- * reader has advised for a damaged one.
+ * Warns at the start if the state belongs to another user. If the start then fails at such a file, the failure names
+ * its owner, whatever its reader has advised for a damaged one.
  */
 export const checkingOwner =
   (config: RuntimeConfig) =>
@@ -55,29 +53,24 @@ export const checkingOwner =
     )
 
 /** The cluster's directory in the default place, if one of these nodes has kept something there. */
-export const earlierState = (
-  cluster: string,
-  ids: ReadonlyArray<string>
-): Effect.Effect<string | undefined> =>
+export const earlierState = (cluster: string, ids: ReadonlyArray<string>): Effect.Effect<string | undefined> =>
   Effect.match(defaultFolder, {
     onFailure: () => undefined,
     onSuccess: (root) =>
       ids.some((id) => existsSync(resolve(root, cluster, fileName(id)))) ? resolve(root, cluster) : undefined
   })
 
-/** The directory that systemd made for this service, the first where there are several; else where this user keeps the state of programs. */
+/**
+ * The directory that systemd made for this service, the first where there are several; else where this user keeps the
+ * state of programs.
+ */
 const defaultFolder = Effect.gen(function* () {
   const [ofService] = (yield* Config.withDefault(Config.String("STATE_DIRECTORY"), "")).split(":")
-  return ofService === undefined || ofService === ""
-    ? yield* UserDirectories.make().state("coterie")
-    : ofService
-}).pipe(
-  Effect.mapError(({ message }) => stateFolderFailed(`is not set, and there is no default: ${message}`))
-)
+  return ofService === undefined || ofService === "" ? yield* UserDirectories.make().state("coterie") : ofService
+}).pipe(Effect.mapError(({ message }) => stateFolderFailed(`is not set, and there is no default: ${message}`)))
 
 /** A node id as a file name; it may hold slashes, or be two dots. */
-const fileName = (id: string): string =>
-  encodeURIComponent(id).replace(/^\.+$/, (dots) => "%2E".repeat(dots.length))
+const fileName = (id: string): string => encodeURIComponent(id).replace(/^\.+$/, (dots) => "%2E".repeat(dots.length))
 
 const attempt = (failure: string, run: () => Promise<unknown>) =>
   Effect.tryPromise({ try: run, catch: (cause) => ({ cause }) }).pipe(

@@ -1,7 +1,8 @@
 /**
  * Notices when a background loop of the agent dies. Effect reports nothing about a fiber that nobody joins.
  *
- * A loop is a fiber that the start of the agent leaves running. It is not started again: its state may be half updated, and it has missed changes.
+ * A loop is a fiber that the start of the agent leaves running. It is not started again: its state may be half updated,
+ * and it has missed changes.
  */
 import { Cause, Effect, Exit, Fiber, Layer, type Supervisor } from "effect"
 

@@ -1,4 +1,7 @@
-/** The seam by which a feature declares its tables for `coterie sql`. The console reads them through the API; the agent never loads them. */
+/**
+ * The seam by which a feature declares its tables for `coterie sql`. The console reads them through the API; the agent
+ * never loads them.
+ */
 import { type Effect, type FileSystem, type Schema, SchemaAST, String as Text } from "effect"
 import type { HttpClient } from "effect/http"
 
@@ -6,10 +9,7 @@ import type { CliFailure } from "../cli/exit.ts"
 import type { globalOptions } from "../cli/options.ts"
 
 /** What is there while a command runs: its flags, its files, and a client of the agent. */
-export type Asking =
-  | Effect.Services<(typeof globalOptions)[number]>
-  | FileSystem.FileSystem
-  | HttpClient.HttpClient
+export type Asking = Effect.Services<(typeof globalOptions)[number]> | FileSystem.FileSystem | HttpClient.HttpClient
 
 /** Rows, and a sentence for each reason why some may be missing. */
 export interface Rows<Row> {
@@ -93,7 +93,10 @@ interface TableSpec<F extends Fields, Shown extends keyof F> extends RowSource<
   readonly columns: Readonly<Record<Shown, ColumnSpec>>
 }
 
-/** Declares a table. A column has the name of its field in snake case, and the type that fits the field's schema. An absent value is NULL. */
+/**
+ * Declares a table. A column has the name of its field in snake case, and the type that fits the field's schema. An
+ * absent value is NULL.
+ */
 export const defineTable = <F extends Fields, Shown extends keyof F & string>({
   columns,
   fields,

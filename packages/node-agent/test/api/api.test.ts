@@ -51,10 +51,7 @@ describe("probes", () => {
         assert.deepInclude((yield* send("/health/drain")).body, { schema: "drain/v1", state: "drained" })
         assert.deepInclude((yield* send("/v1/status")).body, { status: "draining" })
         const cancelled = yield* send("/health/drain", { method: "DELETE" })
-        assert.deepStrictEqual(
-          [cancelled.status, cancelled.body],
-          [200, { schema: "drain/v1", state: "serving" }]
-        )
+        assert.deepStrictEqual([cancelled.status, cancelled.body], [200, { schema: "drain/v1", state: "serving" }])
         assert.strictEqual((yield* send("/health/ready")).status, 200)
       })
     )

@@ -23,9 +23,7 @@ const withToken = <A, E>(role: Role, run: (world: World) => Effect.Effect<A, E>,
   Effect.gen(function* () {
     const file = `${yield* temporaryFolder}/tokens`
     const token = newToken()
-    yield* Effect.promise(() =>
-      writeFile(file, `# made for a test\n\n${tokenLine(token, { name: role, role })}\n`)
-    )
+    yield* Effect.promise(() => writeFile(file, `# made for a test\n\n${tokenLine(token, { name: role, role })}\n`))
     return yield* withAgent(
       (send) => {
         const as =
@@ -77,9 +75,7 @@ describe("a token", () => {
   it.live("of a probe reads metrics and who leads, no more", () =>
     withToken("probe", ({ as, token }) =>
       Effect.gen(function* () {
-        const statuses = yield* Effect.forEach(["/metrics", "/leader", "/v1/status"], (path) =>
-          as(token)(path)
-        )
+        const statuses = yield* Effect.forEach(["/metrics", "/leader", "/v1/status"], (path) => as(token)(path))
         assert.deepStrictEqual(
           statuses.map(({ status }) => status),
           [200, 200, 403]
@@ -99,31 +95,28 @@ describe("a token", () => {
     )
   )
 
-  it.live(
-    "works from soon after it is in the file until it is not, and a damaged file changes nothing",
-    () => {
-      const lines: Array<string> = []
-      return withToken(
-        "viewer",
-        ({ as, file, token }) =>
-          Effect.gen(function* () {
-            const later = newToken()
-            const line = tokenLine(later, { name: "later", role: "viewer" })
-            yield* Effect.promise(() => appendFile(file, `${line}\n`))
-            yield* until(200, as(later)("/v1/status"))
-            yield* Effect.promise(() => writeFile(file, `${line}\n`))
-            yield* until(401, as(token)("/v1/status"))
-            yield* Effect.promise(() => writeFile(file, "nonsense\n"))
-            yield* Effect.repeat(
-              Effect.sync(() => lines.some((line) => line.includes("files.unusable"))),
-              { until: (isNoticed) => isNoticed, schedule: Schedule.spaced("20 millis") }
-            )
-            assert.strictEqual((yield* as(later)("/v1/status")).status, 200)
-          }),
-        lines
-      )
-    }
-  )
+  it.live("works from soon after it is in the file until it is not, and a damaged file changes nothing", () => {
+    const lines: Array<string> = []
+    return withToken(
+      "viewer",
+      ({ as, file, token }) =>
+        Effect.gen(function* () {
+          const later = newToken()
+          const line = tokenLine(later, { name: "later", role: "viewer" })
+          yield* Effect.promise(() => appendFile(file, `${line}\n`))
+          yield* until(200, as(later)("/v1/status"))
+          yield* Effect.promise(() => writeFile(file, `${line}\n`))
+          yield* until(401, as(token)("/v1/status"))
+          yield* Effect.promise(() => writeFile(file, "nonsense\n"))
+          yield* Effect.repeat(
+            Effect.sync(() => lines.some((line) => line.includes("files.unusable"))),
+            { until: (isNoticed) => isNoticed, schedule: Schedule.spaced("20 millis") }
+          )
+          assert.strictEqual((yield* as(later)("/v1/status")).status, 200)
+        }),
+      lines
+    )
+  })
 
   it.live("is in no log, at any level", () => {
     const lines: Array<string> = []

@@ -1,4 +1,7 @@
-/** Golden files of what commands print: a change of them is a change that scripts and people see. `vitest run -u` rewrites them. */
+/**
+ * Golden files of what commands print: a change of them is a change that scripts and people see. `vitest run -u`
+ * rewrites them.
+ */
 import { describe, expect, it } from "@effect/vitest"
 
 import { plain } from "../../src/cli/print/output.ts"
@@ -8,11 +11,7 @@ import { describeGroupTransfer } from "../../src/features/groups/cli/transferGro
 import { describeKeyring, describeKeyringChange } from "../../src/features/keyring/cli/describeKeyring.ts"
 import { describeDecision, describeDecisions } from "../../src/features/locality/cli/decisions.ts"
 import { describeMembers, describeMembersWide } from "../../src/features/members/cli/members.ts"
-import {
-  describeExplanation,
-  describeLeader,
-  describeTransfer
-} from "../../src/runtime/election/describeLeadership.ts"
+import { describeExplanation, describeLeader, describeTransfer } from "../../src/runtime/election/describeLeadership.ts"
 import { describeStatus } from "../../src/runtime/status/showStatus.ts"
 import { statusFieldsOf } from "../../src/runtime/status/StatusField.ts"
 import { eventLine } from "../builtIn.ts"
@@ -38,8 +37,7 @@ const tables = {
 
 describe("what people read", () => {
   for (const [name, lines] of Object.entries(tables))
-    it(`${name} as text`, () =>
-      expect(`${lines.join("\n")}\n`).toMatchFileSnapshot(`../testdata/${name}.txt`))
+    it(`${name} as text`, () => expect(`${lines.join("\n")}\n`).toMatchFileSnapshot(`../testdata/${name}.txt`))
 })
 
 describe("what scripts read", () => {

@@ -138,8 +138,7 @@ export const startFleet = Effect.fnUntraced(
       url: (node) => Context.get(at(node).context, ApiServer).url,
       stop: (node) => Scope.close(at(node).scope, Exit.void),
       looks: (count) => Effect.replicateEffect(TestClock.adjust(interval), count, { discard: true }),
-      run: (args, node = "far") =>
-        runCommand([...args, "--endpoint", Context.get(at(node).context, ApiServer).url])
+      run: (args, node = "far") => runCommand([...args, "--endpoint", Context.get(at(node).context, ApiServer).url])
     } satisfies Fleet
   },
   Effect.provideService(References.MinimumLogLevel, "None"),

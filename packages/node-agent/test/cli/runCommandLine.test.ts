@@ -57,9 +57,7 @@ it("prints no error as JSON after a report, or for a --json of the user's own co
 })
 
 it("takes the interval of --watch with or without =", async () => {
-  const show = Command.make("show", { watch }, (flags) =>
-    Console.log(Duration.format(Option.getOrThrow(flags.watch)))
-  )
+  const show = Command.make("show", { watch }, (flags) => Console.log(Duration.format(Option.getOrThrow(flags.watch))))
   const root = commandLine([{ name: "show", commands: [show] }])
   const lines = ["show --watch 5s", "show -w 5s", "show --watch=5s", "show --watch --timeout 5s"]
   const results = await Promise.all(lines.map((line) => callProgram(line, root)))
@@ -81,9 +79,7 @@ it.each([
 })
 
 it("says that it ignores --endpoint beside an address", async () => {
-  expect((await callProgram("check 127.0.0.1:1 --endpoint 127.0.0.1:2")).err).toMatch(
-    /ignoring --endpoint.*\n.*:1;/
-  )
+  expect((await callProgram("check 127.0.0.1:1 --endpoint 127.0.0.1:2")).err).toMatch(/ignoring --endpoint.*\n.*:1;/)
 })
 
 it("keeps store as a name of engine", async () => {

@@ -1,13 +1,7 @@
 import { InMemoryGroups } from "@coterie/election"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { HttpTransport } from "@coterie/membership/transport/http"
-import {
-  ControlStore,
-  emptyTopology,
-  LoadMetrics,
-  MigrationDispatcher,
-  uniformRouting
-} from "@coterie/rebalancer"
+import { ControlStore, emptyTopology, LoadMetrics, MigrationDispatcher, uniformRouting } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
@@ -121,12 +115,9 @@ describe("an agent has", () => {
         )
       const { keyring } = yield* start("n1")
       const { election, membership, swim } = yield* start("n2")
-      assert.deepInclude(
-        yield* eventually(swim?.health ?? Effect.die("no SWIM"), ({ phase }) => phase === "member"),
-        {
-          isolated: false
-        }
-      )
+      assert.deepInclude(yield* eventually(swim?.health ?? Effect.die("no SWIM"), ({ phase }) => phase === "member"), {
+        isolated: false
+      })
       yield* eventually(membership.members, ({ length }) => length === 2)
       yield* eventually(election?.leadership ?? Effect.die("no election"), ({ leader }) => leader === "n1")
       assert.isFalse(yield* election?.isLeader ?? Effect.succeed(true), "a node without a vote does not lead")
@@ -135,10 +126,7 @@ describe("an agent has", () => {
   )
   it.live("a rebalancer when code gives it something to plan with", () =>
     Effect.gen(function* () {
-      const { rebalancer } = yield* blocksOf(
-        { rebalancer: { enabled: true, interval: "1h" } },
-        { rebalancing }
-      )
+      const { rebalancer } = yield* blocksOf({ rebalancer: { enabled: true, interval: "1h" } }, { rebalancing })
       assert.isDefined(rebalancer)
     })
   )
@@ -191,9 +179,7 @@ const eventually = <A>(look: Effect.Effect<A>, satisfies: (value: A) => boolean)
 
 describe("an agent that cannot start names the key to change:", () => {
   it.live("a rebalancer without a control store", () =>
-    Effect.map(failureOf({ rebalancer: { enabled: true } }), ({ key }) =>
-      assert.strictEqual(key, "rebalancer.enabled")
-    )
+    Effect.map(failureOf({ rebalancer: { enabled: true } }), ({ key }) => assert.strictEqual(key, "rebalancer.enabled"))
   )
   it.live("a password file, which only loadConfig reads", () =>
     Effect.map(
@@ -220,8 +206,7 @@ describe("an agent that cannot start names the key to change:", () => {
   it.live("a certificate that is not there", () =>
     Effect.map(
       failureOf({ backend: { kind: "rqlite", url: "https://127.0.0.1:4001", tls: { ca: "gone.pem" } } }),
-      ({ message }) =>
-        assert.strictEqual(message, "backend.tls.ca: gone.pem cannot be read: there is no such file")
+      ({ message }) => assert.strictEqual(message, "backend.tls.ca: gone.pem cannot be read: there is no such file")
     )
   )
 })

@@ -193,31 +193,23 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
 describe("engines and locality with a mistake", () => {
   for (const [name, [text, expected]] of Object.entries(mistakes))
     it.effect(name, () =>
-      Effect.map(problemsOf(`cluster: prod\n${text}\n`), (problems) =>
-        assert.deepStrictEqual(problems, [...expected])
-      )
+      Effect.map(problemsOf(`cluster: prod\n${text}\n`), (problems) => assert.deepStrictEqual(problems, [...expected]))
     )
 })
 
 describe("a Valkey Cluster", () => {
   it.effect("takes its reserve and its limit for the processor as percentages or as parts", () =>
     Effect.gen(function* () {
-      const { config } = yield* load(
-        "cluster: prod\nrebalancer: { memoryReserve: 25%, backpressureCpu: 0.5 }\n",
-        {}
-      )
+      const { config } = yield* load("cluster: prod\nrebalancer: { memoryReserve: 25%, backpressureCpu: 0.5 }\n", {})
       assert.deepInclude(config.rebalancer, { memoryReserve: 0.25, backpressureCpu: 0.5 })
     })
   )
 
   it.effect("needs its address only, and may have a password without a user", () =>
     Effect.gen(function* () {
-      const { config } = yield* load(
-        'cluster: prod\nbackend: { kind: valkey, url: "valkeys://[fd00::1]:6379" }\n',
-        {
-          COTERIE_BACKEND__PASSWORD: "hunter2"
-        }
-      )
+      const { config } = yield* load('cluster: prod\nbackend: { kind: valkey, url: "valkeys://[fd00::1]:6379" }\n', {
+        COTERIE_BACKEND__PASSWORD: "hunter2"
+      })
       const engine = valkeyEngine(config)
       assert.isDefined(engine)
       const { nodes, password, tls } = yield* valkeyOptions(engine, config.rebalancer)

@@ -3,13 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Result, Schema } from "effect"
 import { assert as check, integer, property } from "fast-check"
 
-import {
-  AgentUrl,
-  durationBetween,
-  formatDuration,
-  HostPort,
-  httpOrigin
-} from "../../src/config/configValues.ts"
+import { AgentUrl, durationBetween, formatDuration, HostPort, httpOrigin } from "../../src/config/configValues.ts"
 
 describe("a duration", () => {
   const schema = durationBetween("0ms", "1d")
@@ -21,9 +15,7 @@ describe("a duration", () => {
       })
     )
     assert.deepStrictEqual(
-      [0, 1, 1500, 90_000, 120_000, 3_600_000, 86_400_000].map((millis) =>
-        formatDuration(Duration.millis(millis))
-      ),
+      [0, 1, 1500, 90_000, 120_000, 3_600_000, 86_400_000].map((millis) => formatDuration(Duration.millis(millis))),
       ["0ms", "1ms", "1500ms", "90s", "2m", "1h", "1d"]
     )
   })
@@ -52,8 +44,7 @@ describe("an agent's endpoint", () => {
       "[::1]:7480": "http://[::1]:7480",
       "https://n1.example": "https://n1.example"
     }
-    for (const [text, url] of Object.entries(endpoints))
-      assert.deepStrictEqual(read(text), Result.succeed(url), text)
+    for (const [text, url] of Object.entries(endpoints)) assert.deepStrictEqual(read(text), Result.succeed(url), text)
   })
   it("is nothing else, and the example has the port of api.ops", () => {
     for (const wrong of ["nonsense", "ftp://a:1", "http://u:p@a:1", "a:70000"]) {

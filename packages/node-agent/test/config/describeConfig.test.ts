@@ -22,8 +22,7 @@ describe("describeConfig", () => {
         COTERIE_BACKEND__USERNAME: "agent"
       })
       const lines = describeConfig(AgentConfig, loaded).map(
-        ({ origin, path, value }) =>
-          `${path} = ${JSON.stringify(value)} (${origin.replace(/^.*coterie.yaml/, "$")})`
+        ({ origin, path, value }) => `${path} = ${JSON.stringify(value)} (${origin.replace(/^.*coterie.yaml/, "$")})`
       )
       assert.includeMembers(lines, [
         'cluster = "prod" ($:1:10)',

@@ -13,10 +13,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     "cluster: prod\nnode: { id: n1\nmembership:\n",
     ["$:3:1  is not valid YAML: Flow map in block collection must be sufficiently indented and end with a }"]
   ],
-  "a key that is there twice": [
-    "cluster: a\ncluster: b\n",
-    ["$:2:1  is not valid YAML: Map keys must be unique"]
-  ],
+  "a key that is there twice": ["cluster: a\ncluster: b\n", ["$:2:1  is not valid YAML: Map keys must be unique"]],
   "an unknown key near a known one": [
     "cluster: prod\nmembership:\n  intervall: 1s\n",
     ["$:3:3  membership.intervall: unknown key; did you mean interval?"]
@@ -73,9 +70,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "an id beyond ASCII": [
     "cluster: a\nnode: { id: münchen-1 }",
-    [
-      '$:2:13  node.id: expected 1 to 128 printable ASCII characters without spaces, got "münchen-1"; "ü" is not ASCII'
-    ]
+    ['$:2:13  node.id: expected 1 to 128 printable ASCII characters without spaces, got "münchen-1"; "ü" is not ASCII']
   ],
   "a name beyond ASCII": [
     "cluster: münchen",
@@ -91,9 +86,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "a Valkey server without a port": [
     "cluster: a\nbackend: { kind: valkey, url: valkey://db }",
-    [
-      '$:2:31  backend.url: expected an address with a port, such as valkey://127.0.0.1:6379, got "valkey://db"'
-    ]
+    ['$:2:31  backend.url: expected an address with a port, such as valkey://127.0.0.1:6379, got "valkey://db"']
   ],
   "a login in a node's address": [
     "cluster: a\nnode: { advertise: http://u:p@db:1 }",
@@ -139,9 +132,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "leaders that nobody can spread": [
     "cluster: prod\nelection: { strategy: none }\nlocality: { maxDetour: 5ms }\n",
-    [
-      '$:3:24  locality.maxDetour: needs an elected agent to plan; choose an election.strategy other than "none"'
-    ]
+    ['$:3:24  locality.maxDetour: needs an elected agent to plan; choose an election.strategy other than "none"']
   ],
   "a detour under a policy that does not go by distance": [
     "cluster: prod\nlocality: { policy: nearestPeer, maxDetour: 5ms }\n",
@@ -149,15 +140,11 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "an election among peers that are never contacted": [
     "cluster: prod\nmembership: { mode: static, peers: [{ id: b, address: http://10.0.0.2:7481 }] }\n",
-    [
-      '$:1:1  election.strategy: must be "none" while membership.mode is "static": an election needs heartbeats'
-    ]
+    ['$:1:1  election.strategy: must be "none" while membership.mode is "static": an election needs heartbeats']
   ],
   "a lease that one late heartbeat ends": [
     "cluster: prod\nmembership: { interval: 1s }\nelection: { lease: 1500ms }\n",
-    [
-      "$:3:20  election.lease: must be at least twice membership.interval (1s), or one late heartbeat ends a leadership"
-    ]
+    ["$:3:20  election.lease: must be at least twice membership.interval (1s), or one late heartbeat ends a leadership"]
   ],
   "a lease too short for any machine": [
     "cluster: prod\nelection: { lease: 100ms }\n",
@@ -171,9 +158,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "tokens that nobody needs": [
     "cluster: prod\napi: { tokens_file: tokens, allowRemoteDrain: true }\n",
-    [
-      "$:2:47  api.allowRemoteDrain: cannot be combined with tokens_file: give operators a token with the role operator"
-    ]
+    ["$:2:47  api.allowRemoteDrain: cannot be combined with tokens_file: give operators a token with the role operator"]
   ],
   "a file without tokens": [
     "cluster: prod\napi: { tokens_file: coterie.yaml }\n",
@@ -217,10 +202,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     "cluster: prod\n__proto__: { a: 1 }\n",
     ["$:2:1  __proto__: is not allowed as a key"]
   ],
-  "a key that is no text": [
-    "cluster: prod\n? [a]\n: b\n",
-    ["$:2:3  expected a key that is text; put it in quotes"]
-  ],
+  "a key that is no text": ["cluster: prod\n? [a]\n: b\n", ["$:2:3  expected a key that is text; put it in quotes"]],
   "an alias, which could multiply a file": [
     "cluster: &name prod\nnode: { id: *name }\n",
     ["$:2:13  node.id: is an alias; write the value out"]
@@ -252,9 +234,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
 
 describe("a configuration file with a mistake", () => {
   for (const [name, [text, expected]] of Object.entries(mistakes))
-    it.effect(name, () =>
-      Effect.map(problemsOf(text), (problems) => assert.deepStrictEqual(problems, [...expected]))
-    )
+    it.effect(name, () => Effect.map(problemsOf(text), (problems) => assert.deepStrictEqual(problems, [...expected])))
 
   it.effect("larger than 256 KiB is not read", () =>
     Effect.map(problemsOf(`#${"x".repeat(300_000)}`), (problems) =>
@@ -322,19 +302,17 @@ describe("a right configuration file", () => {
       assert.notStrictEqual(config.node.id, "")
     })
   )
-  it.effect(
-    "may elect alone without peers to exchange heartbeats with, and with a short lease that is not used",
-    () =>
-      Effect.gen(function* () {
-        const alone = yield* load(
-          "cluster: prod\nnode: { id: a }\nmembership: { mode: static, peers: [{ id: a, address: http://10.0.0.1:7481 }] }\n"
-        )
-        assert.strictEqual(alone.config.election.strategy, "leased")
-        const quorum = yield* load(
-          "cluster: prod\nmembership: { interval: 30s, deadAfter: 2m }\nelection: { strategy: quorum }\n"
-        )
-        assert.strictEqual(quorum.config.election.strategy, "quorum")
-      })
+  it.effect("may elect alone without peers to exchange heartbeats with, and with a short lease that is not used", () =>
+    Effect.gen(function* () {
+      const alone = yield* load(
+        "cluster: prod\nnode: { id: a }\nmembership: { mode: static, peers: [{ id: a, address: http://10.0.0.1:7481 }] }\n"
+      )
+      assert.strictEqual(alone.config.election.strategy, "leased")
+      const quorum = yield* load(
+        "cluster: prod\nmembership: { interval: 30s, deadAfter: 2m }\nelection: { strategy: quorum }\n"
+      )
+      assert.strictEqual(quorum.config.election.strategy, "quorum")
+    })
   )
   it.effect("names folders relative to its own", () =>
     Effect.gen(function* () {

@@ -15,9 +15,7 @@ const problems = (features, value) =>
     .join("\n")
 
 const settingsOf = ({ config = {}, elections = {}, engines = {} }) => [
-  ...Object.entries(config).flatMap(([section, keys]) =>
-    Object.keys(keys).map((key) => ({ [section]: { [key]: 1 } }))
-  ),
+  ...Object.entries(config).flatMap(([section, keys]) => Object.keys(keys).map((key) => ({ [section]: { [key]: 1 } }))),
   ...Object.keys(engines).flatMap((kind) => [{ backend: { kind } }, { backends: [{ name: "a", kind }] }]),
   ...Object.keys(elections).map((strategy) => ({ election: { strategy } }))
 ]

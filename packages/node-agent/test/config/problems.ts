@@ -5,11 +5,7 @@ import { Effect, FileSystem } from "effect"
 import { loadConfig } from "../../src/AgentConfig.ts"
 
 /** Writes the text to a private file and loads it; `$` stands for the file's path in what comes back. */
-export const load = (
-  text: string | Uint8Array,
-  environment: Readonly<Record<string, string>> = {},
-  mode = 0o600
-) =>
+export const load = (text: string | Uint8Array, environment: Readonly<Record<string, string>> = {}, mode = 0o600) =>
   Effect.gen(function* () {
     const folder = yield* Effect.orDie(temporaryFile(text, mode))
     const file = `${folder}/coterie.yaml`

@@ -1,4 +1,7 @@
-/** One configuration as editors, Windows and copy-and-paste write it: the same values, or one problem that names the cause. */
+/**
+ * One configuration as editors, Windows and copy-and-paste write it: the same values, or one problem that names the
+ * cause.
+ */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
@@ -29,9 +32,7 @@ const utf16 = (text: string, isBigEndian = false): Uint8Array => {
 }
 
 const values = (text: string | Uint8Array) =>
-  Effect.map(load(text), (loaded) =>
-    describeConfig(AgentConfig, loaded).map(({ path, value }) => [path, value])
-  )
+  Effect.map(load(text), (loaded) => describeConfig(AgentConfig, loaded).map(({ path, value }) => [path, value]))
 
 describe("a configuration reads the same", () => {
   const ways: Readonly<Record<string, string | Uint8Array>> = {
@@ -55,9 +56,7 @@ describe("a configuration reads the same", () => {
 
   it.effect("with or without quotes around text that looks like a number or a switch", () =>
     Effect.gen(function* () {
-      const { config } = yield* load(
-        "cluster: 007\nnode: { id: 17, zone: 1.10, tags: { ssd: true, rack: 0x1F } }\n"
-      )
+      const { config } = yield* load("cluster: 007\nnode: { id: 17, zone: 1.10, tags: { ssd: true, rack: 0x1F } }\n")
       assert.strictEqual(config.cluster, "007")
       assert.strictEqual(config.node.id, "17")
       assert.strictEqual(config.node.zone, "1.10")
@@ -85,22 +84,13 @@ describe("the only problem told is the cause", () => {
       sample.replaceAll("\n  ", "\n\t"),
       "$:4:1  is indented with a tab; YAML takes spaces only"
     ],
-    "a Markdown fence": [
-      `\`\`\`yaml\n${sample}\`\`\`\n`,
-      "$:1:1  is a Markdown fence; remove the fence lines"
-    ],
-    "the end of a Markdown fence": [
-      `${sample}\`\`\`\n`,
-      "$:12:1  is a Markdown fence; remove the fence lines"
-    ],
+    "a Markdown fence": [`\`\`\`yaml\n${sample}\`\`\`\n`, "$:1:1  is a Markdown fence; remove the fence lines"],
+    "the end of a Markdown fence": [`${sample}\`\`\`\n`, "$:12:1  is a Markdown fence; remove the fence lines"],
     "quotation marks of a word processor": [
       sample.replace('"17"', "“17”"),
       "$:5:17  found the quotation mark “; type a straight one"
     ],
-    "a full-width colon": [
-      sample.replace("cluster:", "cluster："),
-      "$:2:8  found the full-width character ：; type :"
-    ],
+    "a full-width colon": [sample.replace("cluster:", "cluster："), "$:2:8  found the full-width character ：; type :"],
     "full-width letters": [
       sample.replace("prod", "ｐｒｏｄ"),
       '$:2:10  cluster: expected 1 to 64 letters, digits and ._-, got "ｐｒｏｄ"; type it in plain letters'
@@ -124,9 +114,7 @@ describe("the only problem told is the cause", () => {
     ]
   }
   for (const [name, [text, problem]] of Object.entries(causes))
-    it.effect(name, () =>
-      Effect.map(problemsOf(text), (problems) => assert.deepStrictEqual(problems, [problem]))
-    )
+    it.effect(name, () => Effect.map(problemsOf(text), (problems) => assert.deepStrictEqual(problems, [problem])))
 
   it.effect("but not a strange character in quotes on the same line", () =>
     Effect.map(problemsOf('cluster: prod\nnode: { zone: "“a”\u00a0b", id: [ }\n'), ([problem = ""]) =>
@@ -200,13 +188,8 @@ describe("a file with a secret", () => {
   it.effect("may hold keys with spaces around them, and the line ends of any system", () =>
     Effect.gen(function* () {
       const keys = [newSwimKey(), newSwimKey()]
-      const text =
-        "cluster: prod\nnode: { id: a }\nmembership: { keys_file: swim.keys, peers: [{ id: a }] }\n"
-      for (const content of [
-        keys.join("\r"),
-        utf16(`${keys.join(" \r\n")}\r\n\r\n`),
-        ` ${keys.join("\u00a0\n")}`
-      ]) {
+      const text = "cluster: prod\nnode: { id: a }\nmembership: { keys_file: swim.keys, peers: [{ id: a }] }\n"
+      for (const content of [keys.join("\r"), utf16(`${keys.join(" \r\n")}\r\n\r\n`), ` ${keys.join("\u00a0\n")}`]) {
         const { config } = yield* withFiles(text, { "swim.keys": content })
         assert.deepStrictEqual((config.membership.keys ?? []).map(Redacted.value), keys)
       }
@@ -218,10 +201,7 @@ describe("a file with a secret", () => {
       const pem = "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n"
       yield* withFiles(tls("ca.pem"), { "ca.pem": utf16(pem) })
       const gone = yield* Effect.flip(withFiles(tls("gone.pem"), {}))
-      assert.match(
-        gone.message,
-        /2:\d+ {2}backend\.tls\.ca: .*gone\.pem cannot be read: there is no such file$/
-      )
+      assert.match(gone.message, /2:\d+ {2}backend\.tls\.ca: .*gone\.pem cannot be read: there is no such file$/)
       const other = yield* Effect.flip(withFiles(tls("ca.pem"), { "ca.pem": "AA==" }))
       assert.match(other.message, /ca\.pem holds no -----BEGIN line$/)
     })

@@ -9,12 +9,10 @@ import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const urls = (count: number): string =>
-  Array.from(
-    { length: count },
-    (_, index) => `{ id: p${index}, address: "http://127.0.0.1:${8000 + index}" }`
-  ).join(", ")
-const voters = (count: number): string =>
-  Array.from({ length: count }, (_, index) => `{ id: p${index} }`).join(", ")
+  Array.from({ length: count }, (_, index) => `{ id: p${index}, address: "http://127.0.0.1:${8000 + index}" }`).join(
+    ", "
+  )
+const voters = (count: number): string => Array.from({ length: count }, (_, index) => `{ id: p${index} }`).join(", ")
 
 /** The only voter of most examples. */
 const nodeA = { COTERIE_NODE__ID: "a" }
@@ -43,9 +41,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "more peers than vote": [
     `membership: { seeds: ['127.0.0.1:7'], plaintext: true, peers: [${voters(10)}] }`,
-    [
-      "$:2:63  membership.peers: lists the voters of the election with SWIM, at most 9: name them in election.voters"
-    ]
+    ["$:2:63  membership.peers: lists the voters of the election with SWIM, at most 9: name them in election.voters"]
   ],
   "more peers than know each other by heartbeats, unless that is asked for": [
     `membership: { peers: [${urls(10)}] }`,
@@ -189,9 +185,7 @@ describe("the file of keys", () => {
       const [first, second] = [newSwimKey(), newSwimKey()]
       const loaded = yield* withKeysFile(`${first}\n${second}\n`)
       assert.deepStrictEqual((loaded.config.membership.keys ?? []).map(Redacted.value), [first, second])
-      const shown = describeConfig(AgentConfig, loaded).filter(({ path }) =>
-        path.startsWith("membership.keys.")
-      )
+      const shown = describeConfig(AgentConfig, loaded).filter(({ path }) => path.startsWith("membership.keys."))
       assert.deepStrictEqual(
         shown.map(({ value }) => value),
         ["***", "***"]

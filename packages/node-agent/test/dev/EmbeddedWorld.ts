@@ -7,10 +7,7 @@ import { assert } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Scope } from "effect"
 
 import { EmbeddedGroup } from "../../src/dev/EmbeddedGroup.ts"
-import {
-  embeddedGroupName,
-  layerEmbeddedConsensusGroups
-} from "../../src/dev/node/embeddedConsensusGroups.ts"
+import { embeddedGroupName, layerEmbeddedConsensusGroups } from "../../src/dev/node/embeddedConsensusGroups.ts"
 
 const voters = ["a", "b", "c"] as const
 
@@ -86,8 +83,7 @@ export class EmbeddedWorld extends Context.Service<
         at: (id) => Context.get(contextOf(id), ConsensusGroups),
         hang: (id) => onLinks(id, (from, to) => network.cut(from, to)),
         kill,
-        revive: (id) =>
-          running.has(id) ? onLinks(id, (from, to) => network.heal(from, to)) : Effect.orDie(run(id))
+        revive: (id) => (running.has(id) ? onLinks(id, (from, to) => network.heal(from, to)) : Effect.orDie(run(id)))
       })
       return { group: (id) => Context.get(contextOf(id), EmbeddedGroup), world }
     })

@@ -41,9 +41,7 @@ describe("the report", () => {
   it("of a leader that moved, as JSON and as text", async () => {
     const state = after(story.placed)
     const report = demoReport(state, 12_345, whyNotPlaced(state))
-    await expect(`${JSON.stringify(report, undefined, 2)}\n`).toMatchFileSnapshot(
-      golden("report-placed.json")
-    )
+    await expect(`${JSON.stringify(report, undefined, 2)}\n`).toMatchFileSnapshot(golden("report-placed.json"))
     await expect(`${renderReport(report)}\n`).toMatchFileSnapshot(golden("report-placed.txt"))
   })
 

@@ -20,18 +20,14 @@ describe("the node protocol", () => {
 
   it.effect("takes a line that is no report for text, and goes on", () =>
     Effect.gen(function* () {
-      const reports = yield* Stream.runCollect(
-        reportsFrom(bytes('oops\n\n{"_tag":"Nonsense"}\n{"_tag":"Loaded"}\n'))
-      )
+      const reports = yield* Stream.runCollect(reportsFrom(bytes('oops\n\n{"_tag":"Nonsense"}\n{"_tag":"Loaded"}\n')))
       assert.deepStrictEqual(reports, ["oops", '{"_tag":"Nonsense"}', { _tag: "Loaded" }])
     })
   )
 
   it.effect("fails at a command that is none", () =>
     Effect.gen(function* () {
-      const error = yield* Effect.flip(
-        Stream.runDrain(commandsFrom(bytes('{"_tag":"Write","request":"one"}\n')))
-      )
+      const error = yield* Effect.flip(Stream.runDrain(commandsFrom(bytes('{"_tag":"Write","request":"one"}\n'))))
       assert.include(error.message, "request")
     })
   )

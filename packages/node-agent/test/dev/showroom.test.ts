@@ -26,9 +26,7 @@ it("the demo survives a node that responds just as a visitor freezes it", async 
     const reading = fetch(`${origin}/v1/status`).catch(() => "dropped")
     const [{ socket }] = await once(node, "request")
     // Raw writes arrive in one turn of the event loop. Vitest fails on an uncaught exception.
-    visitor.write(
-      `POST /dev/nodes/alpha/stopped HTTP/1.1\r\nhost: 127.0.0.1\r\ncoterie-page: ${origin}\r\n\r\n`
-    )
+    visitor.write(`POST /dev/nodes/alpha/stopped HTTP/1.1\r\nhost: 127.0.0.1\r\ncoterie-page: ${origin}\r\n\r\n`)
     socket.write("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}")
     assert.match(String(await once(visitor, "data")), /^HTTP\/1.1 200 /)
     await reading

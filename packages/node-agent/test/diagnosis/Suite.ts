@@ -82,6 +82,9 @@ export const whoMayStop = ({ reading }: Judged): ReadonlyArray<string> =>
     .filter((name) => okToStop(reading, [name]).isOk)
     .toSorted()
 
-/** Levels, codes and members of the findings, and who may stop. It holds no sentence, so that a better wording changes no case. */
+/**
+ * Levels, codes and members of the findings, and who may stop. It holds no sentence, so that a better wording changes
+ * no case.
+ */
 export const answerOf = (judged: Judged): string =>
   [...findingLines(judged), `may stop: ${whoMayStop(judged).join(" ") || "nobody"}`, ""].join("\n")

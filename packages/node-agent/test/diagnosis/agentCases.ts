@@ -44,12 +44,8 @@ const down = (listed = {}) =>
     replicas: [{ ...voter, peerAddress: "a:2" }],
     progress: { stepSince: 0, reading: { members: [{ ...voter, answers: false, ...listed }] } }
   })
-const lacking = (settings) =>
-  round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
-const zoned = Object.entries({ a: "x", b: "x", c: "y", d: "z" }).map(([id, zone]) => [
-  id,
-  { id, zone, state: "up" }
-])
+const lacking = (settings) => round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
+const zoned = Object.entries({ a: "x", b: "x", c: "y", d: "z" }).map(([id, zone]) => [id, { id, zone, state: "up" }])
 const inZones = (agentVoters, ofGroup = {}) =>
   round(ofGroup, { agentVoters }, {}, { entries: new Map(), nodes: new Map(zoned) })
 const scheduled = { x: { group: "g", everyMs: 1000, since: 0, problem: "no room" } }
@@ -75,20 +71,12 @@ export const agentCases = [
     { agent: "n2", expiring: [{ file: "a.pem", level: "problem", isPast: true, date: "Monday" }] },
     "a.pem of agent n2 expired"
   ],
-  [
-    "agent.fileUnusable",
-    { agent: "n2", unusable: [{ key: "api.tls", error: "cut off" }] },
-    "api.tls: cut off"
-  ],
+  ["agent.fileUnusable", { agent: "n2", unusable: [{ key: "api.tls", error: "cut off" }] }, "api.tls: cut off"],
   ["agent.passwordChanged", { agent: "n2", unloaded: ["secret"] }, "secret no longer holds"],
   ["agent.rejected", { ...agents, rejected: [{ id: "n2", detail: "n2 has another key" }] }, "another key"],
   ["agent.cannotRead", { ...agents, unread: [{ agent: "n2", cause: "other", detail: "500" }] }, "(500)"],
   ["agent.otherCluster", { ...agents, atOtherCluster: [{ agent: "n2", replica: "r9" }] }, "n2 watches r9"],
-  [
-    "agent.sharedReplica",
-    { ...agents, doubled: [{ replica: "r1", decides: "n1", idle: ["n2"] }] },
-    "both watch r1"
-  ],
+  ["agent.sharedReplica", { ...agents, doubled: [{ replica: "r1", decides: "n1", idle: ["n2"] }] }, "both watch r1"],
   ["agent.wrongAddress", gone({ instead: "n3 lives there" }), "n2 is not at its address"],
   ["agent.rejectsUs", gone({ refuses: true }), "n2 is running but rejects"],
   ["agent.missing", gone({ unwatched: ["r2"] }), "r2 has no live agent"],
@@ -102,11 +90,7 @@ export const agentCases = [
   ["feature.unreadable", { part: "backups", error: "boom" }, "backups cannot be read: boom"],
   ["feature.problem", { level: "problem", sentences: ["the backup failed"] }, "the backup failed"],
   ["discovery.skipped", [{ path: "a.json", detail: "no URL", isFault: true }], "a.json: no URL"],
-  [
-    "decommission.blocked",
-    { ...operation, blockers: [{ problem: "no quorum", remedy: "" }] },
-    "is blocked: no quorum"
-  ],
+  ["decommission.blocked", { ...operation, blockers: [{ problem: "no quorum", remedy: "" }] }, "is blocked: no quorum"],
   ["agent.unreadableIntent", ["the stored restart cannot be decoded"], "cannot be decoded"],
   ["restart.stopped", { inTurn: ["n2"], started: { node: "n2" } }, "has stopped at n2"],
   ["decommission.awaitsStart", { ...operation, newcomer: "n4" }, "n4 must be started"],
@@ -119,25 +103,13 @@ export const agentCases = [
   ["primaries.misplaced", failover, "b should be a primary"],
   ["primaries.failoverFailed", { ...failover, failure: "no permission" }, "failed: no permission"],
   ["slots.movesBlocked", { ...slots, blockedMoves: "a is down" }, "a is down"],
-  [
-    "slots.primaryNotReady",
-    { ...slots, waits: [{ sentence: "a is loading", primary: "a" }] },
-    "a is loading"
-  ],
+  ["slots.primaryNotReady", { ...slots, waits: [{ sentence: "a is loading", primary: "a" }] }, "a is loading"],
   ["slots.lostPin", { ...slots, lostPins: [{ node: "a", shard: 7 }] }, "slot 7 is pinned to a"],
   ["slots.largeKey", { ...slots, largeKeySlots: [{ first: 7, last: 9 }] }, "among slots 7-9"],
   ["shards.cannotPlan", { ...shards, failure: { step: "plan", detail: "boom" } }, "cannot plan: boom"],
   ["shards.stranded", planned({ stranded: [{ shard: 7, node: "a" }] }), "no node can take shard 7 of a"],
-  [
-    "shards.waitForElection",
-    held({ _tag: "electing", group: "g", detail: "no leader" }),
-    "waiting for group g"
-  ],
-  [
-    "shards.backpressure",
-    held({ _tag: "backpressure", node: "a", cpu: 0.9, threshold: 0.8 }),
-    "a is at 90 % CPU"
-  ],
+  ["shards.waitForElection", held({ _tag: "electing", group: "g", detail: "no leader" }), "waiting for group g"],
+  ["shards.backpressure", held({ _tag: "backpressure", node: "a", cpu: 0.9, threshold: 0.8 }), "a is at 90 % CPU"],
   ["shards.moveSlow", { ...shards, runningMoves: [{ move, ageMillis: 600_000 }] }, "shard 7 from a to b"],
   ["shards.loadUnreadable", planned({ unreadable: ["a"] }), "no shard moves to or from a"],
   ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
@@ -175,21 +147,9 @@ export const agentCases = [
   ["replicas.modesDiffer", round({}, { coordinator: "b" }, { mode: "advise" }), "but not on a"],
   ["replicas.tooMany", round({ voters: [voter, voter] }), "more voters"],
   ["replicas.stranded", round({}, { plan: { stranded: new Set(["g"]) } }), "new replica of group g"],
-  [
-    "replicas.stuck",
-    round({ progress: { kind: "Blocked", summary: "no room", stepSince: 0 } }),
-    "(g: no room)"
-  ],
-  [
-    "replicas.flagsRefused",
-    lacking({ refused: [{ name: "-auto-backup", isVital: true }] }),
-    "without -auto-backup"
-  ],
-  [
-    "replicas.listenerLeftOut",
-    lacking({ listeners: ["--listen-metrics-urls"] }),
-    "without --listen-metrics-urls"
-  ],
+  ["replicas.stuck", round({ progress: { kind: "Blocked", summary: "no room", stepSince: 0 } }), "(g: no room)"],
+  ["replicas.flagsRefused", lacking({ refused: [{ name: "-auto-backup", isVital: true }] }), "without -auto-backup"],
+  ["replicas.listenerLeftOut", lacking({ listeners: ["--listen-metrics-urls"] }), "without --listen-metrics-urls"],
   ["replicas.flagsUnread", lacking({ isUnread: true }), "without copied flags"],
   [
     "replicas.foundingStalled",
@@ -206,16 +166,8 @@ export const agentCases = [
     round({}, {}, { state: "dead" }, { entries: new Map([["g", { deletions: [{ nodes: ["a"] }] }]]) }),
     "the deletion of g is waiting for a"
   ],
-  [
-    "replicas.brokenAgain",
-    round({ replicas: [{ ...voter, isBroken: true, spec: { isRebuilt: true } }] }),
-    "(g: a-1)"
-  ],
-  [
-    "replicas.outdated",
-    round({ replicas: [{ ...voter, group: "g", node: "a", isOutdated: true }] }),
-    "g on a"
-  ],
+  ["replicas.brokenAgain", round({ replicas: [{ ...voter, isBroken: true, spec: { isRebuilt: true } }] }), "(g: a-1)"],
+  ["replicas.outdated", round({ replicas: [{ ...voter, group: "g", node: "a", isOutdated: true }] }), "g on a"],
   [
     "replicas.machineDown",
     [{ subject: "b", members: [], affected: "group g", remedy: "start b" }],
@@ -240,11 +192,7 @@ export const agentCases = [
     }),
     "more than 80 % of its limit"
   ],
-  [
-    "replicas.clientCaExpires",
-    round({ replicas: [{ caExpiry: "2030-01-01" }] }),
-    "valid only until 2030-01-01"
-  ],
+  ["replicas.clientCaExpires", round({ replicas: [{ caExpiry: "2030-01-01" }] }), "valid only until 2030-01-01"],
   [
     "replicas.clientCaPending",
     round({
@@ -254,11 +202,7 @@ export const agentCases = [
     }),
     "the CA of group g has not reached a"
   ],
-  [
-    "replicas.cannotConfine",
-    { node: "a", cannotConfine: "install it" },
-    "a starts no confined replica: install it"
-  ],
+  ["replicas.cannotConfine", { node: "a", cannotConfine: "install it" }, "a starts no confined replica: install it"],
   ["replicas.notRebuilt", round({ voters: [{ ...voter, health: { state: "damaged" } }] }), "too few voters"],
   [
     "replicas.unstable",
@@ -268,12 +212,7 @@ export const agentCases = [
   ["replicas.backupUnchecked", withoutBackups, "on a is unchecked (g: no time)"],
   [
     "replicas.diskFull",
-    round(
-      {},
-      {},
-      { disk: { totalBytes: 100, freeBytes: 4 }, groupReports: new Map() },
-      { entries: new Map() }
-    ),
+    round({}, {}, { disk: { totalBytes: 100, freeBytes: 4 }, groupReports: new Map() }, { entries: new Map() }),
     "on a is more than 95 % full"
   ],
   [
@@ -307,11 +246,7 @@ export const agentCases = [
     "a cannot reclaim the free space of group g: no room"
   ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
-  [
-    "replicas.portClosed",
-    round({ registered: { port: 2379 } }),
-    "port 2379 on a: the agent has no forwarder"
-  ],
+  ["replicas.portClosed", round({ registered: { port: 2379 } }), "port 2379 on a: the agent has no forwarder"],
   [
     "replicas.portShared",
     round(
@@ -319,9 +254,7 @@ export const agentCases = [
       {},
       {},
       {
-        groups: new Map(
-          ["g", "h"].map((name) => [name, { ...group, group: name, registered: { port: 2379 } }])
-        )
+        groups: new Map(["g", "h"].map((name) => [name, { ...group, group: name, registered: { port: 2379 } }]))
       }
     ),
     "g and h have the same port"
@@ -333,9 +266,5 @@ export const agentCases = [
   ],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],
-  [
-    "shards.moveFailed",
-    { ...shards, failedMoves: [{ move, detail: "full" }] },
-    "shard 7 did not move from a to b"
-  ]
+  ["shards.moveFailed", { ...shards, failedMoves: [{ move, detail: "full" }] }, "shard 7 did not move from a to b"]
 ] as const

@@ -1,6 +1,6 @@
 /**
- * Each recording of a real engine gives the answer that stands beside it. `npm run trial:diagnosis -- --record PATTERN` records anew, and
- * `npx vitest run packages/node-agent/test/diagnosis -u` rewrites the answers.
+ * Each recording of a real engine gives the answer that stands beside it. `npm run trial:diagnosis -- --record PATTERN`
+ * records anew, and `npx vitest run packages/node-agent/test/diagnosis -u` rewrites the answers.
  */
 import { findingKey } from "@coterie/election/rules"
 import { Effect } from "effect"
@@ -12,9 +12,7 @@ import { answerOf, casesOf, edited, findingLines, judge, type Judged, whoMayStop
 import { suites } from "./suites.ts"
 
 const problemsOf = (findings) =>
-  findings
-    .filter(({ level }) => level !== "note")
-    .map(({ code, members }) => `${code} ${members.toSorted().join(" ")}`)
+  findings.filter(({ level }) => level !== "note").map(({ code, members }) => `${code} ${members.toSorted().join(" ")}`)
 
 for (const suite of suites)
   describe(`${suite.folders.join(" and ")}:`, () => {
@@ -27,8 +25,7 @@ for (const suite of suites)
       })
 
     for (const { expected, name, recording } of cases)
-      it(`case ${name}`, async () =>
-        expect(answerOf(await judge(suite, recording))).toMatchFileSnapshot(expected))
+      it(`case ${name}`, async () => expect(answerOf(await judge(suite, recording))).toMatchFileSnapshot(expected))
 
     it("has a case for every rule, and a rule for every finding", async () => {
       const judged = await Promise.all(cases.map(({ recording }) => judge(suite, recording)))
@@ -61,11 +58,7 @@ for (const suite of suites)
       forAll("loses no finding to a certificate that expires soon", async (recording, judged, name) => {
         for (const member of judged.reading.members) {
           const after = await judge(suite, edited(recording, withExpiringCertificate(member.name)))
-          assert.includeMembers(
-            [...findingLines(after)],
-            [...findingLines(judged)],
-            `${name}, ${member.name}`
-          )
+          assert.includeMembers([...findingLines(after)], [...findingLines(judged)], `${name}, ${member.name}`)
         }
       })
 

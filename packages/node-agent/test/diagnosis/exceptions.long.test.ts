@@ -24,8 +24,7 @@ const listed = [...section.matchAll(/^\| (.+?) +\|(.*)$/gm)].flatMap(([, engines
 const letsNodesStop = ({ blocks = {}, isLimit }) =>
   isLimit !== true && blocks.stop === undefined && blocks.failover === undefined
 
-const isListed = (what, among = listed) =>
-  among.some(({ pieces }) => pieces.every((one) => what.includes(one)))
+const isListed = (what, among = listed) => among.some(({ pieces }) => pieces.every((one) => what.includes(one)))
 
 /** What the recordings of an engine leave unchecked, also with each permission withheld. */
 const uncheckedIn = async (suite) => {
@@ -54,9 +53,7 @@ it("a fact that no recording shows refuses a stop, is a limit, or is listed", ()
   const shown = recorded.flatMap(({ unchecked }) => unchecked.map(({ what }) => what))
   const unlisted = facts.filter(
     ([fact, , start]) =>
-      !/\bblock(s|ing)\b|isLimit: true/.test(fact) &&
-      !isListed(fact) &&
-      !shown.some((what) => what.startsWith(start))
+      !/\bblock(s|ing)\b|isLimit: true/.test(fact) && !isListed(fact) && !shown.some((what) => what.startsWith(start))
   )
   assert.isAbove(facts.length, 30)
   assert.deepStrictEqual(

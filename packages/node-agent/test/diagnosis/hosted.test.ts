@@ -7,29 +7,26 @@ import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
-it.each(["etcd", "rqlite"])(
-  "a hosted %s is not started, reconfigured or recovered by hand",
-  async (engine) => {
-    const suite = suites.find(({ folders }) => folders.includes(engine))
-    const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
-    const remedies = (isHosted) =>
-      judged
-        .flatMap(({ reading }) => diagnose(reading, { isHosted }).findings)
-        // A profile cannot have the flag behind this finding.
-        .filter(({ code }) => code !== "rqlite.cannotRejoin")
-        .map(({ code, command, remedy }) => `${code}: ${remedy} ${command}`)
-        .join("\n")
-    const byHand =
-      /peers\.json|--force-new-cluster|if it exits, read its log|--initial-cluster| -join|member (add|remove|promote|update)|: renew it/
-    assert.match(remedies(false), byHand)
-    assert.deepStrictEqual(
-      [...new Set(remedies(true).split("\n"))].filter((line) => byHand.test(line)),
-      []
-    )
-    assert.include(remedies(true), "only if they are gone for good, run coterie group recover default")
-    assert.match(remedies(true), /or rebuild it with coterie group discard default \w/)
-  }
-)
+it.each(["etcd", "rqlite"])("a hosted %s is not started, reconfigured or recovered by hand", async (engine) => {
+  const suite = suites.find(({ folders }) => folders.includes(engine))
+  const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
+  const remedies = (isHosted) =>
+    judged
+      .flatMap(({ reading }) => diagnose(reading, { isHosted }).findings)
+      // A profile cannot have the flag behind this finding.
+      .filter(({ code }) => code !== "rqlite.cannotRejoin")
+      .map(({ code, command, remedy }) => `${code}: ${remedy} ${command}`)
+      .join("\n")
+  const byHand =
+    /peers\.json|--force-new-cluster|if it exits, read its log|--initial-cluster| -join|member (add|remove|promote|update)|: renew it/
+  assert.match(remedies(false), byHand)
+  assert.deepStrictEqual(
+    [...new Set(remedies(true).split("\n"))].filter((line) => byHand.test(line)),
+    []
+  )
+  assert.include(remedies(true), "only if they are gone for good, run coterie group recover default")
+  assert.match(remedies(true), /or rebuild it with coterie group discard default \w/)
+})
 
 it("a platform's operator is not sent to backend.url", () => {
   const facts = {
@@ -43,7 +40,6 @@ it("a platform's operator is not sent to backend.url", () => {
     doubled: [{ decides: "a", idle: ["b"], replica: "r" }]
   }
   const count = (isHosted) =>
-    applyRules(agentRules, { ...facts, isHosted }).filter(({ remedy }) => remedy.includes("backend.url"))
-      .length
+    applyRules(agentRules, { ...facts, isHosted }).filter(({ remedy }) => remedy.includes("backend.url")).length
   assert.deepStrictEqual([count(false), count(true)], [4, 0])
 })

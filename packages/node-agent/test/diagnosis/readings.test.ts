@@ -20,30 +20,27 @@ it.each([
   assert.isTrue(groups.some(({ position }) => position?.name === name && position.value > 0))
 })
 
-it.each(["valkey", "sentinel"])(
-  "%s counts the keys of all databases, and what removes keys",
-  async (engine) => {
-    const { groups } = await healthy(engine, ({ servers }) => {
-      for (const { answer } of servers)
-        Object.assign(answer.fields, {
-          db0: "keys=10,expires=3,avg_ttl=5",
-          db7: "keys=5,expires=1,avg_ttl=5",
-          aof_enabled: "0",
-          rdb_last_load_keys_loaded: "9",
-          evicted_keys: "100",
-          cmdstat_del: "calls=20,usec=1,failed_calls=7",
-          cmdstat_blpop: "calls=3,usec=1",
-          cmdstat_xread: "calls=1000,usec=1"
-        })
-    })
-    assert.deepStrictEqual(groups[0].copies[0].keys, {
-      total: 15,
-      withoutExpiry: 11,
-      removals: 123,
-      loaded: 9
-    })
-  }
-)
+it.each(["valkey", "sentinel"])("%s counts the keys of all databases, and what removes keys", async (engine) => {
+  const { groups } = await healthy(engine, ({ servers }) => {
+    for (const { answer } of servers)
+      Object.assign(answer.fields, {
+        db0: "keys=10,expires=3,avg_ttl=5",
+        db7: "keys=5,expires=1,avg_ttl=5",
+        aof_enabled: "0",
+        rdb_last_load_keys_loaded: "9",
+        evicted_keys: "100",
+        cmdstat_del: "calls=20,usec=1,failed_calls=7",
+        cmdstat_blpop: "calls=3,usec=1",
+        cmdstat_xread: "calls=1000,usec=1"
+      })
+  })
+  assert.deepStrictEqual(groups[0].copies[0].keys, {
+    total: 15,
+    withoutExpiry: 11,
+    removals: 123,
+    loaded: 9
+  })
+})
 
 const dropCounters = ({ first, last }) => [delete first.counters, delete last?.counters]
 

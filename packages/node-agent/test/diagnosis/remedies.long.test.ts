@@ -37,8 +37,7 @@ const programs = {
   "an agent for Valkey": only("check", "drain", "groups", "slots")
 }
 
-const specOf = (root, words) =>
-  Option.getOrUndefined(CommandSpec.resolve(root, ["coterie", ...words], { builtIns }))
+const specOf = (root, words) => Option.getOrUndefined(CommandSpec.resolve(root, ["coterie", ...words], { builtIns }))
 
 /** The commands that a text names, each with its subcommand if it has one, and with the flags that follow. */
 const commandsIn = (text: string) =>
@@ -52,10 +51,7 @@ const commandsIn = (text: string) =>
 const deadEnds = (root, text: string) =>
   commandsIn(text)
     .filter(({ words }) => specOf(root, words) === undefined)
-    .filter(
-      ({ words }) =>
-        ![words[0], words.join(" ")].some((name) => text.includes(`\`${name}\` needs the feature`))
-    )
+    .filter(({ words }) => ![words[0], words.join(" ")].some((name) => text.includes(`\`${name}\` needs the feature`)))
     .map(({ words }) => `${words.join(" ")}, in: ${text}`)
 
 const rules = await Effect.runPromise(allRules(all))
@@ -84,7 +80,10 @@ it("findings and their pages name only commands and flags that exist", () => {
 
 const repository = join(import.meta.dirname, "../../../..")
 
-/** The code that holds messages, without its comments. A value in a template becomes X, and a list of words becomes a line. */
+/**
+ * The code that holds messages, without its comments. A value in a template becomes X, and a list of words becomes a
+ * line.
+ */
 const sources = globSync(
   ["packages/{election,node-agent,rebalancer}/{src,page}/**/*.{ts,tsx}", "deploy/prometheus/alerts.yml"],
   { cwd: repository }
@@ -178,10 +177,7 @@ it("the status of a running agent names the missing feature, once", async () => 
     Effect.provideService(References.MinimumLogLevel, "None"),
     Effect.runPromise
   )
-  assert.include(
-    out,
-    "take it out (`decommission` needs the feature decommission, which this program lacks):"
-  )
+  assert.include(out, "take it out (`decommission` needs the feature decommission, which this program lacks):")
   assert.strictEqual(err, "")
 })
 

@@ -18,23 +18,19 @@ import { suites } from "./suites.ts"
 const rules = await Effect.runPromise(allRules(bundledFeatures))
 const codes = rules.map(({ code }) => code)
 const ofAgents = (code) =>
-  /^(agent|feature|discovery|reads|decommission|restart|slots|primaries|shards|rebalancer|replicas)\./.test(
-    code
-  )
+  /^(agent|feature|discovery|reads|decommission|restart|slots|primaries|shards|rebalancer|replicas)\./.test(code)
 const judged = await Promise.all([
   ...suites.flatMap((suite) => casesOf(suite).map(({ recording }) => judge(suite, recording))),
   ...sharedCases.map(({ recording }) => judge(etcdSuite, recording))
 ])
 
 for (const { expected, name, recording } of sharedCases)
-  it(`shared/${name}`, async () =>
-    expect(answerOf(await judge(etcdSuite, recording))).toMatchFileSnapshot(expected))
+  it(`shared/${name}`, async () => expect(answerOf(await judge(etcdSuite, recording))).toMatchFileSnapshot(expected))
 
 /** By code: the codes that it explains, as its rule declares and as its findings in the cases do. */
 const consequences = Map.groupBy(
   [...rules, ...judged.flatMap(({ reading }) => reading.findings)].flatMap(
-    ({ code, explains = [], explainsAll = [] }) =>
-      [...explains, ...explainsAll].map((effect) => ({ code, effect }))
+    ({ code, explains = [], explainsAll = [] }) => [...explains, ...explainsAll].map((effect) => ({ code, effect }))
   ),
   ({ code }) => code
 )
@@ -67,8 +63,7 @@ it("explains only codes that exist, and never in a circle", () => {
   const follow = (path: ReadonlyArray<string>, code: string): void => {
     assert.include(codes, code, path.join(" explains "))
     assert.notInclude(path, code, path.join(" explains "))
-    for (const effect of new Set(consequences.get(code)?.map((one) => one.effect)))
-      follow([...path, code], effect)
+    for (const effect of new Set(consequences.get(code)?.map((one) => one.effect))) follow([...path, code], effect)
   }
   for (const code of codes) follow([], code)
 })
@@ -96,10 +91,7 @@ const reference = (): string =>
     "<!-- The rest of this page is generated: npm run docs -->",
     "`coterie explain CODE` prints the same text. Each heading is a code, and its first line has the usual level; the page says where a finding may have another. [Diagnosis](../how-it-works/diagnosis.md) explains the levels.",
     ...[
-      ...Map.groupBy(
-        rules,
-        ({ code }) => titles[code.split(".")[0]] ?? (ofAgents(code) ? "Agents" : "Every engine")
-      )
+      ...Map.groupBy(rules, ({ code }) => titles[code.split(".")[0]] ?? (ofAgents(code) ? "Agents" : "Every engine"))
     ].flatMap(([title, same]) =>
       [`## ${title}`].concat(
         same.flatMap((rule) =>

@@ -1,4 +1,7 @@
-/** Cases for the shared rules that no engine's case fires. Each edits a healthy etcd's finished reading, which is all that an engine without rules records. */
+/**
+ * Cases for the shared rules that no engine's case fires. Each edits a healthy etcd's finished reading, which is all
+ * that an engine without rules records.
+ */
 import { join } from "node:path"
 
 import { etcdSuite } from "./engines/etcd.ts"
@@ -36,8 +39,7 @@ const edits = {
     (recording.unanswered = [{ address: "10.0.0.9:2379", detail: "", isOfOtherCluster: true }]),
   "fewer-than-expected": (_, recording) => (recording.expected = 4),
   "as-many-as-expected": (_, recording) => (recording.expected = 3),
-  "asked-at-the-peer-port": (look, recording) =>
-    (recording.url = `http://${look.reading.members[0].aliases[1]}`)
+  "asked-at-the-peer-port": (look, recording) => (recording.url = `http://${look.reading.members[0].aliases[1]}`)
 }
 
 export const sharedCases: ReadonlyArray<Case> = Object.entries(edits).map(([name, edit]) => {

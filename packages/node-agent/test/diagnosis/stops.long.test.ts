@@ -25,11 +25,7 @@ const viewOf = (reading) => ({
 /** The reading on which `restart` would run its command for this node, if it would. */
 const readingAtRun = (first, node: string, by: "node" | "host") => {
   let view = viewOf(combineReadings([{ name: "engine", reading: first }]))
-  const request = requestOf(
-    { by, allowsDowntime: false, acceptsLoss: false },
-    { done: [], left: [node] },
-    view
-  )
+  const request = requestOf({ by, allowsDowntime: false, acceptsLoss: false }, { done: [], left: [node] }, view)
   for (;;) {
     const step = nextStep(request, view)
     if (step._tag === "Begin") Object.assign(request, { turn: step.turn })
@@ -52,8 +48,7 @@ it.each([
   const changes = cases.flatMap(({ reading }) =>
     reading.members.filter(
       ({ name }) =>
-        okToStop(reading, { nodes: [name], ignored: [code] }).isOk !==
-        okToStop(reading, { nodes: [name] }).isOk
+        okToStop(reading, { nodes: [name], ignored: [code] }).isOk !== okToStop(reading, { nodes: [name] }).isOk
     )
   )
   assert.isNotEmpty(cases)
@@ -63,9 +58,7 @@ it.each([
 it("a NATS certificate that expires blocks no stop, but a restart that rolls one out takes it for new", async () => {
   const suite = suites.find(({ folders }) => folders[0] === "nats")
   const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
-  const { reading } = judged.find((one) =>
-    one.reading.findings.some(({ code }) => code === "nats.certificateExpires")
-  )
+  const { reading } = judged.find((one) => one.reading.findings.some(({ code }) => code === "nats.certificateExpires"))
   assert.isTrue(okToStop(reading, { nodes: ["n1"] }).isOk)
   const request = requestOf({ by: "node" }, { done: [], left: ["n2"] }, viewOf({ ...reading, findings: [] }))
   assert.match(JSON.stringify(newFaults(request, reading)), /the certificate of n2/)
@@ -81,11 +74,7 @@ for (const suite of suites)
           const checked = await Effect.runPromise(
             reportOf({ judgement, recording, section: undefined, title: "engine" }, [node])
           )
-          assert.deepStrictEqual(
-            checked.okToStop,
-            okToStop(judgement.reading, { nodes: [node] }),
-            `${name}, ${node}`
-          )
+          assert.deepStrictEqual(checked.okToStop, okToStop(judgement.reading, { nodes: [node] }), `${name}, ${node}`)
           for (const [by, selection] of [
             ["node", { nodes: [node] }],
             ["host", { hosts: [host] }]

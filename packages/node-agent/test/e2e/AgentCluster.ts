@@ -2,16 +2,12 @@
 import { assert } from "@effect/vitest"
 
 import { LeaderReport } from "../../src/runtime/election/responses.ts"
-import {
-  agentConfig,
-  BrokenPromise,
-  eventually,
-  freePorts,
-  type RunningAgent,
-  startAgent
-} from "./AgentProcess.ts"
+import { agentConfig, BrokenPromise, eventually, freePorts, type RunningAgent, startAgent } from "./AgentProcess.ts"
 
-/** Starts agents of one cluster; `settings` are the other sections of their configuration, without `peers` of `membership`. */
+/**
+ * Starts agents of one cluster; `settings` are the other sections of their configuration, without `peers` of
+ * `membership`.
+ */
 export const startCluster = async (
   ids: ReadonlyArray<string>,
   { membership, settings }: { readonly membership: string; readonly settings: string }
@@ -56,7 +52,10 @@ export const agreedLeader = async (agents: ReadonlyMap<string, RunningAgent>): P
   return leaders[0] ?? ""
 }
 
-/** The agents of a round respond at different moments, so a handover may show two leaders in it. But each has its own term, and terms never fall. */
+/**
+ * The agents of a round respond at different moments, so a handover may show two leaders in it. But each has its own
+ * term, and terms never fall.
+ */
 const makeLeaderAudit = () => {
   const leaders = new Map<number, string>()
   return (round: ReadonlyArray<LeaderReport>) => {

@@ -29,11 +29,17 @@ export interface Running {
   readonly stderr: () => string
 }
 
-/** Without the garbage collector's threads, an agent needs less processor time but more memory. The variable `MEASURES_MEMORY` keeps them. */
+/**
+ * Without the garbage collector's threads, an agent needs less processor time but more memory. The variable
+ * `MEASURES_MEMORY` keeps them.
+ */
 const nodeFlags = ([command]: ReadonlyArray<string>, environment: Readonly<Record<string, string>>) =>
   command === "agent" && environment["MEASURES_MEMORY"] === undefined ? ["--single-threaded-gc"] : []
 
-/** Starts `coterie` with these arguments; `within` are words to put before the command, such as those that enter a network namespace. The variable `PROGRAM` names another program. */
+/**
+ * Starts `coterie` with these arguments; `within` are words to put before the command, such as those that enter a
+ * network namespace. The variable `PROGRAM` names another program.
+ */
 export const start = (
   args: ReadonlyArray<string>,
   environment: Readonly<Record<string, string>> = {},
@@ -41,13 +47,7 @@ export const start = (
   within: ReadonlyArray<string> = []
 ): Running =>
   startProcess(
-    [
-      ...within,
-      process.execPath,
-      ...nodeFlags(args, environment),
-      environment["PROGRAM"] ?? program,
-      ...args
-    ],
+    [...within, process.execPath, ...nodeFlags(args, environment), environment["PROGRAM"] ?? program, ...args],
     {
       PATH: process.env["PATH"] ?? "",
       NO_COLOR: "1",
@@ -68,9 +68,7 @@ export const startProcess = (
   let stderr = ""
   child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()))
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()))
-  const ended = new Promise<Ended>((resolve) =>
-    child.on("close", (code) => resolve({ code, stdout, stderr }))
-  )
+  const ended = new Promise<Ended>((resolve) => child.on("close", (code) => resolve({ code, stdout, stderr })))
   atEnd(() => {
     child.kill("SIGKILL")
     return ended
@@ -79,10 +77,8 @@ export const startProcess = (
 }
 
 /** Runs `coterie` with these arguments to its end. */
-export const run = (
-  args: ReadonlyArray<string>,
-  environment: Readonly<Record<string, string>> = {}
-): Promise<Ended> => start(args, environment).ended
+export const run = (args: ReadonlyArray<string>, environment: Readonly<Record<string, string>> = {}): Promise<Ended> =>
+  start(args, environment).ended
 
 /** Writes a configuration into a private folder and returns its path. */
 export const configFile = async (text: string, atEnd = lifetimeNow()): Promise<string> => {
@@ -94,17 +90,13 @@ export const configFile = async (text: string, atEnd = lifetimeNow()): Promise<s
 }
 
 /** Tries until the value satisfies the condition, for 40 s at most; the last value or error is in the failure. */
-export const eventually = async <A>(
-  attempt: () => Promise<A>,
-  satisfies: (value: A) => boolean
-): Promise<A> => {
+export const eventually = async <A>(attempt: () => Promise<A>, satisfies: (value: A) => boolean): Promise<A> => {
   const first = performance.now()
   for (;;) {
     const begun = performance.now()
     const outcome = await attempt().then(
       (value) => ({ ok: satisfies(value), value: value as unknown }),
-      (error: unknown) =>
-        error instanceof BrokenPromise ? Promise.reject(error) : { ok: false, value: error }
+      (error: unknown) => (error instanceof BrokenPromise ? Promise.reject(error) : { ok: false, value: error })
     )
     if (outcome.ok) return outcome.value as A
     if (performance.now() - first > 40_000)

@@ -9,10 +9,7 @@ import { agreedLeader } from "./AgentCluster.ts"
 import { configFile, eventually, freePorts, type RunningAgent, start, startAgent } from "./AgentProcess.ts"
 
 /** Starts an agent for each entry of `settings`, which has its further sections. They find each other by SWIM. */
-export const startLeavingFleet = async (
-  settings: Readonly<Record<string, string>>,
-  voters: ReadonlyArray<string>
-) => {
+export const startLeavingFleet = async (settings: Readonly<Record<string, string>>, voters: ReadonlyArray<string>) => {
   const ids = Object.keys(settings)
   const keys = await configFile(`${newSwimKey()}\n`)
   const ports = await freePorts(ids.length)

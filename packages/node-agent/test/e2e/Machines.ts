@@ -19,8 +19,7 @@ const removeStale = () => {
   for (const name of ip("netns", "list").match(new RegExp(`^${prefix}\\d+`, "gm")) ?? []) {
     const owner = Number(name.slice(prefix.length))
     if (isAlive(owner)) continue
-    for (const left of ip("netns", "list").match(new RegExp(`^${name}-\\w+`, "gm")) ?? [])
-      ip("netns", "del", left)
+    for (const left of ip("netns", "list").match(new RegExp(`^${name}-\\w+`, "gm")) ?? []) ip("netns", "del", left)
   }
 }
 
@@ -35,11 +34,7 @@ const isAlive = (pid: number): boolean => {
 const nameOf = (of: number | string) => `${prefix}${process.pid}-${of}`
 
 /** So many machines that reach each other, and nothing else, until the end. Needs the capability `network-namespaces`. */
-export const connectMachines = (
-  count: number,
-  atEnd: Lifetime,
-  subnet = "10.88.0"
-): ReadonlyArray<Machine> => {
+export const connectMachines = (count: number, atEnd: Lifetime, subnet = "10.88.0"): ReadonlyArray<Machine> => {
   removeStale()
   const add = (of: number | string) => {
     ip("netns", "add", nameOf(of))

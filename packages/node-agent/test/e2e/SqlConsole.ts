@@ -75,11 +75,7 @@ export const rowsOf = async (
 ): Promise<Array<Array<unknown>>> => (await client.query({ text, values, rowMode: "array" })).rows
 
 /** Runs a client program to its end. */
-export const runClient = (
-  program: string | undefined,
-  args: ReadonlyArray<string>,
-  input = ""
-): Promise<Ended> =>
+export const runClient = (program: string | undefined, args: ReadonlyArray<string>, input = ""): Promise<Ended> =>
   new Promise((resolve) => {
     const child = execFile(
       program ?? "",
@@ -91,10 +87,7 @@ export const runClient = (
   })
 
 /** Starts a program on a terminal. `enter` types a text, and waits for what the program prints after it. */
-export const onTerminal = (
-  words: ReadonlyArray<string>,
-  environment: Readonly<Record<string, string>> = {}
-) => {
+export const onTerminal = (words: ReadonlyArray<string>, environment: Readonly<Record<string, string>> = {}) => {
   const command = words.map((word) => `'${word}'`).join(" ")
   const child = spawn("script", ["--quiet", "--return", "--command", `exec ${command}`, "/dev/null"], {
     env: { PATH: process.env["PATH"], TERM: "xterm", ...environment }
@@ -116,13 +109,15 @@ export const onTerminal = (
   }
 }
 
-/** Sends messages such as `Q SELECT 1` without waiting; `execute SQL` is Parse, Bind and Execute. Returns each completion, error and ReadyForQuery. */
+/**
+ * Sends messages such as `Q SELECT 1` without waiting; `execute SQL` is Parse, Bind and Execute. Returns each
+ * completion, error and ReadyForQuery.
+ */
 export const sendRaw = async (url: string, lines: ReadonlyArray<string>): Promise<string> => {
   const { hostname, password, port } = new URL(url)
   const messages = [`p ${password}`, ...lines, "X"].flatMap((line): ReadonlyArray<Message> => {
     const [type = "", ...words] = line.split(" ")
-    if (type !== "execute")
-      return [words.length === 0 ? stringsMessage(type) : stringsMessage(type, words.join(" "))]
+    if (type !== "execute") return [words.length === 0 ? stringsMessage(type) : stringsMessage(type, words.join(" "))]
     return [
       stringsMessage("P", "", words.join(" "), "", ""),
       { type: "B", body: Buffer.alloc(8) },

@@ -49,10 +49,7 @@ export const startStoreFleet = async (
     agent?.child.kill("SIGKILL")
     await agent?.ended
   }
-  const start = async (
-    name: string,
-    { backend: changed, id = name, isStranger = false }: AgentChange = {}
-  ) => {
+  const start = async (name: string, { backend: changed, id = name, isStranger = false }: AgentChange = {}) => {
     await kill(name)
     const index = nodes.findIndex((node) => node.id === name)
     const node = nodes[index]
@@ -79,7 +76,6 @@ drain: { readinessDelay: 0s, deadline: 10s }
     kill,
     start,
     statusOf: (node) =>
-      agents.get(node)?.read(StatusReport, "/v1/status") ??
-      Promise.reject(new Error(`no agent beside ${node}`))
+      agents.get(node)?.read(StatusReport, "/v1/status") ?? Promise.reject(new Error(`no agent beside ${node}`))
   }
 }

@@ -17,15 +17,7 @@ import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { ValkeyStoreReport } from "../../src/features/slots/engineApi.ts"
 import { StatusReport } from "../builtIn.ts"
 import { agreedLeader } from "./AgentCluster.ts"
-import {
-  agentConfig,
-  configFile,
-  eventually,
-  freePorts,
-  run,
-  type RunningAgent,
-  startAgent
-} from "./AgentProcess.ts"
+import { agentConfig, configFile, eventually, freePorts, run, type RunningAgent, startAgent } from "./AgentProcess.ts"
 
 /** The two makes of server. */
 export const makes = [
@@ -50,8 +42,8 @@ export const until = <A>(read: () => Promise<A>, holds: (value: A) => boolean) =
   Effect.promise(() => eventually(read, holds))
 
 /**
- * Three primaries with a replica each, and an agent for each server in `beside`; servers count from 0, primaries first. All share one host,
- * and no agent's `backend.url` is the address that its server announces.
+ * Three primaries with a replica each, and an agent for each server in `beside`; servers count from 0, primaries first.
+ * All share one host, and no agent's `backend.url` is the address that its server announces.
  */
 export const startFleet = Effect.fn(function* (
   make: (typeof makes)[number],
@@ -59,8 +51,7 @@ export const startFleet = Effect.fn(function* (
 ) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
-    extraConfiguration: () =>
-      `user coterie on >secret ${reading} ${make.moving}\ncluster-slot-stats-enabled yes`
+    extraConfiguration: () => `user coterie on >secret ${reading} ${make.moving}\ncluster-slot-stats-enabled yes`
   })
   const servers = [...cluster.primaries, ...cluster.replicas]
   const agents = yield* Effect.promise(async () => {
@@ -84,8 +75,7 @@ rebalancer: { mode: ${typeof mode === "string" ? mode : mode[index]}, interval: 
   yield* Effect.promise(() => agreedLeader(agents))
   const agent = (id: string): RunningAgent => agents.get(id) ?? assert.fail(`no agent ${id}`)
   const at = (id: string) => ({
-    coterie: (...args: ReadonlyArray<string>) =>
-      Effect.promise(() => run([...args, "--endpoint", agent(id).url])),
+    coterie: (...args: ReadonlyArray<string>) => Effect.promise(() => run([...args, "--endpoint", agent(id).url])),
     status: () => agent(id).read(StatusReport, "/v1/status"),
     shards: async () => (await agent(id).read(ValkeyStoreReport, "/v1/store")).valkey?.shards ?? []
   })

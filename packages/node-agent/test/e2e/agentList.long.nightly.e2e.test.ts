@@ -8,14 +8,7 @@ import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import type { KeptList } from "../../src/runtime/agents/core/ownList.ts"
 import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
-import {
-  configFile,
-  eventually,
-  freePorts,
-  type RunningAgent,
-  start,
-  startAgentFrom
-} from "./AgentProcess.ts"
+import { configFile, eventually, freePorts, type RunningAgent, start, startAgentFrom } from "./AgentProcess.ts"
 
 const run = async (line: string, code = 0) => {
   const ended = await start(line.split(" ")).ended
@@ -110,10 +103,7 @@ it("a voter that missed the first list votes with its folder, and not with an em
   )
   await kill("n3")
   await write("n4", [...founders, "n4"])
-  await writeFile(
-    fileOf("n4"),
-    (await readFile(fileOf("n4"), "utf8")).replace("interval:", "join: true, interval:")
-  )
+  await writeFile(fileOf("n4"), (await readFile(fileOf("n4"), "utf8")).replace("interval:", "join: true, interval:"))
   await allow("n4").then(() => begin("n4"))
   await eventually(
     () => Promise.all(["n1", "n4"].map((id) => keptIn(stateOf(id)))),

@@ -19,13 +19,10 @@ const certificate = async () => {
 /** The fingerprint of the certificate that is served at the URL. */
 const served = (url: string) =>
   new Promise<string>((resolve, reject) => {
-    const socket = connect(
-      { host: "127.0.0.1", port: Number(new URL(url).port), rejectUnauthorized: false },
-      () => {
-        resolve(socket.getPeerCertificate().fingerprint256)
-        socket.destroy()
-      }
-    )
+    const socket = connect({ host: "127.0.0.1", port: Number(new URL(url).port), rejectUnauthorized: false }, () => {
+      resolve(socket.getPeerCertificate().fingerprint256)
+      socket.destroy()
+    })
     socket.on("error", reject)
   })
 
@@ -39,8 +36,7 @@ describe("an API with TLS and tokens", () => {
   it("is used with a token and its authority, and says what is missing", async () => {
     const files = await certificate()
     const tokens = join(dirname(files.key), "tokens")
-    const create = (name: string, role: string) =>
-      run(["token", "create", name, "--role", role, "--file", tokens])
+    const create = (name: string, role: string) => run(["token", "create", name, "--role", role, "--file", tokens])
     const viewer = (await create("eve", "viewer")).stdout.trim()
     const again = await create("eve", "operator")
     assert.deepStrictEqual([again.code, /already has a token for eve/.test(again.stderr)], [2, true])

@@ -1,10 +1,5 @@
 /** One agent beside a real Valkey Cluster whose load sits on one node. */
-import {
-  type EngineNode,
-  requireEngine,
-  startValkeyCluster,
-  type ValkeyCluster
-} from "@coterie/tools-engines"
+import { type EngineNode, requireEngine, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Option, Schedule } from "effect"
 import { Cluster } from "ioredis"
@@ -130,10 +125,7 @@ rebalancer: { enableSlotStats: true }
         assert.strictEqual(applied.code, 0, applied.stderr)
         const [, moved] = /^(\d+) of \1 slots moved$/m.exec(applied.stdout) ?? assert.fail(applied.stdout)
         const metrics = yield* Effect.promise(() => agent.text("/metrics"))
-        assert.include(
-          metrics,
-          `coterie_rebalancer_moves_total{kind="replica",outcome="completed"} ${moved}\n`
-        )
+        assert.include(metrics, `coterie_rebalancer_moves_total{kind="replica",outcome="completed"} ${moved}\n`)
         assert.include(metrics, "coterie_rebalancer_pending_moves 0\n")
         assert.match(metrics, /^coterie_rebalancer_plan_seconds_count [1-9]/m)
         yield* planWithCpuBelow("before", 1.5)
@@ -142,10 +134,7 @@ rebalancer: { enableSlotStats: true }
         assert.deepStrictEqual([status, rebalancer?.mode], ["ok", "advise"])
 
         const drained = yield* coterie("drain", hot)
-        assert.match(
-          drained.stdout,
-          /still there: \d+ slots\nrebalancer.mode is advise: coterie rebalance apply/
-        )
+        assert.match(drained.stdout, /still there: \d+ slots\nrebalancer.mode is advise: coterie rebalance apply/)
         const emptied = yield* coterie("rebalance", "apply")
         assert.strictEqual(emptied.code, 0, emptied.stderr)
         const empty = yield* coterie("drain", hot, "--wait", "--json")

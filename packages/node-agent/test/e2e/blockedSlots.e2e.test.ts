@@ -3,12 +3,7 @@ import { execFile } from "node:child_process"
 import { dirname } from "node:path"
 import { promisify } from "node:util"
 
-import {
-  locateCompanion,
-  requireEngine,
-  startValkeyCluster,
-  type ValkeyCluster
-} from "@coterie/tools-engines"
+import { locateCompanion, requireEngine, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -44,9 +39,7 @@ describe.skipIf(!available)("an agent that moves slots", () => {
 
         // Slot 3300.
         yield* servers.command(a, "SET", "b", "kept")
-        const pinned = yield* Effect.promise(() =>
-          coterie("pin", "slot", "b", `127.0.0.1:${b.ports["client"]}`)
-        )
+        const pinned = yield* Effect.promise(() => coterie("pin", "slot", "b", `127.0.0.1:${b.ports["client"]}`))
         assert.strictEqual(pinned.code, 0, pinned.stderr)
         yield* until("/metrics", (text) => text.includes('outcome="completed"} 1\n'))
         assert.strictEqual(yield* servers.command(b, "GET", "b"), "kept")
@@ -126,32 +119,29 @@ describe.skipIf(!available)("an agent that moves slots", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live(
-    "names a right that the source's login lacks, and warns once for each failed job, not for each slot",
-    () =>
-      Effect.gen(function* () {
-        const servers = yield* startValkeyCluster({
-          extraConfiguration: () =>
-            "primaryuser repl\nprimaryauth pw\nuser repl on >pw +psync +replconf +ping"
-        })
-        const { address, agent, coterie } = yield* startBeside(servers)
-        const dryRun = yield* Effect.promise(() => coterie("drain", address, "--dry-run"))
-        assert.include(dryRun.stdout, "the user repl lacks +cluster|syncslots +select +@write ~* on ")
-        const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
-        assert.strictEqual(code, 6)
-        assert.include(stdout + stderr, "+cluster|syncslots")
-        const warnings = agent
-          .stderr()
-          .split("\n")
-          .filter((line) => line.includes('"level":"warn"'))
-        // Four tries for each of two targets.
-        assert.lengthOf(
-          warnings.filter((line) => line.includes("migration.failed")),
-          8
-        )
-        assert.isBelow(warnings.length, 16)
-        // The agent may move slots meanwhile, so 5 would promise too much.
-        assert.strictEqual((yield* Effect.promise(() => coterie("rebalance", "apply"))).code, 6)
-      }).pipe(Effect.scoped)
+  it.live("names a right that the source's login lacks, and warns once for each failed job, not for each slot", () =>
+    Effect.gen(function* () {
+      const servers = yield* startValkeyCluster({
+        extraConfiguration: () => "primaryuser repl\nprimaryauth pw\nuser repl on >pw +psync +replconf +ping"
+      })
+      const { address, agent, coterie } = yield* startBeside(servers)
+      const dryRun = yield* Effect.promise(() => coterie("drain", address, "--dry-run"))
+      assert.include(dryRun.stdout, "the user repl lacks +cluster|syncslots +select +@write ~* on ")
+      const { code, stderr, stdout } = yield* Effect.promise(() => coterie("drain", address, "--wait"))
+      assert.strictEqual(code, 6)
+      assert.include(stdout + stderr, "+cluster|syncslots")
+      const warnings = agent
+        .stderr()
+        .split("\n")
+        .filter((line) => line.includes('"level":"warn"'))
+      // Four tries for each of two targets.
+      assert.lengthOf(
+        warnings.filter((line) => line.includes("migration.failed")),
+        8
+      )
+      assert.isBelow(warnings.length, 16)
+      // The agent may move slots meanwhile, so 5 would promise too much.
+      assert.strictEqual((yield* Effect.promise(() => coterie("rebalance", "apply"))).code, 6)
+    }).pipe(Effect.scoped)
   )
 })

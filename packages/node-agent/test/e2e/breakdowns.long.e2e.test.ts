@@ -1,15 +1,7 @@
 /** The daemon when its log or one of its loops fails. */
 import { assert, describe, it } from "@effect/vitest"
 
-import {
-  agentConfig,
-  configFile,
-  eventually,
-  freePorts,
-  type RunningAgent,
-  start,
-  startAgent
-} from "./AgentProcess.ts"
+import { agentConfig, configFile, eventually, freePorts, type RunningAgent, start, startAgent } from "./AgentProcess.ts"
 
 const quick = "drain: { readinessDelay: 0s }"
 
@@ -69,22 +61,19 @@ describe("an agent whose log", () => {
     assert.deepStrictEqual([await agent.status("/health/live"), await exitAfterSigterm(agent)], [200, 0])
   })
 
-  it.runIf(process.platform === "linux")(
-    "is on a full disk starts, leads, and keeps its audit lines",
-    async () => {
-      const [port] = await freePorts(1)
-      const url = `http://127.0.0.1:${port}`
-      const file = await configFile(agentConfig("n1", quick).replace("127.0.0.1:0", `127.0.0.1:${port}`))
-      const agent = start(["agent", "-c", file], {}, undefined, ["sh", "-c", 'exec "$@" 2>/dev/full', "sh"])
-      await eventually(
-        () => fetch(`${url}/leader`),
-        ({ ok }) => ok
-      )
-      await changeOften(url, 2)
-      assert.isAbove(await droppedLines(url, "other"), 0)
-      assert.deepStrictEqual([await droppedLines(url, "audit"), await exitAfterSigterm(agent)], [0, 0])
-    }
-  )
+  it.runIf(process.platform === "linux")("is on a full disk starts, leads, and keeps its audit lines", async () => {
+    const [port] = await freePorts(1)
+    const url = `http://127.0.0.1:${port}`
+    const file = await configFile(agentConfig("n1", quick).replace("127.0.0.1:0", `127.0.0.1:${port}`))
+    const agent = start(["agent", "-c", file], {}, undefined, ["sh", "-c", 'exec "$@" 2>/dev/full', "sh"])
+    await eventually(
+      () => fetch(`${url}/leader`),
+      ({ ok }) => ok
+    )
+    await changeOften(url, 2)
+    assert.isAbove(await droppedLines(url, "other"), 0)
+    assert.deepStrictEqual([await droppedLines(url, "audit"), await exitAfterSigterm(agent)], [0, 0])
+  })
 })
 
 it("an agent ends with the cause when one of its loops dies", async () => {
@@ -97,8 +86,5 @@ it("an agent ends with the cause when one of its loops dies", async () => {
   const { code, stderr } = await agent.ended
   assert.strictEqual(code, 1)
   assert.match(stderr, /"event":"loop\.died".*"message":"injected"/)
-  assert.match(
-    stderr,
-    /^coterie: the agent is stopping and must be restarted: a loop died: Error: injected$/m
-  )
+  assert.match(stderr, /^coterie: the agent is stopping and must be restarted: a loop died: Error: injected$/m)
 })

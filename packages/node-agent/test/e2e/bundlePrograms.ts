@@ -1,6 +1,7 @@
 /**
- * Before the end-to-end tests: bundles `coterie` as it ships, the examples, and the programs that tests of other packages start. A bundle starts
- * five to ten times as fast as its sources. Tests find `NAME.js` in the folder `COTERIE_PROGRAMS`.
+ * Before the end-to-end tests: bundles `coterie` as it ships, the examples, and the programs that tests of other
+ * packages start. A bundle starts five to ten times as fast as its sources. Tests find `NAME.js` in the folder
+ * `COTERIE_PROGRAMS`.
  */
 import { globSync } from "node:fs"
 import { mkdir, mkdtemp, rm } from "node:fs/promises"

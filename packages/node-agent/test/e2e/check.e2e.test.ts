@@ -59,73 +59,70 @@ const startStandaloneNats = async (id: string) => {
   return `127.0.0.1:${port}`
 }
 
-it.skipIf(lacks("etcd"))(
-  "goes on at another member, records it, and tells a monitoring system",
-  long,
-  (context) =>
-    withEngines(
-      context,
-      Effect.gen(function* () {
-        const { nodes } = yield* startEtcdCluster()
-        const [first, second, third] = nodes.map(addressOf)
-        const file = join(dirname(yield* Effect.promise(() => configFile(""))), "recording.json")
-        yield* nodes[2].kill
-        const live = yield* Effect.promise(async () => {
-          const hangs = await listening(createServer((socket) => socket.on("error", () => {})))
-          const args = [`${third},${hangs}`, first, second]
-          const found = await eventually(
-            () => check([...args, "--save", file]),
-            ({ stdout }) =>
-              /^etcd at .*: degraded: n3 does not answer.*\n! n3 does not answer.*\[member\.silent\]\n {2}start n3/.test(
-                stdout
-              )
-          )
-          expect(found.code).toBe(4)
-          expect(found.stdout.match(/(?<=^! the given address )\S+/gm)).toEqual([hangs])
-          expect(found.stderr).toContain(`skipped: nothing listens at ${third}`)
-          expect(found.stderr).toContain(`skipped: ${hangs} does not answer`)
+it.skipIf(lacks("etcd"))("goes on at another member, records it, and tells a monitoring system", long, (context) =>
+  withEngines(
+    context,
+    Effect.gen(function* () {
+      const { nodes } = yield* startEtcdCluster()
+      const [first, second, third] = nodes.map(addressOf)
+      const file = join(dirname(yield* Effect.promise(() => configFile(""))), "recording.json")
+      yield* nodes[2].kill
+      const live = yield* Effect.promise(async () => {
+        const hangs = await listening(createServer((socket) => socket.on("error", () => {})))
+        const args = [`${third},${hangs}`, first, second]
+        const found = await eventually(
+          () => check([...args, "--save", file]),
+          ({ stdout }) =>
+            /^etcd at .*: degraded: n3 does not answer.*\n! n3 does not answer.*\[member\.silent\]\n {2}start n3/.test(
+              stdout
+            )
+        )
+        expect(found.code).toBe(4)
+        expect(found.stdout.match(/(?<=^! the given address )\S+/gm)).toEqual([hangs])
+        expect(found.stderr).toContain(`skipped: nothing listens at ${third}`)
+        expect(found.stderr).toContain(`skipped: ${hangs} does not answer`)
 
-          const watching = start(["check", first, "--watch=100ms", "--timeout", "60s"])
-          await eventually(
-            async () => watching.stdout(),
-            (text) => text.split("etcd at ").length > 2
-          )
-          watching.child.kill("SIGINT")
-          expect((await watching.ended).code).toBe(130)
-          return found
+        const watching = start(["check", first, "--watch=100ms", "--timeout", "60s"])
+        await eventually(
+          async () => watching.stdout(),
+          (text) => text.split("etcd at ").length > 2
+        )
+        watching.child.kill("SIGINT")
+        expect((await watching.ended).code).toBe(130)
+        return found
+      })
+      yield* Effect.all([nodes[0].kill, nodes[1].kill])
+      yield* Effect.promise(async () => {
+        const from = (...args: ReadonlyArray<string>) => check(["--from", file, ...args])
+        expect(await from()).toMatchObject({ code: 4, stdout: live.stdout })
+        const muted = await from(
+          "--ignore",
+          "member.silent",
+          "--ignore",
+          "check.addressUnreachable",
+          "--without",
+          "n1",
+          "--json"
+        )
+        expect(muted.code).toBe(4)
+        expect(JSON.parse(muted.stdout)).toMatchObject({
+          status: "ok",
+          muted: [{ code: "check.addressUnreachable" }, { code: "member.silent", members: ["n3"] }],
+          okToStop: { isOk: false }
         })
-        yield* Effect.all([nodes[0].kill, nodes[1].kill])
-        yield* Effect.promise(async () => {
-          const from = (...args: ReadonlyArray<string>) => check(["--from", file, ...args])
-          expect(await from()).toMatchObject({ code: 4, stdout: live.stdout })
-          const muted = await from(
-            "--ignore",
-            "member.silent",
-            "--ignore",
-            "check.addressUnreachable",
-            "--without",
-            "n1",
-            "--json"
-          )
-          expect(muted.code).toBe(4)
-          expect(JSON.parse(muted.stdout)).toMatchObject({
-            status: "ok",
-            muted: [{ code: "check.addressUnreachable" }, { code: "member.silent", members: ["n3"] }],
-            okToStop: { isOk: false }
-          })
-          expect(await from("--ignore", "member.silnet")).toMatchObject({ code: 2, stdout: "" })
-          expect(await from("--format", "nagios")).toMatchObject({
-            code: 1,
-            stdout: expect.stringMatching(/^COTERIE WARNING/)
-          })
-          expect(await check([first, second, "--format", "nagios"])).toMatchObject({ code: 2, stderr: "" })
-          expect(await check([first, "--format", "prometheus"])).toMatchObject({
-            code: 0,
-            stdout: expect.stringContaining(`coterie_check_up{target="${first}"} 0`)
-          })
+        expect(await from("--ignore", "member.silnet")).toMatchObject({ code: 2, stdout: "" })
+        expect(await from("--format", "nagios")).toMatchObject({
+          code: 1,
+          stdout: expect.stringMatching(/^COTERIE WARNING/)
+        })
+        expect(await check([first, second, "--format", "nagios"])).toMatchObject({ code: 2, stderr: "" })
+        expect(await check([first, "--format", "prometheus"])).toMatchObject({
+          code: 0,
+          stdout: expect.stringContaining(`coterie_check_up{target="${first}"} 0`)
         })
       })
-    )
+    })
+  )
 )
 
 it.skipIf(lacks("etcd"))(
@@ -201,9 +198,7 @@ it.skipIf(lacks("nats"))(
               }),
             ({ stdout }) => stdout.startsWith("NATS at")
           )
-          expect(stderr).toContain(
-            `not using the credentials from NATS_URL, because ${proxy} did not demand any`
-          )
+          expect(stderr).toContain(`not using the credentials from NATS_URL, because ${proxy} did not demand any`)
           expect(sent).toContain("CONNECT")
           expect(sent + stderr).not.toContain("s3cr3t")
         })

@@ -23,18 +23,8 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
   ],
   "no command is a wish for help": [[], 0, /Without an agent:/, /^$/],
   "the version is data": [["--version"], 0, /^coterie v\d+\.\d+\.\d+\n$/, /^$/],
-  "an unknown command is a usage error with a suggestion": [
-    ["membrs"],
-    2,
-    /^$/,
-    /members[\s\S]*see coterie --help/
-  ],
-  "an unknown flag is a usage error": [
-    ["members", "--colour"],
-    2,
-    /^$/,
-    /--colour[\s\S]*see coterie members --help/
-  ],
+  "an unknown command is a usage error with a suggestion": [["membrs"], 2, /^$/, /members[\s\S]*see coterie --help/],
+  "an unknown flag is a usage error": [["members", "--colour"], 2, /^$/, /--colour[\s\S]*see coterie members --help/],
   "a wrong value is a usage error": [["decisions", "--limit", "0"], 2, /^$/, /expected 1 to 1000, got 0/],
   "a duration without a unit is a usage error": [
     ["status", "--timeout", "5"],
@@ -42,24 +32,14 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     /^$/,
     /a duration such as 500ms, 1s or 2m/
   ],
-  "an endpoint that is no URL is a usage error": [
-    ["status", "--endpoint", "nonsense"],
-    2,
-    /^$/,
-    /a URL such as/
-  ],
+  "an endpoint that is no URL is a usage error": [["status", "--endpoint", "nonsense"], 2, /^$/, /a URL such as/],
   "a usage error hides the password of a misplaced URL": [
     ["status", "--timeout", "redis://:s3/cret@127.0.0.1:1?sentinelPassword=s3cret"],
     2,
     /^$/,
     /^(?![^]*cret)[^]*redis:\/\/:\*\*\*@127/
   ],
-  "an id of a key that is none is a usage error": [
-    ["keyring", "use", "zzz"],
-    2,
-    /^$/,
-    /8 hexadecimal digits/
-  ],
+  "an id of a key that is none is a usage error": [["keyring", "use", "zzz"], 2, /^$/, /8 hexadecimal digits/],
   "a key file that is missing is a usage error": [
     ["keyring", "install", "/nowhere"],
     2,
@@ -214,10 +194,7 @@ describe("coterie", () => {
   it("asks the agent that COTERIE_ENDPOINT names, and follows its decisions until it is interrupted", async () => {
     const [engine] = await freePorts(1)
     const agent = await startAgent(
-      agentConfig(
-        "n1",
-        `locality: { interval: 100ms }\nbackend: { kind: rqlite, url: "http://127.0.0.1:${engine}" }\n`
-      )
+      agentConfig("n1", `locality: { interval: 100ms }\nbackend: { kind: rqlite, url: "http://127.0.0.1:${engine}" }\n`)
     )
     const environment = { COTERIE_ENDPOINT: agent.url }
     await eventually(
@@ -237,8 +214,7 @@ describe("coterie", () => {
     const stranger = await run(["members", "force-leave", "nx"], environment)
     assert.strictEqual(stranger.code, 5, stranger.stderr)
     const events = await run(["events", "--json"], environment)
-    for (const line of events.stdout.trim().split("\n"))
-      assert.include(JSON.parse(line), { schema: "event/v1" })
+    for (const line of events.stdout.trim().split("\n")) assert.include(JSON.parse(line), { schema: "event/v1" })
     const following = start(["decisions", "-f", "--json"], environment)
     await eventually(
       async () => following.stdout().trim().split("\n").length,

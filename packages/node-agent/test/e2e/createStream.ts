@@ -22,9 +22,7 @@ const request = (url: string, subject: string, body: string) =>
     const { hostname, port } = new URL(url)
     let text = ""
     const socket = connect(Number(port), hostname, () =>
-      socket.write(
-        `CONNECT {"verbose":false}\r\nSUB inbox 1\r\nPUB ${subject} inbox ${body.length}\r\n${body}\r\n`
-      )
+      socket.write(`CONNECT {"verbose":false}\r\nSUB inbox 1\r\nPUB ${subject} inbox ${body.length}\r\n${body}\r\n`)
     )
     socket.setTimeout(5000, () => socket.destroy())
     socket.on("data", (chunk) => {

@@ -84,19 +84,16 @@ it(
     )
 
     second.child.kill("SIGKILL")
-    const { findings, problems } = await eventually(
-      status,
-      (report) => report.findings?.[0]?.cause === "refused"
-    )
+    const { findings, problems } = await eventually(status, (report) => report.findings?.[0]?.cause === "refused")
     expect(findings?.[0]).toMatchObject({
       code: "member.silent",
       members: ["b"],
       remedy: "start b (if it exits, read its log), or if it is gone for good: coterie decommission b --dead"
     })
     expect(problems[0]).toContain("b does not answer")
-    expect(
-      (await at("sql", "-c", "select code, cause from findings where level = 'problem'")).stdout
-    ).toMatch(/member\.silent\W+refused/)
+    expect((await at("sql", "-c", "select code, cause from findings where level = 'problem'")).stdout).toMatch(
+      /member\.silent\W+refused/
+    )
     await eventually(
       () => get("/metrics"),
       (text) => /^coterie_engine_findings\{.*member\.silent.*\} 1$/m.test(text)
@@ -137,9 +134,7 @@ const read = (path: string) => readFile(join(import.meta.dirname, "../../../..",
 
 it("the guide shows the example's code as it is", async () => {
   const example = await read("examples/custom-engine.ts")
-  const blocks = [
-    ...(await read("docs/developers/custom-engine.md")).matchAll(/^```typescript\n([^]*?)^```/gm)
-  ]
+  const blocks = [...(await read("docs/developers/custom-engine.md")).matchAll(/^```typescript\n([^]*?)^```/gm)]
   expect(blocks).not.toHaveLength(0)
   for (const [, code] of blocks) expect(example).toContain(code)
 })

@@ -36,8 +36,7 @@ it.skipIf(!requireEngine("etcd", "the example of a custom host").available)(
     const agents = []
     onTestFinished(() => {
       for (const agent of agents) agent.kill("SIGKILL")
-      for (const file of globSync(`${cwd}/*/*.pid`))
-        process.kill(Number(readFileSync(file, "utf8")), "SIGKILL")
+      for (const file of globSync(`${cwd}/*/*.pid`)) process.kill(Number(readFileSync(file, "utf8")), "SIGKILL")
       rmSync(cwd, { recursive: true, maxRetries: 5 })
     })
 
@@ -45,9 +44,7 @@ it.skipIf(!requireEngine("etcd", "the example of a custom host").available)(
     assert.deepStrictEqual(globSync("n?", { cwd }), ["n2"])
 
     for (const { id } of peers)
-      agents.push(
-        spawn(process.execPath, [example, "agent", "-c", `${id}.json`], { cwd, env, stdio: "ignore" })
-      )
+      agents.push(spawn(process.execPath, [example, "agent", "-c", `${id}.json`], { cwd, env, stdio: "ignore" }))
     const look = async () => {
       const report = await (await fetch(`http://${subnet}.1:7480/v1/replicas`)).json()
       const voters = report.groups[0].replicas.filter(({ role }) => role === "voter" || role === "leader")

@@ -97,10 +97,7 @@ on(
   "an agent of another name leaves with its server, ends with 0, and is not ready when started again",
   async (cluster) => {
     const { url } = cluster.node("n1")
-    const fleet = await startLeavingFleet(
-      { boss: "", a: backend(cluster, "n1"), c: backend(cluster, "n3") },
-      ["boss"]
-    )
+    const fleet = await startLeavingFleet({ boss: "", a: backend(cluster, "n1"), c: backend(cluster, "n3") }, ["boss"])
     await natsRequest(url, "$JS.API.STREAM.CREATE.ORDERS", {
       body: { name: "ORDERS", num_replicas: 3 },
       timeoutMillis: 10_000

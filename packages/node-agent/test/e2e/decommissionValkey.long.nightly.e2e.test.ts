@@ -27,8 +27,7 @@ for (const make of makes) {
           ...cluster.replicas
         ] as Array<EngineNode> & Record<0 | 1 | 2 | 3 | 4 | 5, EngineNode>
         const run = Effect.runPromiseWith(yield* Effect.context())
-        const command = (node: EngineNode, ...words: [string, ...Array<string>]) =>
-          run(cluster.command(node, ...words))
+        const command = (node: EngineNode, ...words: [string, ...Array<string>]) => run(cluster.command(node, ...words))
         const listedAt = async (node: EngineNode) =>
           String(await command(node, "CLUSTER", "NODES"))
             .trim()
@@ -74,10 +73,7 @@ for (const make of makes) {
           await fleet.coterie("boss", `undrain ${addressOf(last)}`)
 
           const leaving = fleet.begin("boss", "decommission n1")
-          await fleet.untilStatusSays(
-            "boss",
-            /decommission n1 is blocked: cannot have the cluster forget .*NOPERM/
-          )
+          await fleet.untilStatusSays("boss", /decommission n1 is blocked: cannot have the cluster forget .*NOPERM/)
           for (const node of [second, third, heir, dead, last])
             await command(node, "ACL", "SETUSER", "coterie", "+cluster|forget")
           const { code, stderr } = await leaving.ended

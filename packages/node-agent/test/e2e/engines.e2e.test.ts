@@ -61,9 +61,7 @@ backends:
           )
           assert.strictEqual(explanation.group, group)
         }
-        const why = yield* Effect.promise(() =>
-          run(["why", "group", "jobs/stream/ORDERS", "--endpoint", agent.url])
-        )
+        const why = yield* Effect.promise(() => run(["why", "group", "jobs/stream/ORDERS", "--endpoint", agent.url]))
         assert.strictEqual(why.code, 0, why.stderr)
         assert.match(why.stdout, /^rule +(notLeader|insufficientData|gainTooSmall|electing) \(quorumLatency/m)
 

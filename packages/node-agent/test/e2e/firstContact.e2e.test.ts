@@ -84,8 +84,7 @@ const initAndStart = async (args: ReadonlyArray<string>): Promise<{ agents: Agen
   const ports = await freePorts(3)
   const agents = await Promise.all(
     written.map(async ({ file, id }) => {
-      const edit = async (change: (text: string) => string) =>
-        writeFile(file, change(await readFile(file, "utf8")))
+      const edit = async (change: (text: string) => string) => writeFile(file, change(await readFile(file, "utf8")))
       await edit((text) =>
         text.replaceAll(/:(7481|7491|7501)"/g, (_, port) => `:${ports[(Number(port) - 7481) / 10]}"`)
       )
@@ -154,23 +153,14 @@ it.skipIf(lacks("rqlite"))(
           expect((await run(["check", ...patient, address, "--ca-file", authority])).stderr).toMatch(
             /--ca-file applies only to agents.*is not trusted/s
           )
-          await expectSentence(
-            [`admin:s3cr3t@${address}`, "--tls-ca", authority],
-            5,
-            "rejects the credentials"
-          )
+          await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "rejects the credentials")
           expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
           const { agents, folder } = await initAndStart(args)
           await adviseThenAct(agents, args)
 
           const { coterie, shows }: Agent = agents[0]
           for (const [file, wrong, key, problem] of [
-            [
-              join(folder, "coterie.password"),
-              "wrong",
-              "backend.password",
-              /rejects the credentials of agent/
-            ],
+            [join(folder, "coterie.password"), "wrong", "backend.password", /rejects the credentials of agent/],
             [authority, stranger.certificate, "backend.tls.ca", /do not accept each other's certificate/]
           ] as const) {
             const right = await readFile(file)
@@ -256,16 +246,8 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
       const args = [addressOf(nodes[0])]
       yield* Effect.promise(async () => {
         await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "rejects the credentials")
-        await expectSentence(
-          [`127.0.0.1:${nodes[0].ports["cluster"]}`],
-          5,
-          `route port of NATS; try ${args[0]}`
-        )
-        await expectSentence(
-          [`127.0.0.1:${nodes[0].ports["monitor"]}`],
-          5,
-          `monitoring port of NATS; try ${args[0]}`
-        )
+        await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, `route port of NATS; try ${args[0]}`)
+        await expectSentence([`127.0.0.1:${nodes[0].ports["monitor"]}`], 5, `monitoring port of NATS; try ${args[0]}`)
         await expectSentence(
           [`${systemUser.username}:${systemUser.password}@${args[0]}`],
           5,
@@ -283,39 +265,32 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
         await adviseThenAct((await initAndStart(args)).agents, args)
       })
       yield* Effect.all([nodes[1].kill, nodes[2].kill])
-      yield* Effect.promise(() =>
-        check(args, ({ problems }) => /no quorum|no meta leader/.test(problems.join()))
-      )
+      yield* Effect.promise(() => check(args, ({ problems }) => /no quorum|no meta leader/.test(problems.join())))
     })
   )
 )
 
-it.skipIf(lacks("nats"))(
-  "a NATS user with the right password is told which right it lacks",
-  long,
-  (context) =>
-    withEngines(
-      context,
-      Effect.gen(function* () {
-        const { nodes } = yield* startNatsCluster({
-          extraConfiguration: `accounts {
+it.skipIf(lacks("nats"))("a NATS user with the right password is told which right it lacks", long, (context) =>
+  withEngines(
+    context,
+    Effect.gen(function* () {
+      const { nodes } = yield* startNatsCluster({
+        extraConfiguration: `accounts {
           SYS { users: [{ user: sys, password: sys }] }
           APP { jetstream: enabled, users: [
             { user: app, password: app },
             { user: narrow, password: narrow, permissions: { publish: { deny: ["$JS.API.STREAM.INFO.*"] } } }
           ] }
         }`
-        })
-        yield* Effect.promise(async () => {
-          await createStream(nodes[0].url, "ORDERS")
-          const { code, stderr } = await run(["check", ...patient, `narrow:narrow@${addressOf(nodes[0])}`])
-          expect(code).toBe(5)
-          expect(stderr).toContain(
-            "accepts the credentials, but the user may not publish to $JS.API.STREAM.INFO.ORDERS"
-          )
-        })
       })
-    )
+      yield* Effect.promise(async () => {
+        await createStream(nodes[0].url, "ORDERS")
+        const { code, stderr } = await run(["check", ...patient, `narrow:narrow@${addressOf(nodes[0])}`])
+        expect(code).toBe(5)
+        expect(stderr).toContain("accepts the credentials, but the user may not publish to $JS.API.STREAM.INFO.ORDERS")
+      })
+    })
+  )
 )
 
 it.skipIf(lacks("valkey"))(
@@ -341,10 +316,7 @@ it.skipIf(lacks("valkey"))(
           )
         const { agents, folder } = yield* Effect.promise(async () => {
           await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "rejects the credentials")
-          const { plan, unmeasured } = await check(
-            [`reader:s3cr3t@${address}`],
-            (report) => report.plan !== undefined
-          )
+          const { plan, unmeasured } = await check([`reader:s3cr3t@${address}`], (report) => report.plan !== undefined)
           expect(plan?.balance.find(({ load }) => load === "keys")).toMatchObject({ before: 3 })
           expect(new Set(plan?.moves.map(({ from }) => from))).toEqual(new Set([address]))
           expect(unmeasured).toEqual([expect.stringContaining("cluster-slot-stats-enabled is off")])
@@ -387,15 +359,7 @@ it.skipIf(lacks("redis"))(
       Effect.gen(function* () {
         const setup = yield* startRedisSetup({ engine: "redis", topology: "sentinel" })
         for (const { command } of setup.sentinels) {
-          yield* command(
-            "SENTINEL",
-            "SET",
-            "main",
-            "down-after-milliseconds",
-            "20000",
-            "failover-timeout",
-            "30000"
-          )
+          yield* command("SENTINEL", "SET", "main", "down-after-milliseconds", "20000", "failover-timeout", "30000")
           yield* command("SENTINEL", "DEBUG", "INFO-PERIOD", "500")
         }
         const { primary, replicas } = yield* setup.settled("key")
@@ -417,13 +381,8 @@ it.skipIf(lacks("redis"))(
 
           const { agents } = await initAndStart([entry, "--allow-replace"])
           const [{ coterie, shows }] = agents
-          await shows(
-            "/v1/status",
-            new RegExp(`${preferred} has a better priority.*primaries.mode is advise`)
-          )
-          expect((await coterie("leader", "main", "--transfer", third)).stderr).toContain(
-            `would promote ${preferred}`
-          )
+          await shows("/v1/status", new RegExp(`${preferred} has a better priority.*primaries.mode is advise`))
+          expect((await coterie("leader", "main", "--transfer", third)).stderr).toContain(`would promote ${preferred}`)
           const removal = await coterie("decommission", third)
           expect(removal.stdout + removal.stderr).toContain("neither replaces nor removes")
           await shows("/metrics", /engine_findings\{.*host.singlePointOfFailure/)
@@ -436,9 +395,7 @@ it.skipIf(lacks("redis"))(
             ({ stdout }) => stdout.includes(`${preferred} has a better priority`)
           )
           expect((await coterie("leader", "main")).stdout).toContain(preferred)
-          expect((await coterie("why", "group", "main")).stdout).toContain(
-            `${preferred} is the primary of main`
-          )
+          expect((await coterie("why", "group", "main")).stdout).toContain(`${preferred} is the primary of main`)
           await eventually(
             () => coterie("store"),
             ({ stdout }) =>
@@ -450,28 +407,24 @@ it.skipIf(lacks("redis"))(
     )
 )
 
-it.skipIf(lacks("redis"))(
-  "Sentinels with a password of their own: each refusal names its flags",
-  long,
-  (context) =>
-    withEngines(
-      context,
-      Effect.gen(function* () {
-        const setup = yield* startRedisSetup({ engine: "redis", topology: "sentinel" })
-        const { primary, replicas } = yield* setup.settled("key")
-        for (const { command } of [primary, ...replicas])
-          yield* command("ACL", "SETUSER", "default", ">servers")
-        for (const { command } of setup.sentinels) yield* command("ACL", "SETUSER", "default", ">sentinels")
-        const entry = addressOf(setup.sentinels[0].node)
-        yield* Effect.promise(async () => {
-          for (const password of ["servers", "sentinels"]) {
-            const { stderr, stdout } = await run(["check", ...patient, `:${password}@${entry}`])
-            expect.soft(stdout + stderr).toContain("--system-password-file")
-            expect.soft(stdout + stderr).not.toContain("the same password")
-          }
-        })
+it.skipIf(lacks("redis"))("Sentinels with a password of their own: each refusal names its flags", long, (context) =>
+  withEngines(
+    context,
+    Effect.gen(function* () {
+      const setup = yield* startRedisSetup({ engine: "redis", topology: "sentinel" })
+      const { primary, replicas } = yield* setup.settled("key")
+      for (const { command } of [primary, ...replicas]) yield* command("ACL", "SETUSER", "default", ">servers")
+      for (const { command } of setup.sentinels) yield* command("ACL", "SETUSER", "default", ">sentinels")
+      const entry = addressOf(setup.sentinels[0].node)
+      yield* Effect.promise(async () => {
+        for (const password of ["servers", "sentinels"]) {
+          const { stderr, stdout } = await run(["check", ...patient, `:${password}@${entry}`])
+          expect.soft(stdout + stderr).toContain("--system-password-file")
+          expect.soft(stdout + stderr).not.toContain("the same password")
+        }
       })
-    )
+    })
+  )
 )
 
 for (const [engine, scheme, flags, code, sentence] of [
@@ -524,11 +477,7 @@ it("a closed port, a server that hangs and a server of another kind get one sent
       3,
       "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
     ),
-    expectSentence(
-      [await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))],
-      5,
-      "is not a client port of"
-    )
+    expectSentence([await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))], 5, "is not a client port of")
   ])
   expect(received).not.toMatch(/s3cr3t|authorization/i)
 })

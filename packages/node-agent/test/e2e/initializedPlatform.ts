@@ -46,8 +46,7 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
       COTERIE_CA_FILE: certificate,
       ...(agents.size > 0 && { COTERIE_TOKEN_FILE: join(folder, "operator.token") })
     })
-    if (line !== "status")
-      assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
+    if (line !== "status") assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
     return ended.stderr + ended.stdout
   }
   const fileOf = (id: string) => join(folder, `coterie-${id}.yaml`)

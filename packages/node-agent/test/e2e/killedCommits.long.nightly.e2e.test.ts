@@ -1,4 +1,7 @@
-/** The agents' leader is killed at each step of a COMMIT. `COTERIE_KILLS=100` sets the number of kills; by default there is one at each step. */
+/**
+ * The agents' leader is killed at each step of a COMMIT. `COTERIE_KILLS=100` sets the number of kills; by default there
+ * is one at each step.
+ */
 import { existsSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 
@@ -93,9 +96,7 @@ it(
       for (let round = 0; round < kills; round += 1) {
         // The console asks n1. In turn, each step kills that agent, and a leader behind it.
         const victim =
-          (round + Math.floor(round / steps.length)) % 2 === 0
-            ? "n1"
-            : (await agreedLeader(agents)).replace("n1", "n2")
+          (round + Math.floor(round / steps.length)) % 2 === 0 ? "n1" : (await agreedLeader(agents)).replace("n1", "n2")
         await makeLead(agents, victim)
         const { outcome, step } = await commitAndKill(client, round, agent(victim))
         const where = `round ${round}, ${victim} killed ${step}, ${outcome}`

@@ -1,4 +1,7 @@
-/** What deploy/ has for Kubernetes: a real API server accepts it, and its pods do their work with the accounts that it gives them. */
+/**
+ * What deploy/ has for Kubernetes: a real API server accepts it, and its pods do their work with the accounts that it
+ * gives them.
+ */
 import { randomBytes } from "node:crypto"
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -32,7 +35,10 @@ const nodeAddress = "10.88.0.1"
 
 let server: Kubernetes
 
-/** A namespace that warns of whatever the profile `restricted` forbids. Returns kubectl for it, which fails on a warning. */
+/**
+ * A namespace that warns of whatever the profile `restricted` forbids. Returns kubectl for it, which fails on a
+ * warning.
+ */
 const restricted = async (name: string) => {
   const labels = { "pod-security.kubernetes.io/warn": "restricted" }
   await server.kubectl(
@@ -95,17 +101,12 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
 
     const tenants = manifest("tenants.yaml")
     await expect(dryRun(tenants.replace("workingDir", "workDir"))).rejects.toThrow("workDir")
-    await expect(dryRun(tenants.replace("Escalation: false", "Escalation: true"))).rejects.toThrow(
-      "restricted"
-    )
+    await expect(dryRun(tenants.replace("Escalation: false", "Escalation: true"))).rejects.toThrow("restricted")
   })
 
   it("keep the lease of 15 s without any config, and name the port that config opens", async () => {
     assert.include(await helm("template --set=config=null prod"), "lease: 15s")
-    assert.include(
-      await helm("template --set=config.api.ops=0.0.0.0:9000 prod"),
-      "name: ops, containerPort: 9000"
-    )
+    assert.include(await helm("template --set=config.api.ops=0.0.0.0:9000 prod"), "name: ops, containerPort: 9000")
   })
 
   it("give agents of Valkey no server, and let null or an empty string remove a default user", async () => {
@@ -119,8 +120,7 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
   it("write numbers and booleans as text where Kubernetes wants text", async () => {
     const values = 'podLabels={"build":20261226},podAnnotations={"scrape":true},nodeSelector={"rack":7}'
     const manifests = await helm(`template --set-json=${values} prod`)
-    for (const line of ['"build": "20261226"', '"scrape": "true"', '"rack": "7"'])
-      assert.include(manifests, line)
+    for (const line of ['"build": "20261226"', '"scrape": "true"', '"rack": "7"']) assert.include(manifests, line)
     await expect(helm("template --set-json=config.node.zone=1.10 prod")).rejects.toThrow("zone")
   })
 
@@ -134,185 +134,169 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     await expect(helm("template --set=volumes[0].name=secret-0 prod")).rejects.toThrow("the chart's own")
     await expect(helm("template --set=replica=2 prod")).rejects.toThrow("replica")
     await expect(helm("template --set=config.node.id=n1 prod")).rejects.toThrow("each pod has its own")
-    await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow(
-      "config must not set cluster"
-    )
+    await expect(helm("template --set=config.cluster=other prod")).rejects.toThrow("config must not set cluster")
   })
 
   const gates = [requireCapability("network-namespaces", suite), requireEngine("rqlite", suite)]
-  describe.skipIf(!gates.every(({ available }) => available))(
-    "as pods",
-    { concurrent: true, timeout: 600_000 },
-    () => {
-      let kubelet: Awaited<ReturnType<typeof startKubelet>>
-      let machines: Array<Machine>
-      beforeAll(async () => {
-        const [node = assert.fail(), ...others] = connectMachines(12, lifetimeNow())
-        machines = others
-        kubelet = await startKubelet(server, node, lifetimeNow())
-      })
+  describe.skipIf(!gates.every(({ available }) => available))("as pods", { concurrent: true, timeout: 600_000 }, () => {
+    let kubelet: Awaited<ReturnType<typeof startKubelet>>
+    let machines: Array<Machine>
+    beforeAll(async () => {
+      const [node = assert.fail(), ...others] = connectMachines(12, lifetimeNow())
+      machines = others
+      kubelet = await startKubelet(server, node, lifetimeNow())
+    })
 
-      /** Starts pods of a workload, each at a new address, and runs commands in them. */
-      const podsOf = (
-        namespace: string,
-        kind: "deployment" | "statefulset",
-        workload: string,
-        { onTestFailed, onTestFinished }: TestContext
-      ) => {
-        const atEnd: Lifetime = (end) => onTestFinished(async () => void (await end()))
-        return async (name: string) => {
-          const machine = machines.shift() ?? assert.fail()
-          const pod = await kubelet({ namespace, kind, workload, name, machine }, atEnd)
-          onTestFailed(
-            () => void process.stderr.write(`${name}:\n${pod.containers.map(({ log }) => log()).join("")}`)
-          )
-          const coterie = (words: string) =>
-            start([...words.split(" "), "--endpoint", "http://127.0.0.1:7480"], {}, atEnd, machine.within)
-              .ended
-          const read = async <A>(schema: Schema.Codec<A, unknown>, command: string) =>
-            Schema.decodeSync(Schema.fromJsonString(schema))((await coterie(`${command} --json`)).stdout)
-          const metrics = async () => (await ask(machine, "127.0.0.1/7480", "/metrics")).body
-          return { ...pod, coterie, metrics, read }
-        }
+    /** Starts pods of a workload, each at a new address, and runs commands in them. */
+    const podsOf = (
+      namespace: string,
+      kind: "deployment" | "statefulset",
+      workload: string,
+      { onTestFailed, onTestFinished }: TestContext
+    ) => {
+      const atEnd: Lifetime = (end) => onTestFinished(async () => void (await end()))
+      return async (name: string) => {
+        const machine = machines.shift() ?? assert.fail()
+        const pod = await kubelet({ namespace, kind, workload, name, machine }, atEnd)
+        onTestFailed(() => void process.stderr.write(`${name}:\n${pod.containers.map(({ log }) => log()).join("")}`))
+        const coterie = (words: string) =>
+          start([...words.split(" "), "--endpoint", "http://127.0.0.1:7480"], {}, atEnd, machine.within).ended
+        const read = async <A>(schema: Schema.Codec<A, unknown>, command: string) =>
+          Schema.decodeSync(Schema.fromJsonString(schema))((await coterie(`${command} --json`)).stdout)
+        const metrics = async () => (await ask(machine, "127.0.0.1/7480", "/metrics")).body
+        return { ...pod, coterie, metrics, read }
       }
-
-      it("the chart's agents elect a leader, and keep operators' decisions through a deleted Lease and a stop", async (context) => {
-        const kubectl = await restricted("agents")
-        await helm("install --namespace=agents --set=config.decommission.enabled=true prod")
-        await kubectl(`create secret generic coterie-prod --from-literal=keys=${newSwimKey()}`)
-        const startPod = podsOf("agents", "deployment", "coterie-prod", context)
-        const holder = async () =>
-          (await kubectl("get lease coterie-prod --output=jsonpath={.spec.holderIdentity}")).split("#")[0]
-        const first = await startPod("first")
-        await until(holder, (name) => name === "first")
-        const [second, third] = await Promise.all([startPod("second"), startPod("third")])
-        for (const pod of [first, second, third]) await pod.ready()
-        assert.strictEqual((await first.ask("probes", "/v1/status")).status, 404)
-        await expect(first.ask("ops", "/v1/status")).rejects.toThrow("refused")
-        const { term = 0 } = await until(
-          () => second.read(LeaderReport, "leader"),
-          ({ leader }) => leader !== undefined
-        )
-        assert.isAbove(term, 1e12)
-
-        // The node learns of its decommission from a document whose version begins with the term. It exits only if it has seen an earlier version.
-        await until(third.metrics, (text) => /^coterie_document_pull\w*_iterations_total [1-9]/m.test(text))
-        await until(
-          () => second.coterie("decommission third"),
-          ({ code }) => code === 0
-        )
-        assert.strictEqual(await third.containers[0]?.ended, 0)
-
-        await until(
-          () => second.coterie("pause --for 1h"),
-          ({ code }) => code === 0
-        )
-        await kubectl("delete lease coterie-prod")
-        await until(
-          () => second.read(LeaderReport, "leader"),
-          (now) => now.leader !== undefined && (now.term ?? 0) > term
-        )
-        const isPaused = async () =>
-          /"paused":\{/.test(
-            await kubectl(
-              "get lease coterie-prod --output=jsonpath={.metadata.annotations.note\\.coterie/text}"
-            )
-          )
-        await until(isPaused, (is) => is)
-
-        assert.strictEqual(await first.containers[0]?.stop(), 0)
-        await until(holder, (name) => name === "second")
-        await until(
-          () => second.coterie("drain"),
-          ({ stdout }) => stdout.includes("paused until")
-        )
-      })
-
-      it("an agent beside rqlite hands the engine's leadership over before the engine stops, returns at a new address, and is scaled up and down", async (context) => {
-        const kubectl = await restricted("sidecar")
-        await kubectl(`create secret generic coterie-rqlite --from-literal=keys=${newSwimKey()}`)
-        await kubectl(
-          "apply --filename=-",
-          manifest("sidecar.yaml").replace("# decommission:", "decommission:")
-        )
-        const startPod = podsOf("sidecar", "statefulset", "rqlite", context)
-        const pods = await Promise.all(["rqlite-0", "rqlite-1", "rqlite-2"].map((name) => startPod(name)))
-        for (const pod of pods) await pod.ready()
-        const [any = assert.fail()] = pods
-        const { groups } = await until(
-          () => any.read(GroupsReport, "groups"),
-          ({ groups: [group] }) => group?.leader !== undefined
-        )
-        const leader =
-          pods.find(({ name }) => name === groups[0]?.leader) ?? assert.fail(JSON.stringify(groups))
-        const other = pods.find((pod) => pod !== leader) ?? assert.fail()
-
-        const [agent, engine] = leader.containers
-        assert.strictEqual(await agent?.stop(), 0)
-        await until(
-          () => other.read(GroupsReport, "groups"),
-          ({ groups: [group] }) => ![undefined, leader.name].includes(group?.leader)
-        )
-        await engine?.stop()
-        leader.forget()
-
-        const again = await startPod(leader.name)
-        await again.ready()
-        await until(
-          () => other.read(MembersReport, "members"),
-          ({ members }) =>
-            members.some(
-              ({ address = "", state }) =>
-                address.startsWith(`${again.machine.address}:`) && state === "alive"
-            )
-        )
-
-        const untilVoters = (count: number) =>
-          until(
-            () => other.read(StoreReport, "store"),
-            ({ groups: [group] }) => group?.replicas.length === count && group.alive === count
-          )
-        const fourth = await startPod("rqlite-3")
-        await untilVoters(4)
-        const { stdout } = await until(
-          () => other.coterie("decommission rqlite-3"),
-          ({ code }) => code === 0
-        )
-        assert.include(stdout, "rqlite-3 is decommissioned")
-        for (const container of fourth.containers) await container.stop()
-        fourth.forget()
-        fourth.deleteClaims()
-        await untilVoters(3)
-        assert.strictEqual((await other.coterie("recommission rqlite-3")).code, 0)
-        await (await startPod("rqlite-3")).ready()
-        await untilVoters(4)
-      })
-
-      it("the tenants' pods share their shards, and the Lease does not hold their secret", async (context) => {
-        const kubectl = await restricted("tenants")
-        const secret = randomBytes(16).toString("hex")
-        await kubectl(`create secret generic tenants --from-literal=secret=${secret}`)
-        await kubectl("apply --filename=-", manifest("tenants.yaml"))
-        const startPod = podsOf("tenants", "deployment", "tenants", context)
-        const [a, b] = await Promise.all([startPod("a"), startPod("b")])
-        for (const pod of [a, b]) await pod.ready()
-        const tenants = ["acme", "globex", "initech", "umbrella"].map((name) => `/tenants/${name}`)
-        for (const path of tenants)
-          await until(
-            () => a.ask("http", path, '{"id":"in","amount":100}'),
-            ({ status }) => status === 200
-          )
-        const leases = await kubectl("get leases --output=json")
-        assert.lengthOf((JSON.parse(leases) as { items: Array<unknown> }).items, 1)
-        assert.notInclude(leases, secret)
-
-        assert.strictEqual(await a.containers[0]?.stop(), 0)
-        for (const path of tenants)
-          await until(
-            () => b.ask("http", path),
-            ({ body }) => body.includes('"balance":100')
-          )
-      })
     }
-  )
+
+    it("the chart's agents elect a leader, and keep operators' decisions through a deleted Lease and a stop", async (context) => {
+      const kubectl = await restricted("agents")
+      await helm("install --namespace=agents --set=config.decommission.enabled=true prod")
+      await kubectl(`create secret generic coterie-prod --from-literal=keys=${newSwimKey()}`)
+      const startPod = podsOf("agents", "deployment", "coterie-prod", context)
+      const holder = async () =>
+        (await kubectl("get lease coterie-prod --output=jsonpath={.spec.holderIdentity}")).split("#")[0]
+      const first = await startPod("first")
+      await until(holder, (name) => name === "first")
+      const [second, third] = await Promise.all([startPod("second"), startPod("third")])
+      for (const pod of [first, second, third]) await pod.ready()
+      assert.strictEqual((await first.ask("probes", "/v1/status")).status, 404)
+      await expect(first.ask("ops", "/v1/status")).rejects.toThrow("refused")
+      const { term = 0 } = await until(
+        () => second.read(LeaderReport, "leader"),
+        ({ leader }) => leader !== undefined
+      )
+      assert.isAbove(term, 1e12)
+
+      // The node learns of its decommission from a document whose version begins with the term. It exits only if it has seen an earlier version.
+      await until(third.metrics, (text) => /^coterie_document_pull\w*_iterations_total [1-9]/m.test(text))
+      await until(
+        () => second.coterie("decommission third"),
+        ({ code }) => code === 0
+      )
+      assert.strictEqual(await third.containers[0]?.ended, 0)
+
+      await until(
+        () => second.coterie("pause --for 1h"),
+        ({ code }) => code === 0
+      )
+      await kubectl("delete lease coterie-prod")
+      await until(
+        () => second.read(LeaderReport, "leader"),
+        (now) => now.leader !== undefined && (now.term ?? 0) > term
+      )
+      const isPaused = async () =>
+        /"paused":\{/.test(
+          await kubectl("get lease coterie-prod --output=jsonpath={.metadata.annotations.note\\.coterie/text}")
+        )
+      await until(isPaused, (is) => is)
+
+      assert.strictEqual(await first.containers[0]?.stop(), 0)
+      await until(holder, (name) => name === "second")
+      await until(
+        () => second.coterie("drain"),
+        ({ stdout }) => stdout.includes("paused until")
+      )
+    })
+
+    it("an agent beside rqlite hands the engine's leadership over before the engine stops, returns at a new address, and is scaled up and down", async (context) => {
+      const kubectl = await restricted("sidecar")
+      await kubectl(`create secret generic coterie-rqlite --from-literal=keys=${newSwimKey()}`)
+      await kubectl("apply --filename=-", manifest("sidecar.yaml").replace("# decommission:", "decommission:"))
+      const startPod = podsOf("sidecar", "statefulset", "rqlite", context)
+      const pods = await Promise.all(["rqlite-0", "rqlite-1", "rqlite-2"].map((name) => startPod(name)))
+      for (const pod of pods) await pod.ready()
+      const [any = assert.fail()] = pods
+      const { groups } = await until(
+        () => any.read(GroupsReport, "groups"),
+        ({ groups: [group] }) => group?.leader !== undefined
+      )
+      const leader = pods.find(({ name }) => name === groups[0]?.leader) ?? assert.fail(JSON.stringify(groups))
+      const other = pods.find((pod) => pod !== leader) ?? assert.fail()
+
+      const [agent, engine] = leader.containers
+      assert.strictEqual(await agent?.stop(), 0)
+      await until(
+        () => other.read(GroupsReport, "groups"),
+        ({ groups: [group] }) => ![undefined, leader.name].includes(group?.leader)
+      )
+      await engine?.stop()
+      leader.forget()
+
+      const again = await startPod(leader.name)
+      await again.ready()
+      await until(
+        () => other.read(MembersReport, "members"),
+        ({ members }) =>
+          members.some(
+            ({ address = "", state }) => address.startsWith(`${again.machine.address}:`) && state === "alive"
+          )
+      )
+
+      const untilVoters = (count: number) =>
+        until(
+          () => other.read(StoreReport, "store"),
+          ({ groups: [group] }) => group?.replicas.length === count && group.alive === count
+        )
+      const fourth = await startPod("rqlite-3")
+      await untilVoters(4)
+      const { stdout } = await until(
+        () => other.coterie("decommission rqlite-3"),
+        ({ code }) => code === 0
+      )
+      assert.include(stdout, "rqlite-3 is decommissioned")
+      for (const container of fourth.containers) await container.stop()
+      fourth.forget()
+      fourth.deleteClaims()
+      await untilVoters(3)
+      assert.strictEqual((await other.coterie("recommission rqlite-3")).code, 0)
+      await (await startPod("rqlite-3")).ready()
+      await untilVoters(4)
+    })
+
+    it("the tenants' pods share their shards, and the Lease does not hold their secret", async (context) => {
+      const kubectl = await restricted("tenants")
+      const secret = randomBytes(16).toString("hex")
+      await kubectl(`create secret generic tenants --from-literal=secret=${secret}`)
+      await kubectl("apply --filename=-", manifest("tenants.yaml"))
+      const startPod = podsOf("tenants", "deployment", "tenants", context)
+      const [a, b] = await Promise.all([startPod("a"), startPod("b")])
+      for (const pod of [a, b]) await pod.ready()
+      const tenants = ["acme", "globex", "initech", "umbrella"].map((name) => `/tenants/${name}`)
+      for (const path of tenants)
+        await until(
+          () => a.ask("http", path, '{"id":"in","amount":100}'),
+          ({ status }) => status === 200
+        )
+      const leases = await kubectl("get leases --output=json")
+      assert.lengthOf((JSON.parse(leases) as { items: Array<unknown> }).items, 1)
+      assert.notInclude(leases, secret)
+
+      assert.strictEqual(await a.containers[0]?.stop(), 0)
+      for (const path of tenants)
+        await until(
+          () => b.ask("http", path),
+          ({ body }) => body.includes('"balance":100')
+        )
+    })
+  })
 })

@@ -6,14 +6,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
-import {
-  freePorts,
-  httpAnswer,
-  listens,
-  pollUntil,
-  requireEngine,
-  requireVersions
-} from "@coterie/tools-engines"
+import { freePorts, httpAnswer, listens, pollUntil, requireEngine, requireVersions } from "@coterie/tools-engines"
 import { afterAll, assert, describe, it, onTestFinished } from "vitest"
 
 import { program } from "./program.ts"
@@ -51,8 +44,7 @@ const start = ([command = "", ...words]: ReadonlyArray<string>, env = {}) => {
   }
 }
 
-const coterie = (words: ReadonlyArray<string>, env = {}) =>
-  start([process.execPath, program, "lead", ...words], env)
+const coterie = (words: ReadonlyArray<string>, env = {}) => start([process.execPath, program, "lead", ...words], env)
 const lead = (store: string, script: string, ...flags: Array<string>) =>
   coterie(["--store", store, ...flags, "--", "sh", "-c", script])
 
@@ -130,10 +122,7 @@ describe("coterie lead", () => {
     assert.notInclude(readFileSync(`/proc/${waiting.child.pid}/cmdline`, "utf8") + waiting.output(), "s3cr3t")
     waiting.child.kill("SIGTERM")
     assert.strictEqual(await waiting.code, 143)
-    assert.strictEqual(
-      await lead(await unreachable(), "echo ran", "--skip-if-held", "--timeout=300ms").code,
-      3
-    )
+    assert.strictEqual(await lead(await unreachable(), "echo ran", "--skip-if-held", "--timeout=300ms").code, 3)
   })
 
   it("passes SIGHUP and SIGTERM on, and kills what ignores SIGTERM or outlives the command", async () => {
@@ -187,9 +176,7 @@ describe("coterie lead", () => {
       const stray = join(folder, "stray")
       const script = `echo "runs $PPID"; (timeout 100 env -i ${stray} &); env -i setsid ${stray} & setsid --fork ${stray}; env -i setsid --fork ${stray}; wait`
       const run = lead(newStore(), script, "--hand-over=300ms")
-      const [watchdog, ...strays] = await run.prints(
-        /runs (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)/
-      )
+      const [watchdog, ...strays] = await run.prints(/runs (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)/)
       if (fault === "a stop") run.child.kill("SIGTERM")
       else process.kill(watchdog, "SIGKILL")
       await once(run.child, "exit")
@@ -214,24 +201,9 @@ describe("coterie lead", () => {
 
   it("closes the debugger that SIGUSR1 has opened while Node was starting", async () => {
     const [port] = await freePorts(1)
-    const early =
-      'process.kill(process.pid, "SIGUSR1"); while (!process.getBuiltinModule("inspector").url());'
-    const node = [
-      process.execPath,
-      `--inspect-port=127.0.0.1:${port}`,
-      `--import=data:text/javascript,${early}`
-    ]
-    const run = start([
-      ...node,
-      program,
-      "lead",
-      "--store",
-      newStore(),
-      "--",
-      "sh",
-      "-c",
-      "echo runs; read line"
-    ])
+    const early = 'process.kill(process.pid, "SIGUSR1"); while (!process.getBuiltinModule("inspector").url());'
+    const node = [process.execPath, `--inspect-port=127.0.0.1:${port}`, `--import=data:text/javascript,${early}`]
+    const run = start([...node, program, "lead", "--store", newStore(), "--", "sh", "-c", "echo runs; read line"])
     await run.prints(/Debugger listening[^]*runs/)
     assert.include(await listens(port), "ECONNREFUSED")
     run.child.stdin.end("\n")
@@ -265,10 +237,7 @@ describe("coterie lead", () => {
     const code = await run.code
     process.kill(pid, "SIGKILL")
     assert.strictEqual(code, 1)
-    assert.include(
-      run.output(),
-      `the command still runs, because this process may not signal process ${pid} (sleep)`
-    )
+    assert.include(run.output(), `the command still runs, because this process may not signal process ${pid} (sleep)`)
     using database = new DatabaseSync(store.slice("sqlite:".length))
     assert.isString(database.prepare("SELECT holder FROM coterie_lease").get()?.holder)
   })

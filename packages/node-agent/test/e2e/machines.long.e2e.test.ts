@@ -54,9 +54,7 @@ describe.skipIf(!requireCapability("network-namespaces", "agents on three machin
     const send = async (from: number, to: number, headers: Readonly<Record<string, string>>) => {
       const [command, ...words] = [...at(from).within, process.execPath, "-e", request]
       const path = `${url(to)}/v1/pause`
-      return (
-        await promisify(execFile)(command, [...words, path, "DELETE", JSON.stringify(headers), authority])
-      ).stdout
+      return (await promisify(execFile)(command, [...words, path, "DELETE", JSON.stringify(headers), authority])).stdout
     }
 
     beforeAll(async () => {
@@ -75,9 +73,7 @@ describe.skipIf(!requireCapability("network-namespaces", "agents on three machin
         const { stdout } = await run(["token", "create", `the-${role}`, "--role", role, "--file", tokens])
         await writeFile(join(folder, role), stdout, { mode: 0o600 })
       }
-      const peers = machines.map(
-        ({ address }, index) => `{ id: n${index + 1}, address: "http://${address}:7481" }`
-      )
+      const peers = machines.map(({ address }, index) => `{ id: n${index + 1}, address: "http://${address}:7481" }`)
       const guards = `tokens_file: "${tokens}", tls: { cert: "${files.certificate}", key: "${files.key}" }`
       for (const [index, { address, within }] of machines.entries()) {
         const file = await configFile(
@@ -115,10 +111,7 @@ drain: { readinessDelay: 0s }
     it("drain a third machine for an operator on the second, by the first; not for a viewer", async () => {
       const refused = await ask(1, 0, "viewer", "drain", "n3")
       assert.strictEqual(refused.code, 5, refused.stderr)
-      assert.include(
-        refused.stderr,
-        "this needs a token with the role operator; your token has the role viewer"
-      )
+      assert.include(refused.stderr, "this needs a token with the role operator; your token has the role viewer")
       const { code, stderr } = await ask(1, 0, "operator", "drain", "n3", "--wait", "--reason", "new disk")
       assert.strictEqual(code, 0, stderr)
       await eventually(
@@ -133,10 +126,7 @@ drain: { readinessDelay: 0s }
     it("take no orders without a token but on their own machine, and none from web pages", async () => {
       const remote = await ask(1, 2, undefined, "resume")
       assert.strictEqual(remote.code, 5, remote.stderr)
-      assert.include(
-        remote.stderr,
-        "this can be changed from the node's own machine only, not from 10.88.0.2"
-      )
+      assert.include(remote.stderr, "this can be changed from the node's own machine only, not from 10.88.0.2")
       assert.strictEqual((await ask(2, 2, undefined, "resume")).code, 0)
       assert.match(await send(0, 0, {}), /^200 /)
       assert.match(await send(0, 0, { host: "shop.example" }), /^403 .*shop\.example/)

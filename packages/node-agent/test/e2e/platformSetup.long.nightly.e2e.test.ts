@@ -34,9 +34,7 @@ it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
         etcdctl(`${at} ${line}`)
       const status = await says("status", /cannot repair or move group acme/)
       const password = readFileSync(join(folder, "coterie.password"), "utf8").trim()
-      for (const [, line] of status.matchAll(
-        /etcdctl (--endpoints \S+ --user root user \S+ coterie(?: root)?)/g
-      ))
+      for (const [, line] of status.matchAll(/etcdctl (--endpoints \S+ --user root user \S+ coterie(?: root)?)/g))
         etcdctl(line.replace("--user root", "$&:secret").replace("add coterie", `$&:${password}`))
       await says("status", /^(?![^]*cannot repair)/)
     }),

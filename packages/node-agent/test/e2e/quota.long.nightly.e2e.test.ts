@@ -19,8 +19,7 @@ it.live.skipIf(!requireEngine("etcd", "a full quota").available)(
       const put = (key: string) => tenant(`put ${key}`, "x".repeat(100_000)).catch(String)
       await coterie("group delete acme --yes")
       assert.match(await put("kept"), /^OK/)
-      for (let serial = 0; !/space exceeded/.test(await put(`bulk/${serial}`)); serial++)
-        assert.isBelow(serial, 200)
+      for (let serial = 0; !/space exceeded/.test(await put(`bulk/${serial}`)); serial++) assert.isBelow(serial, 200)
 
       await says("status", /group small: etcd refuses writes/)
       await setFlag("--quota-backend-bytes=12000001")

@@ -44,9 +44,7 @@ describe.skipIf(!haveRqlite)("agents that track rqlite", () => {
       const fleet = yield* Effect.promise(() =>
         startStoreFleet(nodes, ({ url }) => `{ kind: rqlite, url: "${url}" }\n${tracking}`)
       )
-      const servers = nodes
-        .toReversed()
-        .map((node) => [node, fleet.agents.get(node.id) ?? assert.fail()] as const)
+      const servers = nodes.toReversed().map((node) => [node, fleet.agents.get(node.id) ?? assert.fail()] as const)
       const [[near, agent], [second], [last, lastAgent]] = servers as [
         (typeof servers)[0],
         (typeof servers)[0],
@@ -65,8 +63,7 @@ describe.skipIf(!haveRqlite)("agents that track rqlite", () => {
       yield* Effect.promise(async () => {
         await eventually(
           () => agent.read(StoreReport, "/v1/store"),
-          ({ groups }) =>
-            groups[0]?.replicas.filter(({ stalenessMs = Infinity }) => stalenessMs < 5000).length === 3
+          ({ groups }) => groups[0]?.replicas.filter(({ stalenessMs = Infinity }) => stalenessMs < 5000).length === 3
         )
         assert.match((await run(["store", "--endpoint", agent.url])).stdout, /LAG +BEHIND +WRITE/)
         await eventually(
@@ -157,18 +154,11 @@ describe.skipIf(!requireEngine("nats", suite).available)("an agent that tracks N
       const more = `election: { strategy: none }\nbackend: { kind: nats, url: "${url}", system: ${system} }\n${tracking}`
       const agent = yield* Effect.promise(() => startAgent(agentConfig("n1", more)))
       const ageOf = (group: string) => async () =>
-        Number(
-          new RegExp(`replica_age_seconds\\{group="${group}"\\} (\\S+)`).exec(
-            await agent.text("/metrics")
-          )?.[1]
-        )
+        Number(new RegExp(`replica_age_seconds\\{group="${group}"\\} (\\S+)`).exec(await agent.text("/metrics"))?.[1])
 
       yield* Effect.promise(async () => {
         for (const group of ["stream/ORDERS", "meta"]) await eventually(ageOf(group), (age) => age < 2)
-        assert.include(
-          await agent.text("/replica?max_staleness=2s&group=stream/ORDERS"),
-          "sends a read to any replica"
-        )
+        assert.include(await agent.text("/replica?max_staleness=2s&group=stream/ORDERS"), "sends a read to any replica")
       })
       yield* Effect.forEach(others, ({ pause }) => pause)
       yield* Effect.promise(() => eventually(ageOf("stream/ORDERS"), (age) => age > 3 && age < Infinity))

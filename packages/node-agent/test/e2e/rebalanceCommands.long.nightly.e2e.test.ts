@@ -61,10 +61,7 @@ for (const { client, engine, start } of makes) {
         for (const node of primaries) {
           const own = /myself.* connected(.*)/.exec(String(yield* command(node, "CLUSTER", "NODES")))[1]
           const ranges = [...own.matchAll(/ (\d+)(?:-(\d+))?/g)]
-          const owned = ranges.reduce(
-            (sum, [, first, last = first]) => sum + Number(last) - Number(first) + 1,
-            0
-          )
+          const owned = ranges.reduce((sum, [, first, last = first]) => sum + Number(last) - Number(first) + 1, 0)
           assert.deepStrictEqual([owned, own.includes("[")], [slots.get(addressOf(node)), false])
         }
         const after = (yield* Effect.forEach(primaries, (node) => command(node, "DBSIZE"))).map(Number)

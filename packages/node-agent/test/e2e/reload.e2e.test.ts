@@ -21,9 +21,7 @@ describe("a reload", () => {
       0,
       "n1 reloaded its configuration\n  locality.mode: advise -> act\n  locality.minGain: 5ms -> 20ms\n"
     ])
-    expect(await awaitLogged(agent, "audit")).toMatchObject([
-      { change: "POST /v1/reload", reason: "go live" }
-    ])
+    expect(await awaitLogged(agent, "audit")).toMatchObject([{ change: "POST /v1/reload", reason: "go live" }])
 
     await writeFile(fileOf(agent), config("locality: { mode: advise, minGain: 20ms }", "1s"))
     const refused = await run(["reload", "--endpoint", agent.url])
@@ -33,15 +31,12 @@ describe("a reload", () => {
     // The refused reload has not applied its other change.
     await writeFile(fileOf(agent), config("locality: { mode: advise, minGain: 20ms }"))
     const both = await Promise.all([reload(agent), reload(agent)])
-    expect(both.flatMap(({ changes }) => changes)).toEqual([
-      { key: "locality.mode", from: "act", to: "advise" }
-    ])
+    expect(both.flatMap(({ changes }) => changes)).toEqual([{ key: "locality.mode", from: "act", to: "advise" }])
   })
 
   it("of a wrong file changes nothing, and shows in the status, the log, the events and a metric", async () => {
     const agent = await startAgent(config())
-    const metric = async () =>
-      /^coterie_config_last_reload_successful\S* (\d)/m.exec(await agent.text("/metrics"))?.[1]
+    const metric = async () => /^coterie_config_last_reload_successful\S* (\d)/m.exec(await agent.text("/metrics"))?.[1]
     expect(await metric()).toBe("1")
     for (const [text, problem] of [
       ["", "cluster: is required"],
@@ -96,9 +91,7 @@ describe("a reload", () => {
     await rm(join(folder, "v1"), { recursive: true })
     agent.child.kill("SIGUSR1")
     agent.child.kill("SIGHUP")
-    expect((await awaitLogged(agent, "config.reloaded"))[0].changes).toEqual([
-      "telemetry.log.level: info -> debug"
-    ])
+    expect((await awaitLogged(agent, "config.reloaded"))[0].changes).toEqual(["telemetry.log.level: info -> debug"])
     expect(agent.stderr()).not.toContain("a request was refused")
     await causeDebugLine()
     await eventually(

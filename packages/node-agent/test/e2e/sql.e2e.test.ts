@@ -66,9 +66,7 @@ const psql = (...args: ReadonlyArray<string>) =>
 const coterieSql = (args: ReadonlyArray<string>, environment = {}) =>
   run(["sql", "--endpoint", n1.url, ...args], { ...sharedCache, ...customProgram, ...environment })
 const tableNames = async () =>
-  (
-    await rows("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' ORDER BY 1")
-  ).flat() as Array<string>
+  (await rows("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public' ORDER BY 1")).flat() as Array<string>
 
 describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
   beforeAll(async () => {
@@ -102,10 +100,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
       "SELECT bool_and(p50_ms >= 0 AND source_replicas <> target_replicas) FROM round_trips": [[true]],
       "SELECT bool_and(at BETWEEN now() - interval '1h' AND now() + interval '1m') FROM history": [[true]],
       "SELECT DISTINCT mode, action->>'_tag' FROM decisions": [["advise", "Stay"]],
-      "SELECT DISTINCT member FROM events WHERE kind = 'member' AND member <> 'n1' ORDER BY 1": [
-        ["n2"],
-        ["n3"]
-      ],
+      "SELECT DISTINCT member FROM events WHERE kind = 'member' AND member <> 'n1' ORDER BY 1": [["n2"], ["n3"]],
       "SELECT * FROM problems WHERE severity = 'problem'": [],
       "SELECT member FROM operations UNION ALL SELECT owner FROM slots UNION ALL SELECT id FROM servers": []
     }
@@ -148,9 +143,10 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
         Array.from({ length: last - first + 1 }, (_, index) => [first + index, owner])
       )
     assert.deepStrictEqual(spread, owners)
-    const { owner, shard } = JSON.parse(
-      await n1.text(`/v1/shard?key=${encodeURIComponent("it's; &a=b")}`)
-    ) as { owner: string; shard: number }
+    const { owner, shard } = JSON.parse(await n1.text(`/v1/shard?key=${encodeURIComponent("it's; &a=b")}`)) as {
+      owner: string
+      shard: number
+    }
     for (const routes of [
       await rows("SHOW ROUTING 'it''s; &a=b'"),
       await rows("SHOW ROUTING FOR $1", ["it's; &a=b"])
@@ -189,12 +185,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
           assert.deepStrictEqual(await stored(), [])
           await other.query("ROLLBACK")
           await client.query("COMMIT")
-          assert.deepStrictEqual(await stored(), [
-            "spare\";'--",
-            `leader:${String(group)}/0`,
-            "rooms/2",
-            "paused"
-          ])
+          assert.deepStrictEqual(await stored(), ["spare\";'--", `leader:${String(group)}/0`, "rooms/2", "paused"])
           assert.deepStrictEqual(
             // At the level eventual, the agent's own copy answers, and it may be a moment behind the leader.
             await eventually(
@@ -298,9 +289,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
   })
 
   it("answers the ten questions of the manual, and names who asked for a transfer", async () => {
-    const [[group, target] = []] = await rows(
-      "SELECT group_id, agents[1] FROM replicas WHERE role = 'voter' LIMIT 1"
-    )
+    const [[group, target] = []] = await rows("SELECT group_id, agents[1] FROM replicas WHERE role = 'voter' LIMIT 1")
     const moved = await run([
       "leader",
       String(group),
@@ -316,10 +305,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
     assert.deepStrictEqual(await rows("SELECT agents[1] FROM replicas WHERE role = 'leader'"), [[target]])
     await client.query("RESET coterie.read_consistency")
     await eventually(
-      () =>
-        rows(
-          "SELECT 1 FROM history WHERE cause = 'operator' AND reason = 'a test' AND who LIKE '%@127.0.0.1'"
-        ),
+      () => rows("SELECT 1 FROM history WHERE cause = 'operator' AND reason = 'a test' AND who LIKE '%@127.0.0.1'"),
       (found) => found.length === 1
     )
     const questions = [
@@ -329,8 +315,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
         ?.matchAll(/```sql\n([^`]+)```/g) ?? [])
     ]
     assert.lengthOf(questions, 10)
-    for (const [, query = ""] of questions)
-      assert.strictEqual((await client.query(query)).command, "SELECT", query)
+    for (const [, query = ""] of questions) assert.strictEqual((await client.query(query)).command, "SELECT", query)
   })
 
   it("serves psql: its catalog commands, each table and each statement", async () => {
@@ -386,8 +371,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
   it("refuses a wrong password, a fifth connection and a message over the limit", async () => {
     const { hostname: host, password, port } = new URL(listener.url)
     assert.strictEqual(
-      (await refusal(new Client({ host, port: Number(port), password: `${password}x`, user: "a" }).connect()))
-        .code,
+      (await refusal(new Client({ host, port: Number(port), password: `${password}x`, user: "a" }).connect())).code,
       "28P01"
     )
     const { connected } = listener
@@ -423,8 +407,7 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
           .end(request)
           .toArray()
       const { message } =
-        (await eventually(() => Promise.race([ended, cancel().then(() => undefined)]), Boolean)) ??
-        assert.fail()
+        (await eventually(() => Promise.race([ended, cancel().then(() => undefined)]), Boolean)) ?? assert.fail()
       assert.strictEqual(message, "canceling statement due to user request")
     })
     const short = await startConsole(n1.url, ["--deadline", "3s"], customProgram)
@@ -505,10 +488,9 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
   })
 
   it("lets a viewer read, and change nothing", async () => {
-    const { code, stderr, stdout } = await coterieSql(
-      ["-c", "SELECT count(*) FROM members; PAUSE; DRAIN NODE 'n2'"],
-      { COTERIE_TOKEN: viewerToken }
-    )
+    const { code, stderr, stdout } = await coterieSql(["-c", "SELECT count(*) FROM members; PAUSE; DRAIN NODE 'n2'"], {
+      COTERIE_TOKEN: viewerToken
+    })
     assert.deepStrictEqual([code, stdout], [5, "count\n3\n(1 row)\n"])
     assert.include(stderr, "ERROR 42501: this needs a token with the role operator")
     assert.deepStrictEqual(await stored(), [])

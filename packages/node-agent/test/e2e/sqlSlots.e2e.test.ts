@@ -19,25 +19,18 @@ describe.skipIf(!valkey.available)("the SQL console beside Valkey", () => {
           connected(async (client) => {
             const rows = (text: string) => rowsOf(client, text)
             assert.deepStrictEqual(
-              await rows(
-                "SELECT count(*)::int, count(DISTINCT owner)::int FROM slots JOIN servers ON address = owner"
-              ),
+              await rows("SELECT count(*)::int, count(DISTINCT owner)::int FROM slots JOIN servers ON address = owner"),
               [[16_384, 3]]
             )
             const ranges = await rows("SHOW RANGES")
             assert.deepStrictEqual(
               ranges,
-              await rows(
-                "SELECT 'slot', 'valkey', min(slot), max(slot), owner FROM slots GROUP BY owner ORDER BY 3"
-              )
+              await rows("SELECT 'slot', 'valkey', min(slot), max(slot), owner FROM slots GROUP BY owner ORDER BY 3")
             )
-            assert.deepStrictEqual(await rows("SHOW ROUTING '{foo}:1'"), [
-              ["slot", "valkey", 12_182, ranges[2]?.[4]]
-            ])
+            assert.deepStrictEqual(await rows("SHOW ROUTING '{foo}:1'"), [["slot", "valkey", 12_182, ranges[2]?.[4]]])
 
             const refused = {
-              "DRAIN NODE n1; DRAIN NODE n2; DRAIN NODE n3":
-                "change 3 of 3: n3 cannot be drained: no other primary",
+              "DRAIN NODE n1; DRAIN NODE n2; DRAIN NODE n3": "change 3 of 3: n3 cannot be drained: no other primary",
               [`PIN SLOT 5 TO '${primaries[1]}'; DRAIN NODE n2`]: `change 1 of 2: ${primaries[1]} is drained`,
               "PAUSE; PIN SLOT 16384 TO n1": "there is no slot 16384"
             }

@@ -1,4 +1,7 @@
-/** What befalls a store and its agents, each with what every living agent says then; one started cluster of an engine serves all cases. */
+/**
+ * What befalls a store and its agents, each with what every living agent says then; one started cluster of an engine
+ * serves all cases.
+ */
 import {
   type EngineName,
   type EngineNode,
@@ -87,8 +90,7 @@ const faults: Readonly<Record<string, Fault>> = {
   "two of three engine nodes are gone": {
     isQuick: true,
     begin: ({ nodes }) => does(Effect.all([nodes[1].kill, nodes[2].kill])),
-    says: ({ nodes }) =>
-      new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are (down|unreachable)(;|$)`),
+    says: ({ nodes }) => new RegExp(` no quorum: ${nodes[1].id} and ${nodes[2].id} are (down|unreachable)(;|$)`),
     alsoSays: / does not answer.*; start |^JetStream |^there is no meta leader /,
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
@@ -96,8 +98,7 @@ const faults: Readonly<Record<string, Fault>> = {
     isOfAgents: true,
     isQuick: true,
     begin: ({ fleet, nodes }) => fleet.kill(nodes[2].id),
-    says: ({ nodes: [, , { id }] }) =>
-      `${id} has no live agent, so its leaders are not moved; start agent ${id}`,
+    says: ({ nodes: [, , { id }] }) => `${id} has no live agent, so its leaders are not moved; start agent ${id}`,
     end: startAgain
   },
   "an agent has a wrong url": {
@@ -138,8 +139,8 @@ const faults: Readonly<Record<string, Fault>> = {
 }
 
 /**
- * Most time from a fault until every agent knows of it. It counts to the moment as of which an agent's answer is, by its own clock: on a busy machine the
- * answer itself comes late, though the agent looked in time.
+ * Most time from a fault until every agent knows of it. It counts to the moment as of which an agent's answer is, by
+ * its own clock: on a busy machine the answer itself comes late, though the agent looked in time.
  */
 const knowMillis = 10_000
 
@@ -151,57 +152,47 @@ const selections = {
 
 /** Declares some of the cases for an engine. */
 export const describeStoreFaults = (engine: keyof typeof engines, which: keyof typeof selections): void =>
-  describe.skipIf(!requireEngine(engine, "faults of a store").available)(
-    `beside ${engine}, every agent says`,
-    () => {
-      let store: Store
-      const scope = Scope.makeUnsafe()
-      beforeAll(async () => {
-        const { group, start } = engines[engine]
-        const [first, second, third] = await Effect.runPromise(
-          Effect.provideService(start, Scope.Scope, scope)
+  describe.skipIf(!requireEngine(engine, "faults of a store").available)(`beside ${engine}, every agent says`, () => {
+    let store: Store
+    const scope = Scope.makeUnsafe()
+    beforeAll(async () => {
+      const { group, start } = engines[engine]
+      const [first, second, third] = await Effect.runPromise(Effect.provideService(start, Scope.Scope, scope))
+      if (first === undefined || second === undefined || third === undefined) return assert.fail("no cluster")
+      const nodes = [first, second, third] as const
+      const backend = (url: string) => `{ kind: ${engine}, url: "${url}" }`
+      store = { fleet: await startStoreFleet(nodes, ({ url }) => backend(url)), group, nodes, backend }
+      // An agent whose engine node dies before it was first read knows less about that node.
+      for (const agent of store.fleet.agents.values())
+        await eventually(
+          () => agent.read(StoreReport, "/v1/store"),
+          ({ members }) => members?.filter(({ silence }) => silence === undefined).length === nodes.length
         )
-        if (first === undefined || second === undefined || third === undefined)
-          return assert.fail("no cluster")
-        const nodes = [first, second, third] as const
-        const backend = (url: string) => `{ kind: ${engine}, url: "${url}" }`
-        store = { fleet: await startStoreFleet(nodes, ({ url }) => backend(url)), group, nodes, backend }
-        // An agent whose engine node dies before it was first read knows less about that node.
-        for (const agent of store.fleet.agents.values())
-          await eventually(
-            () => agent.read(StoreReport, "/v1/store"),
-            ({ members }) => members?.filter(({ silence }) => silence === undefined).length === nodes.length
-          )
-        await allSay(store)
-      })
-      afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
+      await allSay(store)
+    })
+    afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
-      for (const [name, fault] of Object.entries(faults).filter(([, one]) => selections[which](one)))
-        it(`when ${name}`, { timeout: 240_000 }, async () => {
-          const took: Array<number> = []
-          // A busy machine delays some attempts. An agent that is too slow is late in all of them.
-          while (took.length < 3 && took.every((millis) => millis >= knowMillis))
-            took.push(await millisUntilKnown(store, fault))
-          assert.isBelow(Math.min(...took), knowMillis, "every agent knows in time")
-        })
-
-      if (which !== "quick") return
-      it("nothing after all agents were stopped at once, each in an orderly way, and started again", async () => {
-        const { fleet, nodes } = store
-        const stopped = [...fleet.agents.values()]
-        for (const { child } of stopped) child.kill("SIGTERM")
-        for (const { ended } of stopped) assert.strictEqual((await ended).code, 0)
-        const { code, stderr } = await run(["status", "--endpoint", stopped[0]?.url ?? ""])
-        assert.deepStrictEqual(
-          [code, /no agent answers at .+; is it running\?/.test(stderr)],
-          [3, true],
-          stderr
-        )
-        await Promise.all(nodes.map(({ id }) => fleet.start(id)))
-        await allSay(store)
+    for (const [name, fault] of Object.entries(faults).filter(([, one]) => selections[which](one)))
+      it(`when ${name}`, { timeout: 240_000 }, async () => {
+        const took: Array<number> = []
+        // A busy machine delays some attempts. An agent that is too slow is late in all of them.
+        while (took.length < 3 && took.every((millis) => millis >= knowMillis))
+          took.push(await millisUntilKnown(store, fault))
+        assert.isBelow(Math.min(...took), knowMillis, "every agent knows in time")
       })
-    }
-  )
+
+    if (which !== "quick") return
+    it("nothing after all agents were stopped at once, each in an orderly way, and started again", async () => {
+      const { fleet, nodes } = store
+      const stopped = [...fleet.agents.values()]
+      for (const { child } of stopped) child.kill("SIGTERM")
+      for (const { ended } of stopped) assert.strictEqual((await ended).code, 0)
+      const { code, stderr } = await run(["status", "--endpoint", stopped[0]?.url ?? ""])
+      assert.deepStrictEqual([code, /no agent answers at .+; is it running\?/.test(stderr)], [3, true], stderr)
+      await Promise.all(nodes.map(({ id }) => fleet.start(id)))
+      await allSay(store)
+    })
+  })
 
 /** Causes the fault, checks what the agents say, and ends it. Returns how long the last agent took to know of it. */
 const millisUntilKnown = async (store: Store, fault: Fault): Promise<number> => {
@@ -224,8 +215,8 @@ const isSaid = (store: Store, fault: Fault, [node, trouble]: readonly [string, s
 }
 
 /**
- * Waits until every living agent names the fault and nothing else; without one, until none names any. Returns as of when each did so first, by the
- * node beside it.
+ * Waits until every living agent names the fault and nothing else; without one, until none names any. Returns as of
+ * when each did so first, by the node beside it.
  */
 const allSay = async (store: Store, fault?: Fault): Promise<ReadonlyMap<string, number>> => {
   const knownAt = new Map<string, number>()
@@ -263,15 +254,12 @@ const allAgree = async (store: Store, fault: Fault) => {
       ({ events }) =>
         events.some(
           (event) =>
-            event._tag === "notice" &&
-            event.notice === "TroubleBegan" &&
-            isSaid(store, fault, [node, event.reason])
+            event._tag === "notice" && event.notice === "TroubleBegan" && isSaid(store, fault, [node, event.reason])
         )
     )
     await eventually(
       () => agent.text("/metrics"),
-      (text) =>
-        (fault.alsoSays === undefined ? /^coterie_troubles 1$/m : /^coterie_troubles [34]$/m).test(text)
+      (text) => (fault.alsoSays === undefined ? /^coterie_troubles 1$/m : /^coterie_troubles [34]$/m).test(text)
     )
     await seesStore(store, agent)
   }

@@ -29,8 +29,7 @@ const see = async (agents: Iterable<RunningAgent>, expected: string): Promise<vo
     )
 }
 
-const coterie = (asked: RunningAgent, ...args: ReadonlyArray<string>) =>
-  run([...args, "--endpoint", asked.url])
+const coterie = (asked: RunningAgent, ...args: ReadonlyArray<string>) => run([...args, "--endpoint", asked.url])
 
 /** Runs a command against an agent, which must succeed, and returns its report. */
 const report = async (asked: RunningAgent, ...args: ReadonlyArray<string>): Promise<unknown> => {
@@ -106,10 +105,7 @@ describe("agents on SWIM", () => {
 
     const drained = await coterie(agent("n4"), "drain", "n2", "--wait", "--reason", "new disk")
     assert.strictEqual(drained.code, 0, drained.stderr)
-    assert.match(
-      drained.stdout,
-      /^n2 is drained until coterie undrain n2, even across restarts\nnothing is left/
-    )
+    assert.match(drained.stdout, /^n2 is drained until coterie undrain n2, even across restarts\nnothing is left/)
     assert.strictEqual(await ready("n2"), 503)
     assert.notStrictEqual(await agreedLeader(cluster.agents), "n2")
 
@@ -212,10 +208,7 @@ describe("agents on SWIM", () => {
     const table = await coterie(leaving, "members", "--wide")
     assert.match(table.stdout, new RegExp(`^${leader} +dead .* declared dead by n\\d, `, "m"))
     const past = await coterie(leaving, "events", "--since", "1h")
-    assert.match(
-      past.stdout,
-      new RegExp(`^\\S+Z  member    ${leader}  suspect -> dead: declared dead by `, "m")
-    )
+    assert.match(past.stdout, new RegExp(`^\\S+Z  member    ${leader}  suspect -> dead: declared dead by `, "m"))
     const next = await eventually(
       () => agreedLeader(cluster.agents),
       (id) => id !== leader

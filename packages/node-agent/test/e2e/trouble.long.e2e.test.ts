@@ -37,10 +37,7 @@ describe("an agent that cannot start", () => {
     const file = await configFile("cluster: prod\nmembership: { intervall: 1s }\n")
     const { code, stderr } = await run(["agent", "-c", file])
     assert.strictEqual(code, 9)
-    assert.strictEqual(
-      stderr,
-      `coterie: ${file}:2:15  membership.intervall: unknown key; did you mean interval?\n`
-    )
+    assert.strictEqual(stderr, `coterie: ${file}:2:15  membership.intervall: unknown key; did you mean interval?\n`)
   })
   it("says that the file is not there, exit code 9", async () => {
     const { code, stderr } = await run(["agent", "-c", "/nowhere/coterie.yaml"])

@@ -1,4 +1,7 @@
-/** Types the tutorial's commands into a shell, on a loopback address of its own, and compares the output with what the page shows. */
+/**
+ * Types the tutorial's commands into a shell, on a loopback address of its own, and compares the output with what the
+ * page shows.
+ */
 import { spawn } from "node:child_process"
 import { randomInt } from "node:crypto"
 import { globSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
@@ -20,9 +23,7 @@ const decisive =
 
 const missing = (shown: string, output: string) => {
   const found = new Set(output.match(decisive))
-  return (shown.match(decisive) ?? assert.fail(`nothing to compare in:\n${shown}`)).filter(
-    (part) => !found.has(part)
-  )
+  return (shown.match(decisive) ?? assert.fail(`nothing to compare in:\n${shown}`)).filter((part) => !found.has(part))
 }
 
 const killIfAlive = (pid: number) => {
@@ -65,9 +66,7 @@ for (const { available, name, program: etcd = "" } of requireVersions("etcd", "t
   describe.skipIf(!available || !hasEtcdctl)(`the tutorial on ${name}`, () => {
     it("works as typed, also with a step repeated, and leaves no member and no file behind", async () => {
       const host = `127.${randomInt(100, 200)}.${randomInt(256)}.${randomInt(1, 255)}`
-      const steps = [
-        ...page.replaceAll("127.0.0.1", host).matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
-      ]
+      const steps = [...page.replaceAll("127.0.0.1", host).matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)]
       // Readers paste a step twice. Starting the members again must not lose track of those that run.
       steps.unshift(...steps.slice(0, 2))
       const { home, type } = openTerminal(etcd)

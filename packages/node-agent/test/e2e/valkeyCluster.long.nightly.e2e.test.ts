@@ -96,10 +96,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         const slot = Number(yield* cluster.command(servers[0], "CLUSTER", "KEYSLOT", key))
         const pinned = yield* coterie("pin", "slot", key, "n1")
         assert.include(pinned.stdout, `slot ${slot} is pinned to ${b}#`, pinned.stderr)
-        assert.isUndefined(
-          (yield* Effect.promise(status)).rebalancer?.wanted,
-          "the plan is older than the pin"
-        )
+        assert.isUndefined((yield* Effect.promise(status)).rebalancer?.wanted, "the plan is older than the pin")
         const why = yield* coterie("why", "shard", key)
         assert.notInclude(why.stdout, "it stays")
         assert.include(why.stderr, `key ${key} is in slot ${slot}, by its hash tag {user:17}`)
@@ -131,14 +128,8 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
           assert.match(yield* restart(...flags), /^5 [^]*the user coterie lacks \+cluster\|failover on/)
         yield* grant("+cluster|failover")
         assert.match(yield* transfer(b, "--transfer", replicaOfB, "--stay"), /^5 .*cannot be pinned/)
-        assert.match(
-          yield* transfer(b, "--transfer", replicaOfA),
-          /^5 .*is not a replica of shard 5461-10922/
-        )
-        assert.match(
-          yield* transfer("6000", "--transfer", replicaOfB),
-          new RegExp(`^0 [^]*leader +${replicaOfB}`)
-        )
+        assert.match(yield* transfer(b, "--transfer", replicaOfA), /^5 .*is not a replica of shard 5461-10922/)
+        assert.match(yield* transfer("6000", "--transfer", replicaOfB), new RegExp(`^0 [^]*leader +${replicaOfB}`))
         const whyB = yield* coterie("why", "group", "n1")
         assert.include(whyB.stdout, `${replicaOfB} is the primary of shard 5461-10922`, whyB.stderr)
         const stepDown = (json: object) =>
@@ -169,10 +160,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         yield* servers[5].kill
         const isDead = (line = "") =>
           line.startsWith(`valkey: ${replicaOfC} does not answer`) && line.includes("FORGET")
-        const dead = yield* until(
-          at("n2").status,
-          ({ problems }) => problems.length === 1 && isDead(problems[0])
-        )
+        const dead = yield* until(at("n2").status, ({ problems }) => problems.length === 1 && isDead(problems[0]))
         assert.strictEqual(dead.status, "degraded")
         yield* until(status, ({ problems }) => isDead(problems[0]))
         assert.include((yield* coterie("drain", c, "--dry-run")).stdout, "the shard has no working replica")
@@ -184,10 +172,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         yield* Effect.forEach(servers, ({ kill }) => kill)
         const blind = yield* coterie("drain", "n1", "--wait")
         assert.strictEqual(blind.code, 6)
-        assert.match(
-          blind.stderr,
-          /an unknown number of slots cannot leave n1: no node reports the cluster's topology/
-        )
+        assert.match(blind.stderr, /an unknown number of slots cannot leave n1: no node reports the cluster's topology/)
         yield* until(status, ({ problems }) => /no node reports the cluster's topology/.test(problems.join()))
         assert.strictEqual((yield* coterie("store")).code, 3)
       }),
@@ -232,18 +217,13 @@ for (const make of makes)
             shards,
             (all) =>
               shardOfHeir(all)?.slots > 0 &&
-              shardOfHeir(all).servers.some(
-                (row) => row.address === addressOf(heir) && row.replicating === true
-              )
+              shardOfHeir(all).servers.some((row) => row.address === addressOf(heir) && row.replicating === true)
           )
           const owners = merged
             .filter(({ slots }) => slots > 0)
             .map((shard: ValkeyShardReport) => shard.servers[0]?.address)
           assert.sameMembers(owners, servers.slice(0, 2).map(addressOf))
-          yield* until(
-            shards,
-            (all) => all.reduce((sum, shard) => sum + (shard.servers[0]?.keys ?? 0), 0) === 500
-          )
+          yield* until(shards, (all) => all.reduce((sum, shard) => sum + (shard.servers[0]?.keys ?? 0), 0) === 500)
 
           // The heir is a replica of the receiver now. A failover to it must not empty that shard too.
           const leader = agent(yield* Effect.promise(() => agreedLeader(agents)))
@@ -260,10 +240,7 @@ for (const make of makes)
             times: 200
           })
           yield* cluster.command(heir, "CLUSTER", "FAILOVER")
-          const after = yield* until(
-            shards,
-            (all) => shardOfHeir(all)?.servers[0].address === addressOf(heir)
-          )
+          const after = yield* until(shards, (all) => shardOfHeir(all)?.servers[0].address === addressOf(heir))
           assert.isUndefined(shardOfHeir(after).draining)
           assert.strictEqual((yield* coterie("resume")).code, 0)
 
@@ -291,10 +268,7 @@ describe.skipIf(!makes[0].available)("a drain whose moves fail", () => {
           Effect.forEach(servers, (server) => cluster.command(server, "ACL", "SETUSER", "coterie", right))
         yield* Effect.promise(() => makeLead(agents, "n3"))
         const advised = yield* at("n2").coterie("drain", "n2", "--wait")
-        assert.match(
-          `${advised.code} ${advised.stderr}`,
-          /^6 [^]*mode is advise on n3, which leads the agents/
-        )
+        assert.match(`${advised.code} ${advised.stderr}`, /^6 [^]*mode is advise on n3, which leads the agents/)
         yield* allow("-cluster|migrateslots")
         yield* Effect.promise(() => makeLead(agents, "n1"))
         const failed = yield* at("n2").coterie("drain", "n2", "--wait")

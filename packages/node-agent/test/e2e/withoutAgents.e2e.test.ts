@@ -29,15 +29,9 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
       assert.strictEqual((yield* withVariable("ok-to-stop", third.id)).code, 3)
       assert.strictEqual((yield* withVariable("ok-to-stop", third.id, "--no-agent")).code, 0)
       assert.match(yield* coterie("ok-to-stop", first.id, "--username", "root"), /^2 .*require --engine/)
-      assert.match(
-        yield* coterie("restart", ...engine, "--", "true", "{host}"),
-        /^5 [^]*no majority would remain/
-      )
+      assert.match(yield* coterie("restart", ...engine, "--", "true", "{host}"), /^5 [^]*no majority would remain/)
 
-      assert.match(
-        yield* coterie("leader", "default", "--transfer", third.id, ...engine),
-        /^0 |already leads/
-      )
+      assert.match(yield* coterie("leader", "default", "--transfer", third.id, ...engine), /^0 |already leads/)
       for (const flags of [["--dry-run"], []])
         assert.match(
           yield* coterie("restart", third.id, ...engine, ...flags, "--", "no-such-program"),
@@ -55,9 +49,7 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
       assert.match(failed, /^1 .*now leads the cluster.*which may be down/s)
       assert.match(
         failed,
-        new RegExp(
-          `coterie restart --engine \\S+ --by node --accept-unchecked ${third.id} -- false '\\{node\\}'`
-        )
+        new RegExp(`coterie restart --engine \\S+ --by node --accept-unchecked ${third.id} -- false '\\{node\\}'`)
       )
       const [, handBack = ""] = /coterie (leader .*)/.exec(failed) ?? []
       assert.match(yield* coterie(...handBack.split(" ")), new RegExp(`^0 .*leader +${third.id}`, "s"))

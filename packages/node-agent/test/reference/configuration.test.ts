@@ -30,15 +30,10 @@ const optionsOf = (ast: SchemaAST.AST, path: ReadonlyArray<string>): ReadonlyArr
         const at = [...path, String(name)]
         const { description } = (type.context?.annotations ?? {}) as { readonly description?: string }
         const isSection =
-          isBySomeKey(type) ||
-          (SchemaAST.isObjects(type) && type.indexSignatures.length === 0 && !isHostPort(type))
+          isBySomeKey(type) || (SchemaAST.isObjects(type) && type.indexSignatures.length === 0 && !isHostPort(type))
         if (SchemaAST.isNever(type)) return []
         const list = SchemaAST.isArrays(type) ? type.rest[0] : undefined
-        const inner = isSection
-          ? optionsOf(type, at)
-          : list === undefined
-            ? []
-            : optionsOf(list, [...at, "*"])
+        const inner = isSection ? optionsOf(type, at) : list === undefined ? [] : optionsOf(list, [...at, "*"])
         return [{ path: at.join("."), description: description ?? "", takers: [] }, ...inner]
       })
     : []
@@ -57,9 +52,7 @@ const optionsOfCases = (
   for (const one of cases) {
     let place = common - 1
     for (const option of described(one, path)) {
-      const known = options.findIndex(
-        (other) => other.path === option.path && other.description === option.description
-      )
+      const known = options.findIndex((other) => other.path === option.path && other.description === option.description)
       const namesake = options.findLastIndex(({ path }) => path === option.path)
       place = known < 0 ? Math.max(place, namesake) + 1 : known
       if (known < 0) options.splice(place, 0, option)
@@ -136,13 +129,7 @@ it("the page of options says what the schema says", async () => {
       ...(reloads ? [isReloadable(option) ? "yes" : ""] : []),
       option.description
     ])
-    const head = [
-      "key",
-      ...(isByCase ? [`for \`${tag}\``] : []),
-      "default",
-      ...(reloads ? ["reload"] : []),
-      "meaning"
-    ]
+    const head = ["key", ...(isByCase ? [`for \`${tag}\``] : []), "default", ...(reloads ? ["reload"] : []), "meaning"]
     return `## ${section}\n\n${table(head, rows)}`
   })
   await expect(withGeneratedPart(page, tables)).toMatchFileSnapshot(page)

@@ -44,8 +44,7 @@ const imported = (from: Source, specifier: string): Source | undefined => {
 }
 
 /** The source text on one line. */
-export const textOf = ({ node, source }: Syntax): string =>
-  source.text.slice(node.start, node.end).replace(/\s+/g, " ")
+export const textOf = ({ node, source }: Syntax): string => source.text.slice(node.start, node.end).replace(/\s+/g, " ")
 
 const commentAbove = ({ comments, text }: Source, { start }: Node): string => {
   const comment = comments.findLast(({ end }) => end <= start)
@@ -60,11 +59,7 @@ export const lookUp = (source: Source, name: string): Declared | undefined => {
   return found.find(({ node }) => node.type === "CallExpression") ?? found[0]
 }
 
-const declaredBy = (
-  source: Source,
-  statement: Source["statements"][number],
-  name: string
-): Declared | undefined => {
+const declaredBy = (source: Source, statement: Source["statements"][number], name: string): Declared | undefined => {
   const is = (node: Node | undefined) => node?.type === "Identifier" && node.name === name
   const declared = (id: Node, node: Node) =>
     is(id) ? { source, node, name, comment: commentAbove(source, statement) } : undefined
@@ -93,14 +88,16 @@ export const declaration = (path: string, name: string): Declared => {
 /** What a name or a member such as `Options.fields.interval` refers to, if it is ours. */
 export const referent = ({ node, source }: Syntax): Declared | undefined => {
   if (node.type === "Identifier") return lookUp(source, node.name)
-  if (node.type !== "MemberExpression" || /^(Schema|Duration)\./.test(textOf({ source, node })))
-    return undefined
+  if (node.type !== "MemberExpression" || /^(Schema|Duration)\./.test(textOf({ source, node }))) return undefined
   return memberOf({ source, node: node.object }, textOf({ source, node: node.property }))
 }
 
 const memberOf = (object: Syntax, name: string) => membersOf(object).find((member) => member.name === name)
 
-/** The members of an interface, an object type or a `Schema.Struct`. Throws for syntax that it cannot read, so that none is missed. */
+/**
+ * The members of an interface, an object type or a `Schema.Struct`. Throws for syntax that it cannot read, so that none
+ * is missed.
+ */
 export const membersOf = (syntax: Syntax): ReadonlyArray<Declared> => [
   ...new Map(allMembers(syntax).map((member) => [member.name, member])).values()
 ]
@@ -113,14 +110,12 @@ const allMembers = ({ node, source }: Syntax): ReadonlyArray<Declared> => {
     const comment = commentAbove(source, node) || (referent(at(node.value))?.comment ?? "")
     return [{ source, node: node.value, name: textOf(at(node.key)), comment }]
   }
-  if (node.type === "TSInterfaceHeritage")
-    return membersOfNamed(at(node.expression), node.typeArguments?.params)
+  if (node.type === "TSInterfaceHeritage") return membersOfNamed(at(node.expression), node.typeArguments?.params)
   if (node.type === "TSTypeReference") return membersOfNamed(at(node.typeName), node.typeArguments?.params)
   const parts = partsOf(at(node))
   if (parts !== undefined) return parts.flatMap((part) => allMembers(at(part)))
   const found = referent(at(node))
-  if (found === undefined)
-    throw new Error(`cannot read the members of ${textOf(at(node))} in ${source.url.pathname}`)
+  if (found === undefined) throw new Error(`cannot read the members of ${textOf(at(node))} in ${source.url.pathname}`)
   return allMembers(found)
 }
 
@@ -144,8 +139,7 @@ const partsOf = ({ node, source }: Syntax): ReadonlyArray<Node> | undefined => {
   if (node.type === "TSTypeQuery") return [node.exprName]
   if (node.type === "ObjectExpression") return node.properties
   if (node.type === "SpreadElement") return [node.argument]
-  if (node.type === "MemberExpression" && /\.(fields|check)$/.test(textOf({ source, node })))
-    return [node.object]
+  if (node.type === "MemberExpression" && /\.(fields|check)$/.test(textOf({ source, node }))) return [node.object]
   if (node.type !== "CallExpression") return undefined
   return textOf({ source, node: node.callee }) === "Schema.Struct" ? node.arguments : [node.callee]
 }

@@ -15,9 +15,7 @@ export const withGeneratedPart = (page: string, paragraphs: ReadonlyArray<string
 /** A Markdown table with aligned columns, as the formatter leaves it. */
 export const table = (head: ReadonlyArray<string>, rows: ReadonlyArray<ReadonlyArray<string>>): string => {
   const body = rows.map((row) => row.map((cell) => cell.replaceAll("|", "\\|")))
-  const widths = head.map((title, column) =>
-    Math.max(3, title.length, ...body.map((row) => row[column].length))
-  )
+  const widths = head.map((title, column) => Math.max(3, title.length, ...body.map((row) => row[column].length)))
   const line = (cells: ReadonlyArray<string>) =>
     `| ${cells.map((cell, column) => cell.padEnd(widths[column])).join(" | ")} |`
   return [head, widths.map((width) => "-".repeat(width)), ...body].map(line).join("\n")

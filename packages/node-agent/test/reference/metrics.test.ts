@@ -13,9 +13,7 @@ import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.
 const page = referencePage("metrics.md")
 
 const packages = join(import.meta.dirname, "../../..")
-const sources = globSync("*/src/**/*.ts", { cwd: packages }).map((path) =>
-  readFileSync(join(packages, path), "utf8")
-)
+const sources = globSync("*/src/**/*.ts", { cwd: packages }).map((path) => readFileSync(join(packages, path), "utf8"))
 
 const matches = (pattern: RegExp) => sources.flatMap((source) => Array.from(source.matchAll(pattern)))
 

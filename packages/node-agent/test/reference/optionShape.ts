@@ -1,4 +1,7 @@
-/** What the declaration of an option says besides its comment: its type in short, whether it is required, and its default. */
+/**
+ * What the declaration of an option says besides its comment: its type in short, whether it is required, and its
+ * default.
+ */
 import { Duration } from "effect"
 import type { CallExpression, Node } from "oxc-parser"
 
@@ -53,10 +56,7 @@ const shapeOfType = ({ node, source }: Syntax): Shape => {
   return { type: `\`${text.replaceAll("`", '"').replace("${number}", "N")}\`` }
 }
 
-const shapeOfCall = (
-  source: Syntax["source"],
-  { arguments: [first, second], callee }: CallExpression
-): Shape => {
+const shapeOfCall = (source: Syntax["source"], { arguments: [first, second], callee }: CallExpression): Shape => {
   const at = (node: Node) => ({ source, node })
   const of = (node: Node) => shapeOf(at(node))
   const name = textOf(at(callee))
@@ -80,9 +80,7 @@ const shapeOfCall = (
 /** The `T` of `(input): input is T => ...`. */
 const guardedType = (guard: Node): Node => {
   const predicate = guard.type === "ArrowFunctionExpression" ? guard.returnType?.typeAnnotation : undefined
-  return (
-    (predicate?.type === "TSTypePredicate" ? predicate.typeAnnotation?.typeAnnotation : undefined) ?? guard
-  )
+  return (predicate?.type === "TSTypePredicate" ? predicate.typeAnnotation?.typeAnnotation : undefined) ?? guard
 }
 
 /** The value of a default: a number, a boolean or a text. A call of `Duration` becomes text; anything else is undefined. */

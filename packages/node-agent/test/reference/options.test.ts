@@ -6,8 +6,8 @@ import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 import { type Shape, shapeOf, statesDefault } from "./optionShape.ts"
 
 /**
- * A table for each line: its heading, the file below `packages/`, and the name of the type or schema.
- * A fourth word, "members", marks a type that users receive instead of filling it in.
+ * A table for each line: its heading, the file below `packages/`, and the name of the type or schema. A fourth word,
+ * "members", marks a type that users receive instead of filling it in.
  */
 const listed = [
   ["`lead` and `joinElection`", "election/src/lead/electionAt.ts", "LeadOptions"],
@@ -38,11 +38,7 @@ const listed = [
   ["The target of a read", "locality/src/openReads.ts", "AbortableTarget", "members"],
   ["`reads.cache`", "locality/src/openReads.ts", "CacheOptions"],
 
-  [
-    "`LeasedQuorumElection`",
-    "election/src/strategies/leasedQuorum/LeasedQuorumOptions.ts",
-    "LeasedQuorumOptions"
-  ],
+  ["`LeasedQuorumElection`", "election/src/strategies/leasedQuorum/LeasedQuorumOptions.ts", "LeasedQuorumOptions"],
   ["`LeaseElection`", "election/src/strategies/lease/LeaseElectionOptions.ts", "LeaseElectionOptions"],
   ["`layerRedis`", "election/src/stores/redis/redis.ts", "RedisLeaseOptions"],
   ["`layerPostgres`", "election/src/stores/postgres/postgres.ts", "PostgresLeaseOptions"],

@@ -16,9 +16,7 @@ interface BodySchema {
   readonly anyOf?: ReadonlyArray<BodySchema>
 }
 
-const { components, paths, tags } = OpenApi.fromApi(
-  AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, DisksApi)
-)
+const { components, paths, tags } = OpenApi.fromApi(AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, DisksApi))
 
 const fieldsOf = ({ $ref, anyOf = [], properties = {} }: BodySchema = {}): Array<string> =>
   $ref === undefined

@@ -8,14 +8,9 @@ import { bootId } from "../../src/features/processHost/processes.ts"
 import { forTest } from "../features/processHost/machine.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
-it("root warns, the service names the owner, and a hidden process of root counts as running", async ({
-  skip
-}) => {
+it("root warns, the service names the owner, and a hidden process of root counts as running", async ({ skip }) => {
   const hidden = ["--mount", "sh", "-ec", 'mount -t proc -o hidepid=2 proc /proc; exec "$@"', "sh"]
-  skip(
-    spawnSync("unshare", [...hidden, "true"]).status !== 0,
-    "needs root, to mount /proc and change the user"
-  )
+  skip(spawnSync("unshare", [...hidden, "true"]).status !== 0, "needs root, to mount /proc and change the user")
   const folder: string = await forTest(temporaryFolder)
   const [state, file] = [`${folder}/test/n1`, `${folder}/test/n1/promise.json`]
   mkdirSync(state, { recursive: true })

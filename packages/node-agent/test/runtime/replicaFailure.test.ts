@@ -22,11 +22,9 @@ it("tells a full disk from a damaged file, also through the host's port", async 
   const file = join(directory, "host.json")
   writeFileSync(file, "{")
   const [full, damaged, other] = await Promise.all(
-    [
-      tryTo("write", () => writeFile("/dev/full", "x")),
-      readJson(file, Schema.Json),
-      Effect.die(new Error("no"))
-    ].map(failureOfList)
+    [tryTo("write", () => writeFile("/dev/full", "x")), readJson(file, Schema.Json), Effect.die(new Error("no"))].map(
+      failureOfList
+    )
   )
   assert.match(String(full), /^DiskFull: list\(\) failed: cannot write: ENOSPC/)
   assert.strictEqual(String(damaged), `DataDamaged: list() failed: ${file} is damaged`)

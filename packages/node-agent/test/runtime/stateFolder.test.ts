@@ -10,10 +10,7 @@ import { earlierState, openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** Opens the state folder of a node in this environment. */
-const open = (
-  node: { readonly id: string; readonly stateFolder?: string },
-  env: Record<string, string> = {}
-) =>
+const open = (node: { readonly id: string; readonly stateFolder?: string }, env: Record<string, string> = {}) =>
   Effect.flatMap(Effect.orDie(configFrom({ cluster: "prod", node })), openStateFolder).pipe(
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env }))
   )
@@ -24,11 +21,7 @@ describe("the state folder of a node", () => {
       const env = { STATE_DIRECTORY: yield* temporaryFolder }
       yield* open({ id: "n2" }, env)
       const found = yield* Effect.provideService(
-        Effect.all([
-          earlierState("prod", ["n1", "n2"]),
-          earlierState("prod", ["n1"]),
-          earlierState("test", ["n2"])
-        ]),
+        Effect.all([earlierState("prod", ["n1", "n2"]), earlierState("prod", ["n1"]), earlierState("test", ["n2"])]),
         ConfigProvider.ConfigProvider,
         ConfigProvider.fromEnv({ env })
       )
@@ -48,10 +41,7 @@ describe("the state folder of a node", () => {
         const other = yield* open({ id, stateFolder })
         assert.strictEqual(join(other, ".."), join(stateFolder, "prod"), `${id} stays inside`)
       }
-      assert.notStrictEqual(
-        yield* open({ id: "..", stateFolder }),
-        yield* open({ id: "%2E%2E", stateFolder })
-      )
+      assert.notStrictEqual(yield* open({ id: "..", stateFolder }), yield* open({ id: "%2E%2E", stateFolder }))
     })
   )
 

@@ -10,9 +10,7 @@ import { watchLoops } from "../../src/runtime/watchLoops.ts"
 const breakdownAfter = (start: Effect.Effect<unknown, never, Health | Scope.Scope>) =>
   Effect.gen(function* () {
     const health = yield* Health
-    yield* Layer.build(
-      watchLoops(Layer.merge(Layer.effectDiscard(start), Layer.effectDiscard(Effect.yieldNow)))
-    )
+    yield* Layer.build(watchLoops(Layer.merge(Layer.effectDiscard(start), Layer.effectDiscard(Effect.yieldNow))))
     const breakdown = yield* Effect.forkChild(awaitBreakdown(health))
     yield* TestClock.adjust("2 minutes")
     const isLive = (yield* health.liveness).every(({ ok }) => ok)

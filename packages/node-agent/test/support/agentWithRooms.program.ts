@@ -1,4 +1,7 @@
-/** A custom agent with all built-in features. It runs shards with standbys, and has a table and things to drain and pin of its own. */
+/**
+ * A custom agent with all built-in features. It runs shards with standbys, and has a table and things to drain and pin
+ * of its own.
+ */
 import { Election } from "@coterie/election"
 import { PeerCalls, Reachability } from "@coterie/membership"
 import { Shards } from "@coterie/rebalancer"
@@ -19,9 +22,7 @@ const rooms = Effect.gen(function* () {
     standbys: 1,
     state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) },
     run: () => Effect.void
-  }).pipe(
-    Layer.provide([Layer.succeed(Election, election), Layer.succeed(PeerCalls, (yield* Reachability).calls)])
-  )
+  }).pipe(Layer.provide([Layer.succeed(Election, election), Layer.succeed(PeerCalls, (yield* Reachability).calls)]))
 })
 
 const jobs = Workloads.use((workloads) =>
@@ -33,8 +34,7 @@ const jobs = Workloads.use((workloads) =>
       has: (name) => Effect.succeed(name.startsWith("spare"))
     },
     // The test that kills commits marks each round by such pins.
-    checkPin: (pin) =>
-      Effect.succeed("slot" in pin && pin.node.startsWith("round-") ? { node: pin.node } : undefined)
+    checkPin: (pin) => Effect.succeed("slot" in pin && pin.node.startsWith("round-") ? { node: pin.node } : undefined)
   })
 )
 

@@ -14,12 +14,7 @@ export const makeCa = async () => {
   const ca = await signCa(caKey, always)
   const issue = async (name, period = always) => {
     const key = newKey()
-    const cert = await sign(
-      { certificate: new X509Certificate(ca), key: caKey },
-      machineHolder(name, []),
-      key,
-      period
-    )
+    const cert = await sign({ certificate: new X509Certificate(ca), key: caKey }, machineHolder(name, []), key, period)
     return { cert, key: keyFile("", key).text }
   }
   return { ca, issue }

@@ -1,6 +1,7 @@
 /**
- * Loaded into an agent before its own code. When the agent stores the operators' decisions, it kills a process as the file `KILL_ORDER` says,
- * and removes that file: `{ "at": "before" or "after" the write, "by": "leader" or "voter", "pid": the leader's }`.
+ * Loaded into an agent before its own code. When the agent stores the operators' decisions, it kills a process as the
+ * file `KILL_ORDER` says, and removes that file: `{ "at": "before" or "after" the write, "by": "leader" or "voter",
+ * "pid": the leader's }`.
  */
 import fs from "node:fs"
 

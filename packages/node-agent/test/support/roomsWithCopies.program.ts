@@ -1,4 +1,7 @@
-/** A program with `runShards` whose shards have standbys, whose shard 7 keeps failing, and whose handlers throw. Arguments: its name, the store, the `ops` port. */
+/**
+ * A program with `runShards` whose shards have standbys, whose shard 7 keeps failing, and whose handlers throw.
+ * Arguments: its name, the store, the `ops` port.
+ */
 import { runShards } from "@coterie/rebalancer/runShards"
 
 const [self = "", store = "", ops = ""] = process.argv.slice(2)

@@ -1,4 +1,7 @@
-/** A real Chromium for the tests of the page. Every page fails its test if it throws or breaks its content security policy. */
+/**
+ * A real Chromium for the tests of the page. Every page fails its test if it throws or breaks its content security
+ * policy.
+ */
 import { once } from "node:events"
 import { createServer, type RequestListener } from "node:http"
 import type { AddressInfo } from "node:net"
@@ -53,9 +56,7 @@ export const sees = (within: Page | Locator, text: string | RegExp): Promise<voi
     .waitFor()
     .catch(async () => {
       const page = "goto" in within ? within : within.page()
-      throw new Error(
-        `not within the timeout: no ${String(text)} in:\n${await page.locator("body").innerText()}`
-      )
+      throw new Error(`not within the timeout: no ${String(text)} in:\n${await page.locator("body").innerText()}`)
     })
 
 /** The card with this title. */
@@ -67,8 +68,7 @@ export const click = (within: Page | Locator, name: string): Promise<void> =>
   within.getByRole("button", { name, exact: true }).click()
 
 /** Opens a view. */
-export const show = (page: Page, view: string): Promise<void> =>
-  page.getByRole("link", { name: view }).click()
+export const show = (page: Page, view: string): Promise<void> => page.getByRole("link", { name: view }).click()
 
 /** Confirms the open dialog, and waits until the change is made. */
 export const confirm = async (page: Page, verb: string): Promise<void> => {

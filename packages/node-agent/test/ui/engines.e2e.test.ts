@@ -69,14 +69,10 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
         const run = Effect.runPromiseWith(yield* Effect.context())
         yield* Effect.promise(async () => {
           const voters = ["n1", "n2", "n3"]
-          const backends = voters.map(
-            (id) => [id, `backend: { kind: etcd, url: "${nodes.get(id)?.url}" }`] as const
-          )
+          const backends = voters.map((id) => [id, `backend: { kind: etcd, url: "${nodes.get(id)?.url}" }`] as const)
           const fleet = await startLeavingFleet(Object.fromEntries(backends), voters)
           const ports = `--peer-port ${peerAddress.split(":")[1]} --client-port ${clientAddress.split(":")[1]}`
-          const command = await printedCommand(
-            fleet.begin("n1", `replace n3 --with ${name} --host 127.0.0.1 ${ports}`)
-          )
+          const command = await printedCommand(fleet.begin("n1", `replace n3 --with ${name} --host 127.0.0.1 ${ports}`))
           const page = await open(`${fleet.agent("n1").url}/ui#operations`)
           const replacement = card(page, `Replacement of n3 by ${name}`)
           await sees(replacement, /\d+ of \d+ steps/)
@@ -98,11 +94,9 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
     const [ops] = await freePorts(1)
     const start = (self: string) => {
       const program = join(process.env["COTERIE_PROGRAMS"] ?? "", "roomsWithCopies.js")
-      const child = spawn(
-        process.execPath,
-        [program, self, `sqlite:${join(folder, "rooms.db")}`, String(ops)],
-        { stdio: "ignore" }
-      )
+      const child = spawn(process.execPath, [program, self, `sqlite:${join(folder, "rooms.db")}`, String(ops)], {
+        stdio: "ignore"
+      })
       onTestFinished(() => void child.kill("SIGKILL"))
       return child
     }

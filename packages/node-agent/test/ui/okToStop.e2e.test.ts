@@ -34,11 +34,7 @@ it.live.skipIf(!requireEngine("etcd", "ok-to-stop").available || !hasBrowser)(
         const askAbout = async ({ id }: typeof second) => await agent.text(`/v1/ok-to-stop?node=${id}`)
         assert.include(await askAbout(second), '"isOk":true')
         await runEffect(third.kill)
-        assert.include(
-          await askAbout(second),
-          '"isOk":false',
-          "the reading from before the kill is still kept"
-        )
+        assert.include(await askAbout(second), '"isOk":false', "the reading from before the kill is still kept")
         await sees(page, "it refuses connections")
         await sees(failures, "the engine stops")
         await assertAccessible(page)

@@ -1,4 +1,7 @@
-/** The page of one real agent in a real browser: when the agent is gone, behind proxies, with tokens, and among other pages. */
+/**
+ * The page of one real agent in a real browser: when the agent is gone, behind proxies, with tokens, and among other
+ * pages.
+ */
 import { writeFile } from "node:fs/promises"
 import { request } from "node:http"
 import { buffer } from "node:stream/consumers"
@@ -16,18 +19,7 @@ import {
   type RunningAgent,
   startAgent
 } from "../e2e/AgentProcess.ts"
-import {
-  assertAccessible,
-  card,
-  click,
-  confirm,
-  hasBrowser,
-  newTab,
-  open,
-  sees,
-  serve,
-  show
-} from "./Browser.ts"
+import { assertAccessible, card, click, confirm, hasBrowser, newTab, open, sees, serve, show } from "./Browser.ts"
 
 const withApi = (keys: string) => agentConfig("n1").replace('ops: "127.0.0.1:0"', keys)
 
@@ -49,7 +41,10 @@ const signIn = async (page: Page, token: string) => {
   await page.keyboard.press("Enter")
 }
 
-/** A proxy as people set them up: under /ops/, with a login of its own, with the agent's address in `Host`, and holding answers back until they end. */
+/**
+ * A proxy as people set them up: under /ops/, with a login of its own, with the agent's address in `Host`, and holding
+ * answers back until they end.
+ */
 const startProxy = (agent: RunningAgent, change = (text: string) => text) =>
   serve((asked, response) => {
     if (asked.headers.authorization !== `Basic ${btoa("pat:secret")}`)
@@ -75,11 +70,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     const agent = await startAlone(configuration)
     const page = await open(agent.url)
     await sees(page, "The cluster is healthy")
-    assert.deepStrictEqual(await page.getByRole("link").allInnerTexts(), [
-      "Overview",
-      "Timeline",
-      "Operations"
-    ])
+    assert.deepStrictEqual(await page.getByRole("link").allInnerTexts(), ["Overview", "Timeline", "Operations"])
 
     agent.child.kill("SIGSTOP")
     await sees(page, "The agent on n1 does not answer")
@@ -100,9 +91,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
   it("is steered by keyboard, once for a double click, and keeps markup as text, whatever the browser's clock says", async () => {
     const markup = "<img src=x onerror=alert(1)>"
     const id = "n".repeat(60)
-    const agent = await startAlone(
-      agentConfig(id).replace("stateFolder", `tags: { rack: "${markup}" }, stateFolder`)
-    )
+    const agent = await startAlone(agentConfig(id).replace("stateFolder", `tags: { rack: "${markup}" }, stateFolder`))
     const page = await newTab()
     await page.clock.setSystemTime(new Date("2001-02-03"))
     await page.goto(`${agent.url}/ui/`)
@@ -203,10 +192,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
   })
 
   it("changes no other cluster than the one of its dialog, and says when a proxy wants a new login", async () => {
-    const [first, other] = await Promise.all([
-      startAlone(),
-      startAlone(agentConfig("n1").replace("e2e", "production"))
-    ])
+    const [first, other] = await Promise.all([startAlone(), startAlone(agentConfig("n1").replace("e2e", "production"))])
     const page = await open(`${first.url}/ui`)
     await click(page, "Drain n1")
     await sees(page, "In cluster e2e")
@@ -218,9 +204,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     await sees(page, "meant for cluster e2e, but this agent belongs to cluster production")
     assert.isEmpty(await decided(other))
 
-    await page.route("**/v1/status", (route) =>
-      route.fulfill({ status: 302, headers: { location: "/login" } })
-    )
+    await page.route("**/v1/status", (route) => route.fulfill({ status: 302, headers: { location: "/login" } }))
     await sees(page, "Your session there may have expired")
   })
 

@@ -11,10 +11,7 @@ import { assert, it, onTestFinished } from "@effect/vitest"
 import { eventually } from "../e2e/AgentProcess.ts"
 import { assertAccessible, card, hasBrowser, open, sees } from "./Browser.ts"
 
-const demo = [
-  "--conditions=@coterie/source",
-  resolve(import.meta.dirname, "../../../../examples/platform-demo.ts")
-]
+const demo = ["--conditions=@coterie/source", resolve(import.meta.dirname, "../../../../examples/platform-demo.ts")]
 
 it("says how to install etcd when it is missing", () => {
   const { status, stderr } = spawnSync(process.execPath, demo, {
@@ -35,8 +32,7 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     onTestFinished(() => void child.kill())
     let output = ""
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk))
-    const prints = (text) =>
-      pollUntil(() => (output.includes(text) ? undefined : output), { timeoutMillis: 180_000 })
+    const prints = (text) => pollUntil(() => (output.includes(text) ? undefined : output), { timeoutMillis: 180_000 })
     await prints("platform> ")
 
     const page = await open(`http://${ip}:21000/ui`)

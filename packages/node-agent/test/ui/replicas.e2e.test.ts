@@ -1,4 +1,7 @@
-/** The card of replicas, on the page of a real agent whose responses are replaced: a platform too large to run, and states that pass quickly. */
+/**
+ * The card of replicas, on the page of a real agent whose responses are replaced: a platform too large to run, and
+ * states that pass quickly.
+ */
 import { assert, describe, it } from "@effect/vitest"
 
 import { agentConfig, startAgent } from "../e2e/AgentProcess.ts"

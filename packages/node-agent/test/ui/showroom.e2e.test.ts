@@ -9,8 +9,7 @@ import { assertAccessible, card, click, confirm, hasBrowser, open, sees, show } 
 
 const openShowroom = async (dev: DevProcess) => {
   const [, url = ""] = await dev.line(/^page: (\S+)$/, 200_000)
-  const rooms = async () =>
-    ((await (await fetch(new URL("v1/shards", url))).json()) as ShardsReport).spaces[0]
+  const rooms = async () => ((await (await fetch(new URL("v1/shards", url))).json()) as ShardsReport).spaces[0]
   await eventually(rooms, (space) => space?.isSettled === true && space.processes.length === 5)
   return open(url)
 }
@@ -91,10 +90,7 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     )
     const busy = await tilesOf(page, "bravo").allInnerTexts()
     await click(page, "Heat bravo")
-    await sees(
-      card(page, /^Shards of/),
-      /went to process [acde].*bravo (had more than its share|was overloaded)/
-    )
+    await sees(card(page, /^Shards of/), /went to process [acde].*bravo (had more than its share|was overloaded)/)
     await eventually(
       () => tilesOf(page, "bravo").allInnerTexts(),
       (shards) => busy.some((shard) => !shards.includes(shard))

@@ -85,5 +85,4 @@ const describeStranger = ({ status }: Response): string =>
 const detailOf = (text: string) => parse<{ readonly detail?: string } | null>(text)?.detail
 
 /** Whatever was thrown, as a `Failure`. */
-export const failureOf = (error: unknown): Failure =>
-  error instanceof Failure ? error : new Failure(0, String(error))
+export const failureOf = (error: unknown): Failure => (error instanceof Failure ? error : new Failure(0, String(error)))

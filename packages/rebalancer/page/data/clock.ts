@@ -1,9 +1,15 @@
-/** Time on the page. Ages come from the browser's clock and dates from the server's, so it does not matter if the two disagree. */
+/**
+ * Time on the page. Ages come from the browser's clock and dates from the server's, so it does not matter if the two
+ * disagree.
+ */
 import { signal } from "@preact/signals"
 
 let last = { wall: Date.now(), steady: performance.now(), elapsed: 0 }
 
-/** Ms since the page opened. The wall clock may be set back, and the steady clock stops while a laptop sleeps, so the faster one counts. */
+/**
+ * Ms since the page opened. The wall clock may be set back, and the steady clock stops while a laptop sleeps, so the
+ * faster one counts.
+ */
 export const elapsed = (): number => {
   const [wall, steady] = [Date.now(), performance.now()]
   const isJump = wall - last.wall > steady - last.steady + 1000
@@ -20,7 +26,10 @@ setInterval(() => {
 
 let serverAtStart = Date.now()
 
-/** Sets the server's clock by the `Date` header of an answer. The header has whole seconds, so a small difference is ignored. */
+/**
+ * Sets the server's clock by the `Date` header of an answer. The header has whole seconds, so a small difference is
+ * ignored.
+ */
 export const noteServerDate = (header: string | null): void => {
   const atStart = Date.parse(header ?? "") + 500 - elapsed()
   if (Math.abs(atStart - serverAtStart) > 2000) serverAtStart = atStart

@@ -1,4 +1,7 @@
-/** Keeps the answers that are on the screen fresh. Nothing is asked for a view that is closed, or while the tab is hidden. */
+/**
+ * Keeps the answers that are on the screen fresh. Nothing is asked for a view that is closed, or while the tab is
+ * hidden.
+ */
 import { type Signal, signal } from "@preact/signals"
 import { useEffect } from "preact/hooks"
 
@@ -7,7 +10,10 @@ import { elapsed } from "./clock.ts"
 
 /** What is known of one path. */
 export interface Reading<Answer> {
-  /** The latest answer. It stays when later requests fail, unless they say that there is no such thing or that we may not see it. */
+  /**
+   * The latest answer. It stays when later requests fail, unless they say that there is no such thing or that we may
+   * not see it.
+   */
   readonly data?: Answer
   /** When it came, by `elapsed`. */
   readonly atMs?: number

@@ -48,6 +48,4 @@ const Freshness = ({ reading }: { readonly reading: Reading<unknown> }) => {
 }
 
 /** Says why there is nothing to show. */
-export const Empty = ({ children }: { readonly children: ComponentChildren }) => (
-  <p class="empty">{children}</p>
-)
+export const Empty = ({ children }: { readonly children: ComponentChildren }) => <p class="empty">{children}</p>

@@ -41,11 +41,7 @@ export const Frame = ({ alarm, children, navigation, pulse, server, subject, too
           {navigation}
           <div class="tools">
             {age !== undefined &&
-              (isSilent || isAnswered ? (
-                <State tone="warn">{age} old</State>
-              ) : (
-                <span class="live">Live</span>
-              ))}
+              (isSilent || isAnswered ? <State tone="warn">{age} old</State> : <span class="live">Live</span>)}
             {tools}
             <ThemeButton />
           </div>

@@ -33,9 +33,7 @@ interface TableProps<Row> {
 export const Table = <Row,>({ columns, keyOf, of, pageSize = 25, rows, textOf = keyOf }: TableProps<Row>) => {
   const [filter, setFilter] = useState("")
   const [wanted, setPage] = useState(0)
-  const matching = rows.filter(
-    (row) => filter === "" || textOf(row).toLowerCase().includes(filter.toLowerCase())
-  )
+  const matching = rows.filter((row) => filter === "" || textOf(row).toLowerCase().includes(filter.toLowerCase()))
   const lastPage = Math.max(0, Math.ceil(matching.length / pageSize) - 1)
   const page = Math.min(wanted, lastPage)
   const shown = matching.slice(page * pageSize, (page + 1) * pageSize)
@@ -61,11 +59,7 @@ export const Table = <Row,>({ columns, keyOf, of, pageSize = 25, rows, textOf = 
           >
             ‹
           </button>
-          <button
-            aria-label={`Next ${of}`}
-            aria-disabled={page === lastPage}
-            onClick={() => setPage(page + 1)}
-          >
+          <button aria-label={`Next ${of}`} aria-disabled={page === lastPage} onClick={() => setPage(page + 1)}>
             ›
           </button>
         </div>

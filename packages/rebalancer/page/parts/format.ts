@@ -30,8 +30,7 @@ const dateAndTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", ti
 export const moment = (atMs: number): string => dateAndTime.format(atMs)
 
 /** "12", or "12 → 9" if a plan changes it. */
-export const fromTo = (before: string, after: string): string =>
-  before === after ? before : `${before} → ${after}`
+export const fromTo = (before: string, after: string): string => (before === after ? before : `${before} → ${after}`)
 
 /** A clause of the API as a sentence. Its first letter stays, because it may be that of a name. */
 export const sentence = (clause: string): string => (/[.?!]$/.test(clause) ? clause : `${clause}.`)

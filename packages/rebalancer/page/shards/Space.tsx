@@ -87,8 +87,7 @@ const columnsOf = (
       cell: (process) => whole(process.shards)
     },
     {
-      title:
-        shards === undefined ? "Shards" : measured.length > 0 ? "Shards, shaded by load" : "Shards by number",
+      title: shards === undefined ? "Shards" : measured.length > 0 ? "Shards, shaded by load" : "Shards by number",
       kind: "wide",
       cell: ({ node, shards: count }) =>
         shards === undefined ? (
@@ -182,19 +181,11 @@ const Tile = ({ heat, pick, place: { failing, next, reason, shard } }: TileProps
 
 const describeCopies = ({ copies }: Process): string =>
   (["warm", "behind", "loading", "waiting", "failing"] as const)
-    .flatMap((state) =>
-      copies === undefined || copies[state] === 0 ? [] : `${whole(copies[state])} ${state}`
-    )
+    .flatMap((state) => (copies === undefined || copies[state] === 0 ? [] : `${whole(copies[state])} ${state}`))
     .join(", ")
 
 /** What is wrong with the shards of a name, one sentence each. */
-export const problemsOf = ({
-  collectingMs,
-  copies,
-  failing,
-  name,
-  unowned
-}: ShardSpace): ReadonlyArray<string> => [
+export const problemsOf = ({ collectingMs, copies, failing, name, unowned }: ShardSpace): ReadonlyArray<string> => [
   ...(unowned > 0
     ? [
         `${counted(unowned, "shard")} of ${name} ${unowned === 1 ? "has" : "have"} no ${collectingMs === undefined ? "" : "known "}owner`
@@ -204,12 +195,9 @@ export const problemsOf = ({
     ({ failures, lastError, owner, shard }) =>
       `shard ${shard} of ${name} ${failures === 0 ? "is stuck" : `failed ${counted(failures, "time")} in a row`} on ${owner}: ${lastError}`
   ),
-  ...(failing !== undefined && failing.count > 3
-    ? [`${whole(failing.count)} shards of ${name} keep failing`]
-    : []),
+  ...(failing !== undefined && failing.count > 3 ? [`${whole(failing.count)} shards of ${name} keep failing`] : []),
   ...(copies?.errors.slice(0, 3) ?? []).map(
-    ({ lastError, node, shard }) =>
-      `the copy of shard ${shard} of ${name} on ${node} is failing: ${lastError}`
+    ({ lastError, node, shard }) => `the copy of shard ${shard} of ${name} on ${node} is failing: ${lastError}`
   )
 ]
 
@@ -220,8 +208,8 @@ const Problems = ({ space }: { readonly space: ShardSpace }) => {
       {collectingMs !== undefined && (
         <Note tone="info">
           A new coordinator is waiting for the processes to report
-          {collectingMs >= 1000 && `, for up to ${duration(collectingMs)}`}. It then gives the shards of
-          unreachable processes to others.
+          {collectingMs >= 1000 && `, for up to ${duration(collectingMs)}`}. It then gives the shards of unreachable
+          processes to others.
         </Note>
       )}
       {problemsOf(space).map((problem) => (
@@ -237,10 +225,7 @@ const Problems = ({ space }: { readonly space: ShardSpace }) => {
 }
 
 /** "Shard 3 went to process b", "12 shards (1, 2, 3, …) of rooms have no owner". */
-export const describeArrival = (
-  { count, owner, shards }: ShardSpace["arrivals"][number],
-  space?: string
-): string =>
+export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"][number], space?: string): string =>
   [
     count > 4
       ? `${whole(count)} shards (${shards.slice(0, 3).join(", ")}, …)`

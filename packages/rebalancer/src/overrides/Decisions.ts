@@ -1,20 +1,12 @@
 /**
- * The port to operators' overrides: drained nodes, pinned shards, and a pause in balancing. The package also exports it as `Overrides`.
+ * The port to operators' overrides: drained nodes, pinned shards, and a pause in balancing. The package also exports it
+ * as `Overrides`.
  *
- * A confirmed decision holds until it is revoked, across restarts and crashes. An unconfirmed decision takes effect soon or never.
+ * A confirmed decision holds until it is revoked, across restarts and crashes. An unconfirmed decision takes effect
+ * soon or never.
  */
 import { NodeId } from "@coterie/membership"
-import {
-  Clock,
-  Context,
-  Duration,
-  Effect,
-  Layer,
-  Schema,
-  SchemaTransformation,
-  Stream,
-  SubscriptionRef
-} from "effect"
+import { Clock, Context, Duration, Effect, Layer, Schema, SchemaTransformation, Stream, SubscriptionRef } from "effect"
 
 import { decide, nothingDecided } from "./core/decided.ts"
 
@@ -74,7 +66,10 @@ export const Decided = Schema.Struct({
   drainedServers: Schema.optionalKey(Schema.Array(Schema.Struct({ node: NodeId, servers: Servers }))),
   /** Shards that must run on a given node. */
   pins: Schema.Array(Schema.Struct({ ...Pinned, node: NodeId })),
-  /** Balancing is paused; null if it is not. The time is only for display, because it comes from the clock of the node that requested the pause. */
+  /**
+   * Balancing is paused; null if it is not. The time is only for display, because it comes from the clock of the node
+   * that requested the pause.
+   */
   paused: Schema.NullOr(Schema.Struct({ untilMillis: Schema.Natural })),
   /** The latest decisions that changed something, newest last. */
   record: Record
@@ -110,18 +105,25 @@ export class Decisions extends Context.Service<
     readonly read: Effect.Effect<Decided, DecisionsUnavailable>
     /** Makes a decision, and returns all decisions once it is confirmed. */
     decide(decision: Decision): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
-    /** Like `decide`, in one write: all of the batch takes effect or none of it, also after `DecisionsUnavailable`. Absent where that is impossible. */
+    /**
+     * Like `decide`, in one write: all of the batch takes effect or none of it, also after `DecisionsUnavailable`.
+     * Absent where that is impossible.
+     */
     decideAll?(batch: DecisionBatch): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
     /**
-     * The decisions that this node knows, then every change; a slow reader may see only the latest. They are empty until this node has
-     * received them.
+     * The decisions that this node knows, then every change; a slow reader may see only the latest. They are empty
+     * until this node has received them.
      */
     readonly changes: Stream.Stream<Decided>
-    /** Each decision that changed something since this service started, as far as the record keeps them; absent where that is not known. */
+    /**
+     * Each decision that changed something since this service started, as far as the record keeps them; absent where
+     * that is not known.
+     */
     readonly decisionsMade?: Stream.Stream<Decision>
     /**
-     * Replaces the stored intent of a long operation with the result of `next`, and returns it once it is confirmed; null means none. It
-     * works only on the leader, and the intent is not published to other nodes. Absent if the layer stores no intents.
+     * Replaces the stored intent of a long operation with the result of `next`, and returns it once it is confirmed;
+     * null means none. It works only on the leader, and the intent is not published to other nodes. Absent if the layer
+     * stores no intents.
      */
     changeIntent?(
       name: string,
@@ -138,14 +140,16 @@ export class Decisions extends Context.Service<
         Effect.flatMap(Clock.currentTimeMillis, (now) =>
           SubscriptionRef.updateAndGet(decided, (before) => decide(before, decision, now))
         ),
-      decideAll: (batch) =>
-        SubscriptionRef.updateAndGetEffect(decided, (before) => applyBatch(before, batch)),
+      decideAll: (batch) => SubscriptionRef.updateAndGetEffect(decided, (before) => applyBatch(before, batch)),
       changes: endPauses(SubscriptionRef.changes(decided))
     }))
   )
 }
 
-/** What is decided after the batch. The version rises with each decision that changes something, because readers count the record by it. */
+/**
+ * What is decided after the batch. The version rises with each decision that changes something, because readers count
+ * the record by it.
+ */
 export const applyBatch = (
   decided: Decided,
   { decisions, expectedVersion }: DecisionBatch

@@ -1,6 +1,7 @@
 /**
- * `Decisions` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes changes and
- * publishes them. The leader also ends a pause, by its monotonic clock; time without a leader does not count.
+ * `Decisions` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes
+ * changes and publishes them. The leader also ends a pause, by its monotonic clock; time without a leader does not
+ * count.
  *
  * Provide `VotersNote` with `LeasedQuorumElection`, or `StoreNote` with `LeaseElection`.
  */
@@ -12,13 +13,7 @@ import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, Subsc
 
 import { nothingDecided } from "./core/decided.ts"
 import { basicForm, newerForm } from "./core/publishedForms.ts"
-import {
-  decideAsLeader,
-  type DecisionAnswer,
-  type DecisionRequest,
-  lastPauseOf,
-  SentBatch
-} from "./decideAsLeader.ts"
+import { decideAsLeader, type DecisionAnswer, type DecisionRequest, lastPauseOf, SentBatch } from "./decideAsLeader.ts"
 import {
   Decided,
   Decision,
@@ -38,8 +33,8 @@ export const LeaderDecisions = {
     Effect.suspend(() => make(() => 0))
   ),
   /**
-   * As `layer`, for a note that may have lost its latest changes. A new leader raises the version to `versionMin` and clears the record, so that
-   * no node keeps a copy from before the loss.
+   * As `layer`, for a note that may have lost its latest changes. A new leader raises the version to `versionMin` and
+   * clears the record, so that no node keeps a copy from before the loss.
    */
   layerFrom: (versionMin: () => number) => Layer.effect(Decisions, make(versionMin))
 }
@@ -69,9 +64,7 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
   const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt, versionMin)
   const calls = yield* PeerCalls
   yield* decisionsCall.serve(calls, decideHere, () =>
-    Effect.fail(
-      new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
-    )
+    Effect.fail(new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` }))
   )
   const route = { election, calls, here: decideHere }
   // A decision may be repeated, whatever became of the last try.
@@ -106,9 +99,7 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
 
 /** Sends a batch until a leader answers. Its id makes a repeat harmless, and the answer to a repeat true. */
 const sendBatch = (
-  send: (
-    request: DecisionRequest
-  ) => Effect.Effect<DecisionAnswer, DecisionRefused | DecisionsUnavailable | NoLeader>
+  send: (request: DecisionRequest) => Effect.Effect<DecisionAnswer, DecisionRefused | DecisionsUnavailable | NoLeader>
 ) =>
   Effect.fnUntraced(function* (batch: DecisionBatch) {
     const id = (yield* Random.nextIntBetween(0, Number.MAX_SAFE_INTEGER)).toString(36)
@@ -149,11 +140,11 @@ const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided>
 
 const backOff = Schedule.min([Schedule.exponential("200 millis"), Schedule.spaced("1 minute")])
 
-/** The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says when to begin to ask. */
-const withEndedPauses = Effect.fnUntraced(function* (
-  changes: Stream.Stream<Decided>,
-  read: Effect.Effect<Decided>
-) {
+/**
+ * The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says
+ * when to begin to ask.
+ */
+const withEndedPauses = Effect.fnUntraced(function* (changes: Stream.Stream<Decided>, read: Effect.Effect<Decided>) {
   const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
   const follow = Effect.fnUntraced(function* (decided: Decided) {
     yield* SubscriptionRef.set(known, decided)
@@ -174,7 +165,10 @@ const withEndedPauses = Effect.fnUntraced(function* (
   return Stream.changes(SubscriptionRef.changes(known))
 })
 
-/** The record also holds what was decided before the start. Its times are of other clocks, so the leader is asked for ages. */
+/**
+ * The record also holds what was decided before the start. Its times are of other clocks, so the leader is asked for
+ * ages.
+ */
 const decisionsSince = (
   startedMillis: number,
   changes: Stream.Stream<Decided>,

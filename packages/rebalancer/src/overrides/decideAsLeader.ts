@@ -1,17 +1,14 @@
-/** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
+/**
+ * The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a
+ * pause that has expired.
+ */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Effect, Fiber, Schema, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"
-import {
-  applyBatch,
-  type Decided,
-  Decision,
-  type DecisionRefused,
-  DecisionsUnavailable
-} from "./Decisions.ts"
+import { applyBatch, type Decided, Decision, type DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
 import {
   addBatchId,
   type PauseLeft,
@@ -46,13 +43,16 @@ export interface DecisionRequest {
 
 /** What the leader answers. */
 export interface DecisionAnswer extends Decided {
-  /** The latest versions that this leader made, oldest first; of a batch, the first. Earlier releases send none, and don't end pauses. */
+  /**
+   * The latest versions that this leader made, oldest first; of a batch, the first. Earlier releases send none, and
+   * don't end pauses.
+   */
   readonly ages?: ReadonlyArray<{ readonly version: number; readonly ageMillis: number }>
 }
 
 /**
- * Opens the note whenever this node leads, until the scope closes. `publish` gets the overrides at that moment and after each change. Returns the
- * request handler and the access to intents, which fail while this node does not lead.
+ * Opens the note whenever this node leads, until the scope closes. `publish` gets the overrides at that moment and
+ * after each change. Returns the request handler and the access to intents, which fail while this node does not lead.
  */
 export const decideAsLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
@@ -68,9 +68,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     const isBatch = wanted._tag === "batch"
     if (isBatch && readBatchIds(text).includes(wanted.id)) return text
     const before = yield* readOverrides(text)
-    const after = isBatch
-      ? yield* applyBatch(before, wanted)
-      : decide(before, wanted, yield* Clock.currentTimeMillis)
+    const after = isBatch ? yield* applyBatch(before, wanted) : decide(before, wanted, yield* Clock.currentTimeMillis)
     if (after === before) return text
     const next = yield* writeOverrides(isBatch ? yield* addBatchId(text, wanted.id) : text, after, pauseLeft)
     made = [...made, { version: before.version + 1, atMillis: yield* monotonicMillis }].slice(-agesMax)
@@ -95,9 +93,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
       return yield* new DecisionsUnavailable({ detail })
     },
     Effect.catchTag("LeadershipLost", ({ message }) =>
-      Effect.fail(
-        new DecisionsUnavailable({ detail: `${message}; whether the decision counts is not known yet` })
-      )
+      Effect.fail(new DecisionsUnavailable({ detail: `${message}; whether the decision counts is not known yet` }))
     )
   )
 
@@ -123,7 +119,10 @@ export const decideAsLeader = Effect.fnUntraced(function* (
 /** Shorter than another node waits for the leader's response. */
 const storeTimeout = "2500 millis"
 
-/** A late write cannot be taken back, and goes on. Until it ends, further requests fail at once, so that they don't pile up and take effect much later. */
+/**
+ * A late write cannot be taken back, and goes on. Until it ends, further requests fail at once, so that they don't pile
+ * up and take effect much later.
+ */
 const makeDeadline = () => {
   let late: Fiber.Fiber<unknown, unknown> | undefined
   const detail = "the leader has not been able to store the latest change, which may still take effect"
@@ -146,9 +145,7 @@ const raiseVersion = (note: OpenNote, version: number) =>
     : note.change((text) =>
         readOverrides(text).pipe(
           Effect.flatMap((decided) =>
-            decided.version < version
-              ? writeOverrides(text, { ...decided, version, record: [] })
-              : Effect.succeed(text)
+            decided.version < version ? writeOverrides(text, { ...decided, version, record: [] }) : Effect.succeed(text)
           ),
           Effect.orElseSucceed(() => text)
         )
@@ -159,7 +156,10 @@ const agesMax = 20
 
 type Change = (text: string) => Effect.Effect<string, unknown>
 
-/** Counts each pause down, and ends it with `resume`. Only the leader runs this, so a pause does not elapse without a leader. */
+/**
+ * Counts each pause down, and ends it with `resume`. Only the leader runs this, so a pause does not elapse without a
+ * leader.
+ */
 const endPauses = (note: OpenNote, resume: Change): Effect.Effect<void> =>
   note.texts.pipe(
     Stream.mapEffect(readPauseLeft),
@@ -170,12 +170,11 @@ const endPauses = (note: OpenNote, resume: Change): Effect.Effect<void> =>
     Stream.runDrain
   )
 
-/** Stores the remaining time in the note, so that the next leader continues from there. A change of leader extends a pause by up to one step. */
-const countDown = Effect.fnUntraced(function* (
-  note: OpenNote,
-  { leftMillis, untilMillis }: PauseLeft,
-  resume: Change
-) {
+/**
+ * Stores the remaining time in the note, so that the next leader continues from there. A change of leader extends a
+ * pause by up to one step.
+ */
+const countDown = Effect.fnUntraced(function* (note: OpenNote, { leftMillis, untilMillis }: PauseLeft, resume: Change) {
   const endMillis = (yield* monotonicMillis) + leftMillis
   const stepMillis = Math.min(60_000, Math.max(1000, leftMillis / 20))
   const left = Effect.map(monotonicMillis, (nowMillis) => Math.ceil(endMillis - nowMillis))

@@ -23,14 +23,15 @@ export const readOverrides = (text: string): Effect.Effect<Decided, DecisionsUna
 const unreadable = ({ message }: { readonly message: string }) =>
   new DecisionsUnavailable({ detail: `the leader's note cannot be read: ${message}` })
 
-/** How much is left of a pause. `untilMillis` only names the pause: it was read from the clock of the node that asked for it. */
+/**
+ * How much is left of a pause. `untilMillis` only names the pause: it was read from the clock of the node that asked
+ * for it.
+ */
 const PauseLeft = Schema.Struct({ untilMillis: Schema.Natural, leftMillis: Schema.Finite })
 /** How much is left of a pause. */
 export type PauseLeft = typeof PauseLeft.Type
 
-const decodePauseLeft = Schema.decodeUnknownOption(
-  Schema.fromJsonString(Schema.Struct({ pauseLeft: PauseLeft }))
-)
+const decodePauseLeft = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ pauseLeft: PauseLeft })))
 
 /** What was left of the pause when this text was written; undefined without a pause, or when the text cannot be read. */
 export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
@@ -45,10 +46,11 @@ export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
 })
 
 /**
- * Writes the overrides into the text. Unknown keys are kept, and so is the remaining time of a pause unless `pauseLeft` is given.
+ * Writes the overrides into the text. Unknown keys are kept, and so is the remaining time of a pause unless `pauseLeft`
+ * is given.
  *
- * If the text gets too long, the oldest entries of the record are dropped, so that an override can always be removed. Fails with `DecisionRefused`
- * when that is not enough.
+ * If the text gets too long, the oldest entries of the record are dropped, so that an override can always be removed.
+ * Fails with `DecisionRefused` when that is not enough.
  */
 export const writeOverrides = Effect.fnUntraced(function* (
   text: string,
@@ -60,8 +62,7 @@ export const writeOverrides = Effect.fnUntraced(function* (
   const bytes = Buffer.byteLength(next)
   if (bytes > bytesMax) {
     const [, ...newer] = decided.record
-    if (decided.record.length > 0)
-      return yield* writeOverrides(text, { ...decided, record: newer }, pauseLeft)
+    if (decided.record.length > 0) return yield* writeOverrides(text, { ...decided, record: newer }, pauseLeft)
     const detail = `all decisions together may have ${bytesMax} bytes, and this would make them ${bytes}; remove some drains or pins first`
     return yield* new DecisionRefused({ detail })
   }
@@ -71,16 +72,17 @@ export const writeOverrides = Effect.fnUntraced(function* (
 /** Intents are top-level keys, which earlier releases keep without reading them. */
 const intentKey = (name: string) => `intent:${name}`
 
-const readDocument = (
-  text: string
-): Effect.Effect<Readonly<Record<string, Schema.Json>>, DecisionsUnavailable> =>
+const readDocument = (text: string): Effect.Effect<Readonly<Record<string, Schema.Json>>, DecisionsUnavailable> =>
   Effect.mapError(parse(text), unreadable)
 
 /** The stored intent of this name; null when there is none. */
 export const readIntent = (text: string, name: string): Effect.Effect<Schema.Json, DecisionsUnavailable> =>
   Effect.map(readDocument(text), (document) => document[intentKey(name)] ?? null)
 
-/** The text with another intent of this name. Fails with `DecisionRefused` when it would be too long even without the record. */
+/**
+ * The text with another intent of this name. Fails with `DecisionRefused` when it would be too long even without the
+ * record.
+ */
 export const writeIntent = Effect.fnUntraced(function* (
   text: string,
   name: string,
@@ -100,7 +102,10 @@ const decodeBatchIds = Schema.decodeUnknownOption(
 /** Far more batches than operators store in the seconds for which one is sent again. */
 const batchIdsMax = 32
 
-/** The ids of the latest batches, oldest first. By them a leader recognizes a batch that its predecessor stored but did not confirm. */
+/**
+ * The ids of the latest batches, oldest first. By them a leader recognizes a batch that its predecessor stored but did
+ * not confirm.
+ */
 export const readBatchIds = (text: string): ReadonlyArray<string> =>
   Option.getOrUndefined(decodeBatchIds(text))?.batchIds ?? []
 

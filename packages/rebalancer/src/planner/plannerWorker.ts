@@ -1,4 +1,7 @@
-/** Runs the planner in a worker thread. It receives snapshots as messages, and sends their plans back in the same order. Only `PlannerThread` starts it. */
+/**
+ * Runs the planner in a worker thread. It receives snapshots as messages, and sends their plans back in the same order.
+ * Only `PlannerThread` starts it.
+ */
 import { parentPort } from "node:worker_threads"
 
 import { planRound } from "./core/steadyPlanner.ts"

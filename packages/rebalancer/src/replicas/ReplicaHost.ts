@@ -1,17 +1,23 @@
 /**
- * A host connects Coterie to a platform that runs many replicated groups. Coterie decides where each replica belongs, and changes the groups' members.
- * The host on each node starts and stops the processes.
+ * A host connects Coterie to a platform that runs many replicated groups. Coterie decides where each replica belongs,
+ * and changes the groups' members. The host on each node starts and stops the processes.
  */
 import { Context } from "effect"
 
 import type { Replica } from "./core/GroupFacts.ts"
 
-/** Describes a new replica of a group in the registry. The host keeps it with the replica's data, and lists it unchanged. */
+/**
+ * Describes a new replica of a group in the registry. The host keeps it with the replica's data, and lists it
+ * unchanged.
+ */
 export interface ReplicaSpec {
   /** The group's id. A group that is created again or recovered has a new one. */
   readonly id: string
   readonly profile: string
-  /** It replaces a broken replica, so Coterie does not rebuild it if it breaks too. A host may drop this once the replica has proved itself. */
+  /**
+   * It replaces a broken replica, so Coterie does not rebuild it if it breaks too. A host may drop this once the
+   * replica has proved itself.
+   */
   readonly isRebuilt?: boolean | undefined
 }
 
@@ -22,7 +28,10 @@ export type FoundingSource =
   | {
       readonly _tag: "backup"
       readonly bytes: AsyncIterable<Uint8Array>
-      /** Call it with the SHA-256, in hex, of what you unpack from `bytes`. A restore then recognizes the backup however it is packed. */
+      /**
+       * Call it with the SHA-256, in hex, of what you unpack from `bytes`. A restore then recognizes the backup however
+       * it is packed.
+       */
       readonly onUnpacked?: ((sha256: string) => void) | undefined
       /** An administrator's account in the backup, if the operator has given one. Don't store or log it. */
       readonly login?: { readonly username: string; readonly password: string } | undefined
@@ -30,11 +39,17 @@ export type FoundingSource =
   /** Another replica on this node, running or not. The host stops it until `resume`, and keeps its directory. */
   | { readonly _tag: "survivor"; readonly replica: Replica }
 
-/** Starts the first replica of a group. A host needs it for `coterie group create`, and to recover a group without manual steps. */
+/**
+ * Starts the first replica of a group. A host needs it for `coterie group create`, and to recover a group without
+ * manual steps.
+ */
 export interface GroupFounder {
   /** The profiles that this node can run. */
   profiles(): Promise<ReadonlyArray<string>>
-  /** The version of each profile's program. It joins only groups whose oldest replica is in the range `joins`, which excludes `before`. */
+  /**
+   * The version of each profile's program. It joins only groups whose oldest replica is in the range `joins`, which
+   * excludes `before`.
+   */
   programs?(): Promise<
     ReadonlyArray<{
       readonly profile: string
@@ -43,15 +58,20 @@ export interface GroupFounder {
     }>
   >
   /**
-   * Starts a prepared replica as the only voter of a new cluster, and resolves once it serves all data of the source, with warnings for the
-   * operator. Until then `list` shows it as not running, also after a crash. It is called once for a replica, and may take minutes.
+   * Starts a prepared replica as the only voter of a new cluster, and resolves once it serves all data of the source,
+   * with warnings for the operator. Until then `list` shows it as not running, also after a crash. It is called once
+   * for a replica, and may take minutes.
    */
   found(replica: Replica, source: FoundingSource): Promise<ReadonlyArray<string> | void>
-  /** Lets a stopped replica run again, because a recovery or restore was not committed. Without it, a survivor stays stopped, and `group restore` refuses. */
+  /**
+   * Lets a stopped replica run again, because a recovery or restore was not committed. Without it, a survivor stays
+   * stopped, and `group restore` refuses.
+   */
   resume?(survivor: Replica): Promise<void>
   /**
-   * Called once, when the agent has asked the others which groups were deleted or recovered. Until then the host should start no replica by
-   * itself, and afterwards only those that `mayStart` allows. Without it, an old replica may serve until the agent stops it.
+   * Called once, when the agent has asked the others which groups were deleted or recovered. Until then the host should
+   * start no replica by itself, and afterwards only those that `mayStart` allows. Without it, an old replica may serve
+   * until the agent stops it.
    */
   allowStarts?(mayStart: (spec: ReplicaSpec | undefined) => boolean): void
   /** The last entry in the replica's Raft log, or undefined if that cannot be read. The replica may have no leader. */
@@ -61,7 +81,10 @@ export interface GroupFounder {
 /** Names the local replica that serves a group's port. */
 export interface GroupPort extends Pick<Replica, "group" | "name"> {
   readonly port: number
-  /** `keep` leaves the port as it is; it is closed for each new process of the replica. `drain` closes it, and ends its connections between requests. */
+  /**
+   * `keep` leaves the port as it is; it is closed for each new process of the replica. `drain` closes it, and ends its
+   * connections between requests.
+   */
   readonly action: "open" | "keep" | "drain"
   /** With `drain`: a port that was open opens again after this many ms, even if the agent has died. */
   readonly reopenAfterMillis?: number | undefined
@@ -71,7 +94,10 @@ export interface GroupPort extends Pick<Replica, "group" | "name"> {
 export interface PortForwarder {
   /** Sets all ports of this node, about twice a second. Any other port closes, together with its connections. */
   forward(ports: ReadonlyArray<GroupPort>): Promise<void>
-  /** Whether all ports are open, and no process has been replaced since the last `forward`. Unchanged ports are then set only every 3 s. */
+  /**
+   * Whether all ports are open, and no process has been replaced since the last `forward`. Unchanged ports are then set
+   * only every 3 s.
+   */
   isSteady?(): boolean
   /** Where clients reach this node, the range for default ports, and the state of each port whose replica is running. */
   status(): Promise<{
@@ -123,7 +149,10 @@ export interface BackupStore {
   }>
   /** The complete backups of all groups. */
   list(): Promise<ReadonlyArray<StoredBackup>>
-  /** Backs up a voter that has caught up. It has no timeout. Before the file appears, pass the result of your own check to `approve`, which rejects a bad one. */
+  /**
+   * Backs up a voter that has caught up. It has no timeout. Before the file appears, pass the result of your own check
+   * to `approve`, which rejects a bad one.
+   */
   take(
     replica: Replica,
     approve?: (file: { readonly damage?: string; readonly unchecked?: string }) => Promise<BackupVerdict>,
@@ -131,9 +160,15 @@ export interface BackupStore {
   ): Promise<StoredBackup>
   /** The stream fails if `list` has no such name. */
   read(name: string): AsyncIterable<Uint8Array>
-  /** Sentences that say what a backup holds, which a restore shows before it asks. Without it, the restore warns that the file is unchecked. */
+  /**
+   * Sentences that say what a backup holds, which a restore shows before it asks. Without it, the restore warns that
+   * the file is unchecked.
+   */
   describe?(name: string): Promise<ReadonlyArray<string>>
-  /** Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a backup on another node. */
+  /**
+   * Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a
+   * backup on another node.
+   */
   prune(known: {
     readonly endedIds: ReadonlyArray<string>
     readonly superseded: ReadonlyArray<string>
@@ -146,7 +181,10 @@ export interface BackupStore {
 interface Tenancy {
   /** Identifies the CA file that the replica's client port trusts beside the platform's. */
   readonly clientCa?: string | undefined
-  /** The limit of its database. It becomes the engine's quota, or else the host stops a replica that exceeds it, and lists it with `isOverLimit`. */
+  /**
+   * The limit of its database. It becomes the engine's quota, or else the host stops a replica that exceeds it, and
+   * lists it with `isOverLimit`.
+   */
   readonly maxBytes?: number | undefined
   /** The replica must stay stopped, and keep its data. */
   readonly isSuspended?: boolean | undefined
@@ -154,9 +192,15 @@ interface Tenancy {
 
 /** Keeps groups apart. A host needs it for `--client-ca` and `--max-size`. */
 interface TenantHost {
-  /** Stores the settings with the replica, whose `list` entry then has them, without `clientCaPem`. A new CA or quota outdates a running replica. */
+  /**
+   * Stores the settings with the replica, whose `list` entry then has them, without `clientCaPem`. A new CA or quota
+   * outdates a running replica.
+   */
   configure(replica: Replica, tenancy: Tenancy & { readonly clientCaPem?: string | undefined }): Promise<void>
-  /** What a group of this name gets from the profile, and what its replicas on this node use now. `namedFiles` exist, and have its name in their paths. */
+  /**
+   * What a group of this name gets from the profile, and what its replicas on this node use now. `namedFiles` exist,
+   * and have its name in their paths.
+   */
   describe(
     group: string,
     profile: string
@@ -179,22 +223,31 @@ interface TenantHost {
 }
 
 /**
- * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
- * throws, hangs or returns nonsense causes a finding and a backoff.
+ * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no
+ * harm. A method that throws, hangs or returns nonsense causes a finding and a backoff.
  */
 export class ReplicaHost extends Context.Service<
   ReplicaHost,
   {
-    /** The groups that exist, each with 3 to 15 replicas. Only the coordinator's host is asked. A group that it omits is left alone. */
+    /**
+     * The groups that exist, each with 3 to 15 replicas. Only the coordinator's host is asked. A group that it omits is
+     * left alone.
+     */
     wanted(): Promise<ReadonlyArray<{ readonly group: string; readonly replicas: number }>>
-    /** The replicas on this node, running or not, from `prepare` until `destroy`. `load` has a number for each kind of load to balance. */
+    /**
+     * The replicas on this node, running or not, from `prepare` until `destroy`. `load` has a number for each kind of
+     * load to balance.
+     */
     list(): Promise<
       ReadonlyArray<
         Replica & {
           readonly isRunning: boolean
           /** It cannot run on the data that it has. Coterie rebuilds such a voter after `replicas.replaceAfter`. */
           readonly isBroken?: boolean | undefined
-          /** Why it is not running, such as the last error in its log. Every agent's `status` shows it, so it must hold no secret. */
+          /**
+           * Why it is not running, such as the last error in its log. Every agent's `status` shows it, so it must hold
+           * no secret.
+           */
           readonly problem?: string | undefined
           /** Its disk has been full, and the host starts it again once there is room. */
           readonly awaitsRoom?: boolean | undefined
@@ -205,8 +258,9 @@ export class ReplicaHost extends Context.Service<
           /** Why the version of its profile's program rules a restart out. */
           readonly versionProblem?: string | undefined
           /**
-           * With it, Coterie restarts a voter that hangs. `id` changes with each start. A process that is busy with its data, or has not
-           * responded yet, gets `replicas.giveUpAfter` instead of `replicas.replaceAfter`, unless it is suspended.
+           * With it, Coterie restarts a voter that hangs. `id` changes with each start. A process that is busy with its
+           * data, or has not responded yet, gets `replicas.giveUpAfter` instead of `replicas.replaceAfter`, unless it
+           * is suspended.
            */
           readonly process?:
             | { readonly id: string; readonly isBusy: boolean; readonly isSuspended: boolean }
@@ -231,23 +285,38 @@ export class ReplicaHost extends Context.Service<
         }
       >
     >
-    /** Reserves a directory and addresses that no other replica has, and starts nothing. A repeated call returns the same replica. */
+    /**
+     * Reserves a directory and addresses that no other replica has, and starts nothing. A repeated call returns the
+     * same replica.
+     */
     prepare(group: string, name: string, spec?: ReplicaSpec): Promise<Replica>
-    /** Starts the replica on the data that it has. Run `command` in the replica's directory: its path for the data is relative. */
+    /**
+     * Starts the replica on the data that it has. Run `command` in the replica's directory: its path for the data is
+     * relative.
+     */
     start(
       replica: Replica,
       how: { readonly role: "learner" | "voter"; readonly command: ReadonlyArray<string> }
     ): Promise<void>
-    /** Resolves once the replica's process has ended. Kill a process that hangs, so that the call returns within `replicas.hostTimeout`. */
+    /**
+     * Resolves once the replica's process has ended. Kill a process that hangs, so that the call returns within
+     * `replicas.hostTimeout`.
+     */
     stop(replica: Replica): Promise<void>
     /**
-     * Starts a new process for a replica that should be running, with its current profile. If the agent dies meanwhile, the replica still comes
-     * back. It rejects before it stops anything if the profile cannot be run.
+     * Starts a new process for a replica that should be running, with its current profile. If the agent dies meanwhile,
+     * the replica still comes back. It rejects before it stops anything if the profile cannot be run.
      */
     restart?(replica: Replica): Promise<void>
-    /** Why `coterie restart` must refuse this replica, such as credentials that would lock the agents out. It must hold no secret. */
+    /**
+     * Why `coterie restart` must refuse this replica, such as credentials that would lock the agents out. It must hold
+     * no secret.
+     */
     restartProblem?(replica: Replica): Promise<string | undefined>
-    /** Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and false after a `delete` or a `discard`. */
+    /**
+     * Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and
+     * false after a `delete` or a `discard`.
+     */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** Deletes at once what the host still keeps of this group's destroyed replicas, for `coterie group delete --purge`. */
     purge?(group: string): Promise<void>
@@ -259,22 +328,24 @@ export class ReplicaHost extends Context.Service<
     readonly backups?: BackupStore | undefined
     /** With it and a `founder`, a group can have a CA of its own and a limit on its size. */
     readonly tenants?: TenantHost | undefined
-    /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
+    /**
+     * `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference
+     * blocks a vote.
+     */
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */
     cpu?(): Promise<number>
     /** Measures the disk that holds the replicas. Without it, Coterie does not check this node's free space. */
     disk?(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
     /**
-     * Whether that disk hangs, and a count that rises while it is full. It is called each second, and must not wait for the disk. Coterie marks and
-     * rebuilds the replicas in `damaged`, once for each reason, so list one only on physical evidence.
+     * Whether that disk hangs, and a count that rises while it is full. It is called each second, and must not wait for
+     * the disk. Coterie marks and rebuilds the replicas in `damaged`, once for each reason, so list one only on
+     * physical evidence.
      */
     diskFaults?(): Promise<{
       readonly isHung: boolean
       readonly timesFull: number
-      readonly damaged?:
-        | ReadonlyArray<Pick<Replica, "group" | "name"> & { readonly reason: string }>
-        | undefined
+      readonly damaged?: ReadonlyArray<Pick<Replica, "group" | "name"> & { readonly reason: string }> | undefined
     }>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

@@ -1,5 +1,6 @@
 /**
- * The port that reports where every shard of the cluster is, since when, and why. Any process may query it, and the coordinator responds.
+ * The port that reports where every shard of the cluster is, since when, and why. Any process may query it, and the
+ * coordinator responds.
  *
  * To look up the owner of a key, use `Shards.ownerOf`, which needs no network.
  */
@@ -32,8 +33,9 @@ export class ShardDirectory extends Context.Service<
   }
 >()("@coterie/rebalancer/ShardDirectory") {
   /**
-   * Queries the coordinator. Whenever this node leads, it coordinates the shards of all processes, even if it runs none itself; they then
-   * renew their leases every `interval`, by default 1 s. An election without fencing tokens is a defect (`OptionInvalid`).
+   * Queries the coordinator. Whenever this node leads, it coordinates the shards of all processes, even if it runs none
+   * itself; they then renew their leases every `interval`, by default 1 s. An election without fencing tokens is a
+   * defect (`OptionInvalid`).
    */
   static readonly layer = (
     options: { readonly interval?: TimeInput } = {}

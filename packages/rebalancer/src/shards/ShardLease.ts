@@ -1,8 +1,8 @@
 /**
  * The ownership that a shard's work relies on, in the same shape as `LeaderLease`. `Shards` provides it to `run`.
  *
- * Work is interrupted when its shard leaves, but a process that was paused notices that late. So call `check` right before an action that
- * only the owner may take, and pass `token` to the resource so that it can reject late writes.
+ * Work is interrupted when its shard leaves, but a process that was paused notices that late. So call `check` right
+ * before an action that only the owner may take, and pass `token` to the resource so that it can reject late writes.
  */
 import { Context, type Duration, Effect, Schema, type Scope, type Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -31,11 +31,14 @@ export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Questio
 
 /** The second argument of `answer`. */
 export interface AnswerOptions {
-  /** With Effect: a Standard Schema that every request must pass. The handler gets its output. `runShards` has its own option `schema`. */
+  /**
+   * With Effect: a Standard Schema that every request must pass. The handler gets its output. `runShards` has its own
+   * option `schema`.
+   */
   readonly schema?: StandardSchemaV1 | undefined
   /**
-   * Runs the calls of each key one after another. A handler's call to its own key is refused, and handlers that call each other's keys time out.
-   * Streams and connections are not queued. Default false.
+   * Runs the calls of each key one after another. A handler's call to its own key is refused, and handlers that call
+   * each other's keys time out. Streams and connections are not queued. Default false.
    */
   readonly oneAtATime?: boolean | undefined
 }
@@ -53,9 +56,9 @@ export class ShardLease extends Context.Service<
     /** How long this ownership lasts unless it is renewed: zero once it ended. */
     readonly remaining: Effect.Effect<Duration.Duration>
     /**
-     * Handles `Shards.call` for this shard's keys until the scope closes. Before the shard leaves, requests in progress are completed, and
-     * later ones wait for the next owner. A shard has one handler: the latest one registered. The handler is interrupted when its caller
-     * gives up.
+     * Handles `Shards.call` for this shard's keys until the scope closes. Before the shard leaves, requests in progress
+     * are completed, and later ones wait for the next owner. A shard has one handler: the latest one registered. The
+     * handler is interrupted when its caller gives up.
      */
     answer<R>(
       handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
@@ -70,7 +73,10 @@ export class ShardLease extends Context.Service<
     readonly leaving?: Effect.Effect<void>
   }
 >()("@coterie/rebalancer/ShardLease") {
-  /** Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should respond then. */
+  /**
+   * Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should
+   * respond then.
+   */
   static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use(
     (lease) => lease.leaving ?? Effect.never
   )

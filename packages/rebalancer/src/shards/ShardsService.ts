@@ -32,8 +32,8 @@ export interface ShardAccount {
 /** Options of a call to the owner of a key. */
 export interface ShardCallOptions {
   /**
-   * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without it, a call waits
-   * 5 s for an owner, and then 5 s for the response.
+   * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without
+   * it, a call waits 5 s for an owner, and then 5 s for the response.
    */
   readonly timeout?: TimeInput | undefined
 }
@@ -47,14 +47,10 @@ export interface ShardsService {
   /** Who owns the key's shard, from the local copy: no network. Undefined while nobody is known to. */
   ownerOf(key: string): Effect.Effect<ShardOwner | undefined>
   /**
-   * Asks the owner of the key, which answers by `ShardLease.answer`. The handler runs at most once. Fails with `ShardCallFailed`, whose
-   * `outcome` says whether it ran. `ShardCalls` is the same with your own types.
+   * Asks the owner of the key, which answers by `ShardLease.answer`. The handler runs at most once. Fails with
+   * `ShardCallFailed`, whose `outcome` says whether it ran. `ShardCalls` is the same with your own types.
    */
-  call(
-    key: string,
-    question: Schema.Json,
-    options?: ShardCallOptions
-  ): Effect.Effect<Schema.Json, ShardCallFailed>
+  call(key: string, question: Schema.Json, options?: ShardCallOptions): Effect.Effect<Schema.Json, ShardCallFailed>
   /** What `ShardStreams` calls. Every layer of this package has it; one of your own may leave it out. */
   subscribe?(
     key: string,
@@ -62,18 +58,21 @@ export interface ShardsService {
     options?: ShardStreamOptions<Effect.Effect<void>>
   ): Stream.Stream<unknown, ShardCallFailed>
   /** What `Shards.read` calls. Every layer of this package has it; one of your own may leave it out. */
-  read?(
-    key: string,
-    question: unknown,
-    options?: ShardReadOptions
-  ): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
-  /** Returns when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
+  read?(key: string, question: unknown, options?: ShardReadOptions): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
+  /**
+   * Returns when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling
+   * restart may go on to the next process then. Dies with `ShardsStopped` after a stop.
+   */
   readonly ready: Effect.Effect<void>
-  /** The shards that this process owns, in order: the present ones, and then the list after each change. Changes in quick succession may come as one. */
+  /**
+   * The shards that this process owns, in order: the present ones, and then the list after each change. Changes in
+   * quick succession may come as one.
+   */
   readonly owned: Stream.Stream<ReadonlyArray<number>>
   /**
-   * Hands all shards of this process over, takes no more, and returns when the last one is gone. Closing the layer's scope does the same.
-   * A drained process still knows owners and calls them. Shards that no other process can take are stopped.
+   * Hands all shards of this process over, takes no more, and returns when the last one is gone. Closing the layer's
+   * scope does the same. A drained process still knows owners and calls them. Shards that no other process can take are
+   * stopped.
    */
   readonly drain: Effect.Effect<void>
   /** Who owns a shard and why, and what is planned for it. */

@@ -31,9 +31,7 @@ export const answerQuestions = Effect.fnUntraced(function* (coordinator: ShardCo
     patience: coordinatorTimeout,
     isTransient: ({ _tag }) => _tag === "DirectoryUnavailable"
   })
-  return (
-    question: DirectoryQuestion
-  ): Effect.Effect<DirectoryAnswer, DirectoryUnavailable | ShardsUnknown> =>
+  return (question: DirectoryQuestion): Effect.Effect<DirectoryAnswer, DirectoryUnavailable | ShardsUnknown> =>
     Effect.catchTag(ask(question), "NoLeader", ({ detail }) =>
       Effect.flatMap(election.explainWait ?? Effect.undefined, (wait) =>
         Effect.fail(

@@ -60,10 +60,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
     leaveShards(host, {
       handOver,
       mayStop: node.mayStop,
-      endCalls: Effect.andThen(
-        linger,
-        Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })
-      ),
+      endCalls: Effect.andThen(linger, Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })),
       closeCopies: joined.copies?.stop ?? Effect.void
     }).pipe(
       Effect.ensuring(Deferred.succeed(left, undefined)),
@@ -156,7 +153,6 @@ const ownAccount = (shard: number, owner: ShardOwner | undefined): ShardAccount 
   shard,
   owner: owner?.owner,
   token: owner?.token,
-  reason:
-    owner === undefined ? "it has no known owner" : "there is no coordinator at the moment to give a reason",
+  reason: owner === undefined ? "it has no known owner" : "there is no coordinator at the moment to give a reason",
   planned: undefined
 })

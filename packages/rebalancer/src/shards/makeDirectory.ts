@@ -39,6 +39,4 @@ const expect =
   (answer: DirectoryAnswer) =>
     Predicate.isTagged(answer, tag)
       ? Effect.succeed(answer)
-      : Effect.fail(
-          new DirectoryUnavailable({ detail: `the coordinator answered ${answer._tag}, not ${tag}` })
-        )
+      : Effect.fail(new DirectoryUnavailable({ detail: `the coordinator answered ${answer._tag}, not ${tag}` }))

@@ -1,6 +1,6 @@
 /**
- * What one node says and answers about shards, for all names together: peers see one coordinator and one respondent per node, however many kinds
- * of shards its process runs.
+ * What one node says and answers about shards, for all names together: peers see one coordinator and one respondent per
+ * node, however many kinds of shards its process runs.
  */
 import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"

@@ -1,4 +1,7 @@
-/** What nodes say to each other about shards, as it comes from outside: a message that does not fit is dropped and counted. */
+/**
+ * What nodes say to each other about shards, as it comes from outside: a message that does not fit is dropped and
+ * counted.
+ */
 import { NodeId, PeerCall } from "@coterie/membership"
 import { type Effect, Metric, Schema } from "effect"
 
@@ -84,9 +87,7 @@ const AnswerMessage = Schema.NullOr(
       ...reply,
       leaseMillis: Schema.Finite,
       intervalMillis: Schema.Finite.check(Schema.isGreaterThan(0)),
-      listing: Schema.optionalKey(
-        Schema.Struct({ since: count, version: count, run: integers, stop: integers })
-      ),
+      listing: Schema.optionalKey(Schema.Struct({ since: count, version: count, run: integers, stop: integers })),
       graceMillis: Schema.optionalKey(Schema.Finite),
       table: Schema.Struct({
         since: count,

@@ -1,14 +1,20 @@
 /** What `ShardDirectory` and the routes over it tell about shards. */
 import { Schema } from "effect"
 
-/** How far a copy of a shard's state has come. `behind` and `warm` ones answer reads; a `failing` one could not be loaded so far. */
+/**
+ * How far a copy of a shard's state has come. `behind` and `warm` ones answer reads; a `failing` one could not be
+ * loaded so far.
+ */
 const CopyState = Schema.Literals(["waiting", "loading", "failing", "behind", "warm"])
 
 /** One copy of a shard's state. */
 const ShardCopy = Schema.Struct({
   node: Schema.String,
   zone: Schema.optionalKey(Schema.String),
-  /** A `learner` loads in order to take over, the `next` owner is about to, and a `spare` stays until other copies are warm. */
+  /**
+   * A `learner` loads in order to take over, the `next` owner is about to, and a `spare` stays until other copies are
+   * warm.
+   */
   role: Schema.Literals(["owner", "next", "learner", "standby", "spare"]),
   state: CopyState,
   /** When its process last reported, the copy had every write that was older than this. Absent until it is loaded. */
@@ -35,19 +41,23 @@ const SpaceCopies = Schema.Struct({
     })
   ),
   /** The first 20 copies whose latest `open` or `catchUp` failed. */
-  errors: Schema.Array(
-    Schema.Struct({ shard: Schema.Natural, node: Schema.String, lastError: Schema.String })
-  )
+  errors: Schema.Array(Schema.Struct({ shard: Schema.Natural, node: Schema.String, lastError: Schema.String }))
 })
 
 /** A process that takes part in shards of one name. */
 export const ShardProcess = Schema.Struct({
   node: Schema.String,
-  /** `active` ones give and take shards, `draining` ones only give; `suspect` ones are silent and keep shards until their leases end. */
+  /**
+   * `active` ones give and take shards, `draining` ones only give; `suspect` ones are silent and keep shards until
+   * their leases end.
+   */
   condition: Schema.Literals(["active", "draining", "suspect"]),
   /** Present while the process is unready because shards fail there or cannot be loaded, as with a broken release. */
   isFailing: Schema.optionalKey(Schema.Boolean),
-  /** How many calls its handlers ended in the last minute, and in how many of them they failed. Absent when there were none. */
+  /**
+   * How many calls its handlers ended in the last minute, and in how many of them they failed. Absent when there were
+   * none.
+   */
   recentCalls: Schema.optionalKey(Schema.Struct({ handled: Schema.Natural, failed: Schema.Natural })),
   /** 0 for a process that runs no shards. */
   capacity: Schema.Finite,
@@ -56,7 +66,10 @@ export const ShardProcess = Schema.Struct({
   /** What they load it with, in the order of `dimensions`. */
   loads: Schema.Array(Schema.Finite),
   zone: Schema.optionalKey(Schema.String),
-  /** How many copies it has in each state, those of its own shards included, and the age of the oldest. Absent for a process without state. */
+  /**
+   * How many copies it has in each state, those of its own shards included, and the age of the oldest. Absent for a
+   * process without state.
+   */
   copies: Schema.optionalKey(
     Schema.Struct({
       waiting: Schema.Natural,
@@ -100,7 +113,10 @@ export const ShardSpace = Schema.Struct({
   moving: Schema.Natural,
   /** Every shard has an owner and stays there. */
   isSettled: Schema.Boolean,
-  /** Present while a new coordinator waits for reports, so that processes and owners may be missing here: how much longer it waits at most. */
+  /**
+   * Present while a new coordinator waits for reports, so that processes and owners may be missing here: how much
+   * longer it waits at most.
+   */
   collectingMs: Schema.optionalKey(Schema.Finite),
   /** Kinds of load: `shards` until the processes measure others. */
   dimensions: Schema.Array(Schema.String),
@@ -113,9 +129,7 @@ export const ShardSpace = Schema.Struct({
   failing: Schema.optionalKey(
     Schema.Struct({
       count: Schema.Natural,
-      shards: Schema.Array(
-        Schema.Struct({ shard: Schema.Natural, owner: Schema.String, ...ShardFailure.fields })
-      )
+      shards: Schema.Array(Schema.Struct({ shard: Schema.Natural, owner: Schema.String, ...ShardFailure.fields }))
     })
   )
 })

@@ -9,11 +9,11 @@ import type { ShardsOptions } from "./ShardsOptions.ts"
 /** How long an election may take that does not say so. */
 const unknownFailOver = Duration.seconds(30)
 
-/** The timing that a coordinator here gives out. An election without fencing tokens, and a `wait` that is too short, are defects: `OptionInvalid`. */
-export const timingOf = Effect.fnUntraced(function* ({
-  interval,
-  wait
-}: Pick<ShardsOptions, "interval" | "wait">) {
+/**
+ * The timing that a coordinator here gives out. An election without fencing tokens, and a `wait` that is too short, are
+ * defects: `OptionInvalid`.
+ */
+export const timingOf = Effect.fnUntraced(function* ({ interval, wait }: Pick<ShardsOptions, "interval" | "wait">) {
   const { failOver = unknownFailOver, termsFence } = yield* Election
   if (termsFence === false)
     return yield* Effect.die(

@@ -1,4 +1,7 @@
-/** The election gate port. It holds sweeps back while a group is between leaders, because its load and its leader are about to change. */
+/**
+ * The election gate port. It holds sweeps back while a group is between leaders, because its load and its leader are
+ * about to change.
+ */
 import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
@@ -40,10 +43,7 @@ export class ElectionGate extends Context.Service<
   )
 }
 
-const electing = (
-  groups: ConsensusGroups["Service"],
-  group: string
-): Effect.Effect<ElectingGroup | undefined> =>
+const electing = (groups: ConsensusGroups["Service"], group: string): Effect.Effect<ElectingGroup | undefined> =>
   groups.status(group).pipe(
     Effect.map((status) => (status.electing ? { group, detail: "it is between leaders" } : undefined)),
     Effect.catch((error) => Effect.succeed({ group, detail: error.message }))

@@ -55,13 +55,19 @@ export class MigrationDispatcher extends Context.Service<
     /** Carries the move out and returns when it is done. Fails with `DispatchFailed`; several moves may run at once. */
     dispatch(move: PlannedMove): Effect.Effect<void, DispatchFailed>
     /**
-     * Carries out all moves of a sweep, for engines that move many shards with one command, and returns those that failed. Without it,
-     * `dispatch` is called for each move.
+     * Carries out all moves of a sweep, for engines that move many shards with one command, and returns those that
+     * failed. Without it, `dispatch` is called for each move.
      */
     dispatchAll?(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<DispatchFailed>>
-    /** Adds a replica, and returns when it is there. A shard's first replica leads. Without this method, the loop adds none, and warns. */
+    /**
+     * Adds a replica, and returns when it is there. A shard's first replica leads. Without this method, the loop adds
+     * none, and warns.
+     */
     addReplica?(change: ReplicaChange): Effect.Effect<void, Error>
-    /** Drops a replica, after handing its leadership over if it leads. Without this method, the loop drops none, and warns. */
+    /**
+     * Drops a replica, after handing its leadership over if it leads. Without this method, the loop drops none, and
+     * warns.
+     */
     dropReplica?(change: ReplicaChange): Effect.Effect<void, Error>
   }
 >()("@coterie/rebalancer/MigrationDispatcher") {
@@ -83,8 +89,6 @@ const changeRouting = (move: PlannedMove): Effect.Effect<void, DispatchFailed, C
       ? Effect.succeed(outcome.state)
       : Effect.fail(new DispatchFailed({ move, detail: outcome.reason }))
   }).pipe(
-    Effect.catchTag("ControlStoreError", (error) =>
-      Effect.fail(new DispatchFailed({ move, detail: error.message }))
-    ),
+    Effect.catchTag("ControlStoreError", (error) => Effect.fail(new DispatchFailed({ move, detail: error.message }))),
     Effect.asVoid
   )

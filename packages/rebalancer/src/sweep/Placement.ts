@@ -1,4 +1,7 @@
-/** The placement port: which node owns each shard, and how busy each node is. It is read-only; `MigrationDispatcher` makes the changes. */
+/**
+ * The placement port: which node owns each shard, and how busy each node is. It is read-only; `MigrationDispatcher`
+ * makes the changes.
+ */
 import { Context, type Effect, Schema } from "effect"
 
 import type { ClusterSnapshot } from "../planner/core/snapshot.ts"

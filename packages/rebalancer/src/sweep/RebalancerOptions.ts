@@ -2,10 +2,8 @@
 import { Time, withDefault } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
-const between = (minimum: number, maximum: number) =>
-  Schema.Finite.check(Schema.isBetween({ minimum, maximum }))
-const countBetween = (minimum: number, maximum: number) =>
-  Schema.Int.check(Schema.isBetween({ minimum, maximum }))
+const between = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }))
+const countBetween = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 const durationBetween = (minimum: Duration.Duration, maximum: Duration.Duration) =>
   Time.check(
     Schema.makeFilter((value) =>
@@ -36,15 +34,25 @@ export const RebalancerOptions = Schema.Struct({
   /** Time between two sweeps. The first sweep comes one interval after the start. 10 ms to 1 day, default 30 s. */
   interval: withDefault(durationBetween(Duration.millis(10), Duration.days(1)), Duration.seconds(30)),
   /**
-   * While a node's CPU is above this, `layerPlacement` starts only moves that empty a node, and `nodedbCompat` starts none. `layerPlacement` reads
-   * the node's `cpu`, or else its load in the dimension `cpu`, divided by its capacity. 0 to 1. Default: none, and 0.80 with `nodedbCompat`.
+   * While a node's CPU is above this, `layerPlacement` starts only moves that empty a node, and `nodedbCompat` starts
+   * none. `layerPlacement` reads the node's `cpu`, or else its load in the dimension `cpu`, divided by its capacity. 0
+   * to 1. Default: none, and 0.80 with `nodedbCompat`.
    */
   backpressureCpu: withDefault(between(0, 1), 0.8),
-  /** Only for `nodedbCompat`: the spread of the nodes' scores that counts as balanced, in percent of their mean. 0 to 255, default 20. */
+  /**
+   * Only for `nodedbCompat`: the spread of the nodes' scores that counts as balanced, in percent of their mean. 0 to
+   * 255, default 20.
+   */
   imbalanceThresholdPercent: withDefault(countBetween(0, 255), 20),
-  /** Maximum number of moves of one shard's copies in one sweep, 0 to 1000. Default: no limit, and 1 with `nodedbCompat`. */
+  /**
+   * Maximum number of moves of one shard's copies in one sweep, 0 to 1000. Default: no limit, and 1 with
+   * `nodedbCompat`.
+   */
   maxMovesPerGroup: withDefault(countBetween(0, 1000), 1),
-  /** Maximum number of moves in one sweep, 0 to 1000. `layerPlacement` counts those that are still running too. Default: no limit, and 10 with `nodedbCompat`. */
+  /**
+   * Maximum number of moves in one sweep, 0 to 1000. `layerPlacement` counts those that are still running too. Default:
+   * no limit, and 10 with `nodedbCompat`.
+   */
   maxMovesTotal: withDefault(countBetween(0, 1000), 10),
   /** Only for `nodedbCompat`: what each kind of load adds to a node's score. Each weight is at least 0. */
   weights: withDefault(LoadWeights, LoadWeights.make({})),

@@ -33,7 +33,10 @@ export type SkipReason = typeof SkipReason.Type
 /** What a sweep did. */
 export const SweepAction = Schema.TaggedUnion({
   Skipped: { reason: SkipReason },
-  /** The moves, and any additions and drops of replicas, were passed to the dispatcher; the sweep does not wait for them. */
+  /**
+   * The moves, and any additions and drops of replicas, were passed to the dispatcher; the sweep does not wait for
+   * them.
+   */
   Dispatched: { moves: Schema.Array(PlannedMove), changes: Schema.optionalKey(Schema.Array(ReplicaChange)) }
 })
 /** What a sweep did. */
@@ -63,14 +66,12 @@ export const explainSkip = (reason: SkipReason): string =>
   SkipReason.match(reason, {
     electing: ({ detail, group }) => `group ${group}: ${detail}`,
     metricsUnavailable: ({ detail }) => detail,
-    backpressure: ({ cpu, node, threshold }) =>
-      `node ${node} runs at ${percent(cpu)} cpu, above ${percent(threshold)}`,
+    backpressure: ({ cpu, node, threshold }) => `node ${node} runs at ${percent(cpu)} cpu, above ${percent(threshold)}`,
     controlStoreUnavailable: ({ detail }) => detail,
     tooFewNodes: ({ nodes }) => `${nodes} nodes reported their load, at least 2 are needed`,
     unscorable: ({ nodes }) => `the scores of ${nodes.join(", ")} are not finite numbers`,
     idle: () => "no node carries load",
-    balanced: ({ allowed, spread }) =>
-      `scores are ${spread.toFixed(1)} apart, up to ${allowed.toFixed(1)} is balanced`,
+    balanced: ({ allowed, spread }) => `scores are ${spread.toFixed(1)} apart, up to ${allowed.toFixed(1)} is balanced`,
     noEligibleTarget: () => "no active node is below the mean",
     nothingToMove: ({ detail }) => detail ?? "no active node above the mean leads a group that may move"
   })

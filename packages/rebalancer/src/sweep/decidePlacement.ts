@@ -119,9 +119,7 @@ const reasonToWait = (
   if (rest?._tag === "noEligibleTarget" && obstacles.length > 0 && hasNodeToEmpty(snapshot))
     return nothingToMove(["no node can take the shards of dead or drained nodes", ...obstacles].join("; "))
   if (rest !== undefined && rest._tag !== "balanced" && rest._tag !== "idle")
-    return obstacles.length === 0
-      ? rest
-      : nothingToMove([...new Set([explainSkip(rest), ...obstacles])].join("; "))
+    return obstacles.length === 0 ? rest : nothingToMove([...new Set([explainSkip(rest), ...obstacles])].join("; "))
   if (running.length + pending.length > 0) return waiting
   if (obstacles.length > 0) return nothingToMove(obstacles.join("; "))
   return rest ?? nothingToMove("the plan has no step that the dispatcher can take")
@@ -136,9 +134,7 @@ const limit = (
   const steps = withinLimits(allowed, { maxMovesPerGroup, maxMovesTotal: room })
   if (steps.length === 0)
     return skip(
-      maxMovesTotal > 0 && maxMovesPerGroup > 0
-        ? waiting
-        : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0")
+      maxMovesTotal > 0 && maxMovesPerGroup > 0 ? waiting : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0")
     )
   const repairs = (plan.drops?.length ?? 0) + plan.moves.filter(({ cause }) => cause !== "balance").length
   const isCut = "remaining" in plan && plan.remaining !== 0

@@ -1,15 +1,11 @@
-/** Passes moves to the dispatcher without waiting for them. Each move ends by itself, and a failure is counted when it happens. */
+/**
+ * Passes moves to the dispatcher without waiting for them. Each move ends by itself, and a failure is counted when it
+ * happens.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberSet, Predicate, type Scope } from "effect"
 
-import {
-  type Failures,
-  noFailures,
-  noteDeferral,
-  noteFailure,
-  noteSuccess,
-  noteSweep
-} from "./core/failures.ts"
+import { type Failures, noFailures, noteDeferral, noteFailure, noteSuccess, noteSweep } from "./core/failures.ts"
 import { noteMoves, type RecentMoves } from "./core/recentMoves.ts"
 import { isChange, isMove, type Step } from "./core/steps.ts"
 import { type DispatchFailed, MigrationDispatcher } from "./MigrationDispatcher.ts"
@@ -25,7 +21,10 @@ export interface DispatchState {
 
 /** The steps in progress. */
 export interface Dispatches {
-  /** Starts steps; one beyond the limit is refused and counted. `onCompleted` runs once all that were started have succeeded. */
+  /**
+   * Starts steps; one beyond the limit is refused and counted. `onCompleted` runs once all that were started have
+   * succeeded.
+   */
   readonly start: (steps: ReadonlyArray<Step>, onCompleted: Effect.Effect<unknown>) => Effect.Effect<void>
   /** Interrupts the steps that have not ended, waits for that, and forgets all failures. */
   readonly interrupt: Effect.Effect<void>
@@ -78,8 +77,7 @@ export const makeDispatches = Effect.fnUntraced(function* (
   yield* reportPendingMoves(0)
   const start: Dispatches["start"] = Effect.fnUntraced(function* (steps, onCompleted) {
     const room = Math.max(0, maxPending - pending.size)
-    if (steps.length > room)
-      yield* report(steps.slice(room), "refused", `${maxPending} moves are under way already`)
+    if (steps.length > room) yield* report(steps.slice(room), "refused", `${maxPending} moves are under way already`)
     const calls = callsFor(dispatcher, steps.slice(0, room))
     let left = calls.length
     for (const call of calls)
@@ -107,16 +105,12 @@ export const makeDispatches = Effect.fnUntraced(function* (
 })
 
 /** By its tag: a dispatcher may have its own copy of this package. */
-const isDispatchFailed = (error: Error): error is DispatchFailed =>
-  Predicate.isTagged(error, "DispatchFailed")
+const isDispatchFailed = (error: Error): error is DispatchFailed => Predicate.isTagged(error, "DispatchFailed")
 
 const isDeferral = ({ hasOwnBackoff, isWithdrawn }: DispatchFailed): boolean =>
   isWithdrawn === true || hasOwnBackoff === true
 
-const callsFor = (
-  dispatcher: MigrationDispatcher["Service"],
-  steps: ReadonlyArray<Step>
-): ReadonlyArray<Call> => {
+const callsFor = (dispatcher: MigrationDispatcher["Service"], steps: ReadonlyArray<Step>): ReadonlyArray<Call> => {
   const take = (step: Step): Effect.Effect<void, Error> =>
     isMove(step)
       ? dispatcher.dispatch(step)
@@ -127,9 +121,7 @@ const callsFor = (
       Effect.matchEffect(take(step), {
         onSuccess: () => Effect.succeed([]),
         onFailure: (failure) =>
-          isDispatchFailed(failure) && isDeferral(failure)
-            ? Effect.succeed([{ step, failure }])
-            : Effect.fail(failure)
+          isDispatchFailed(failure) && isDeferral(failure) ? Effect.succeed([{ step, failure }]) : Effect.fail(failure)
       })
   })
   const [moves, dispatchAll] = [steps.filter(isMove), dispatcher.dispatchAll?.bind(dispatcher)]
@@ -146,9 +138,7 @@ const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlyMap<number, "defer
     Effect.map(
       (unfinished) =>
         new Map(
-          unfinished.map(
-            ({ failure, step }) => [step.shard, isDeferral(failure) ? "deferred" : "failed"] as const
-          )
+          unfinished.map(({ failure, step }) => [step.shard, isDeferral(failure) ? "deferred" : "failed"] as const)
         )
     ),
     Effect.catchCause((cause) =>
@@ -156,7 +146,10 @@ const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlyMap<number, "defer
     )
   )
 
-/** Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same reason. */
+/**
+ * Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same
+ * reason.
+ */
 const reportFailures = (unfinished: ReadonlyArray<Unfinished>) =>
   Effect.forEach(
     Map.groupBy(unfinished, ({ failure }) => failure.detail).values(),

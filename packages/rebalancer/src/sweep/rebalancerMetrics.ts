@@ -23,8 +23,7 @@ const noMoves = Metric.counter("rebalancer_no_move_total", {
   incremental: true
 })
 const moves = Metric.counter("rebalancer_moves_total", {
-  description:
-    "Moves that ended, by kind and outcome: completed, failed, refused, or withdrawn (no longer wanted).",
+  description: "Moves that ended, by kind and outcome: completed, failed, refused, or withdrawn (no longer wanted).",
   incremental: true
 })
 const fullest = Metric.gauge("rebalancer_max_over_fair", {
@@ -98,7 +97,10 @@ export const reportPlanning = (took: Duration.Duration): Effect.Effect<void> =>
 export const countNoMove = (reason: SkipReason["_tag"]): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(noMoves, { reason }), 1)
 
-/** Counts moves that ended; `refused` never started because too many were in progress, `withdrawn` because they were no longer wanted. */
+/**
+ * Counts moves that ended; `refused` never started because too many were in progress, `withdrawn` because they were no
+ * longer wanted.
+ */
 export const countMoves = (
   outcome: "completed" | "failed" | "refused" | "withdrawn",
   ended: ReadonlyArray<PlannedMove | ReplicaChange>
@@ -113,5 +115,4 @@ export const countMoves = (
 export const countRepeatedMoves = (count: number): Effect.Effect<void> => Metric.update(repeated, count)
 
 /** Reports how many moves are in progress. */
-export const reportPendingMoves = (pending: number): Effect.Effect<void> =>
-  Metric.update(pendingMoves, pending)
+export const reportPendingMoves = (pending: number): Effect.Effect<void> => Metric.update(pendingMoves, pending)

@@ -1,4 +1,7 @@
-/** A node's death causes a kick and elections at the same moment. A kick whose sweep came too early for that reason is repeated. */
+/**
+ * A node's death causes a kick and elections at the same moment. A kick whose sweep came too early for that reason is
+ * repeated.
+ */
 import { Duration, Effect, FiberHandle, type Latch } from "effect"
 
 import type { SweepTrigger } from "./SweepDecision.ts"

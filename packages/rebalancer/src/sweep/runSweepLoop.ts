@@ -14,7 +14,10 @@ export interface SweepLoop {
   readonly sweep: (trigger: "tick" | "kick") => Effect.Effect<unknown>
 }
 
-/** Runs until the shutdown signal; the first sweep is due one interval after the start, and kicks do not shift the interval. */
+/**
+ * Runs until the shutdown signal; the first sweep is due one interval after the start, and kicks do not shift the
+ * interval.
+ */
 export const runSweepLoop: (loop: SweepLoop) => Effect.Effect<void> = Effect.fnUntraced(
   function* ({ interval, kicked, shutdown, sweep }) {
     const intervalMillis = Duration.toMillis(interval)

@@ -17,11 +17,7 @@ export const readOverrides = Effect.fnUntraced(function* ({
   if (Option.isNone(decisions)) return nothingDecided
   const read = yield* Effect.result(Effect.timeout(decisions.value.read, readTimeout))
   if (read._tag === "Success") return read.success
-  yield* countFailure(
-    "metrics_snapshot",
-    "No drains and pauses for this sweep",
-    truncateDetail(String(read.failure))
-  )
+  yield* countFailure("metrics_snapshot", "No drains and pauses for this sweep", truncateDetail(String(read.failure)))
   return undefined
 })
 

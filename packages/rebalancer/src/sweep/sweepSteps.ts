@@ -1,4 +1,7 @@
-/** The steps that all sweeps share, whatever they read the cluster from: check the election gate, plan, and report a failure. */
+/**
+ * The steps that all sweeps share, whatever they read the cluster from: check the election gate, plan, and report a
+ * failure.
+ */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
@@ -16,7 +19,10 @@ import type { SkipReason, SweepAction } from "./SweepDecision.ts"
 /** What a sweep decided, with its plan if it got as far as planning. */
 export interface SweepOutcome {
   readonly action: SweepAction
-  /** The action's steps in the order of their turns. The action lists moves and changes apart, so a limit would always cut off the same kind. */
+  /**
+   * The action's steps in the order of their turns. The action lists moves and changes apart, so a limit would always
+   * cut off the same kind.
+   */
   readonly steps?: ReadonlyArray<Step>
   /** Only for a sweep over the control store. */
   readonly plan?: LoadPlan
@@ -28,8 +34,8 @@ export interface SweepOutcome {
 }
 
 /**
- * Runs the planner. Logs and returns undefined when it refuses the snapshot. `emptyFirst` adds at most `movesMax` moves, and none to a plan
- * that states what is `remaining`: such a plan has left them out because of a limit.
+ * Runs the planner. Logs and returns undefined when it refuses the snapshot. `emptyFirst` adds at most `movesMax`
+ * moves, and none to a plan that states what is `remaining`: such a plan has left them out because of a limit.
  */
 export const runPlanner = Effect.fnUntraced(function* (
   snapshot: ClusterSnapshot,
@@ -72,8 +78,7 @@ export const countFailure = (kind: RebalancerErrorKind, message: string, detail:
   )
 
 /** Limits a detail to 300 characters. Decisions are stored and sent, and a detail may quote a long answer from a source. */
-export const truncateDetail = (detail: string): string =>
-  detail.length <= 300 ? detail : `${detail.slice(0, 299)}…`
+export const truncateDetail = (detail: string): string => (detail.length <= 300 ? detail : `${detail.slice(0, 299)}…`)
 
 /** The reason to skip the sweep if a group is electing or the gate times out; otherwise undefined. */
 export const checkGate = ({ readTimeout }: RebalancerOptions) =>

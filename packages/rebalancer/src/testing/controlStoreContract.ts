@@ -63,11 +63,9 @@ export const controlStoreContract: ReadonlyArray<ContractCase<ControlStore>> = [
   {
     name: "loses no update of writers that start over after a conflict",
     run: Effect.gen(function* () {
-      yield* Effect.forEach(
-        contenders,
-        (id) => updateControlState((state) => Effect.succeed(withNode(state, id))),
-        { concurrency: "unbounded" }
-      )
+      yield* Effect.forEach(contenders, (id) => updateControlState((state) => Effect.succeed(withNode(state, id))), {
+        concurrency: "unbounded"
+      })
       const { nodes } = (yield* (yield* ControlStore).read).state.topology
       yield* expect(
         contenders.every((id) => nodes.has(id)),

@@ -1,11 +1,5 @@
 /** What every layer of `Decisions` must do. Run each case against fresh ones, on a node that leads. */
-import {
-  broken,
-  type ContractBroken,
-  type ContractCase,
-  expect,
-  notApplicable
-} from "@coterie/membership/testing"
+import { broken, type ContractBroken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Clock, Effect, Fiber, Stream } from "effect"
 
 import { type Decided, type Decision, Decisions } from "../overrides/Decisions.ts"
@@ -121,16 +115,11 @@ export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
         { _tag: "drain", node: "c" }
       ] as const
       const late = yield* Effect.result(service.decideAll({ decisions, expectedVersion: version - 1 }))
-      const refusal =
-        late._tag === "Failure" && late.failure._tag === "DecisionRefused" ? late.failure : undefined
+      const refusal = late._tag === "Failure" && late.failure._tag === "DecisionRefused" ? late.failure : undefined
       yield* expect(refusal?.currentVersion === version, "a refusal that names the version", late)
       yield* expectDecided({ drained: ["a"] })
       const stored = yield* Effect.result(service.decideAll({ decisions, expectedVersion: version }))
-      yield* expect(
-        stored._tag === "Success" && stored.success.version === version + 3,
-        "three more versions",
-        stored
-      )
+      yield* expect(stored._tag === "Success" && stored.success.version === version + 3, "three more versions", stored)
       yield* expectDecided({ drained: ["b", "c"] })
     })
   },

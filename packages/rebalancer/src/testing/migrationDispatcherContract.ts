@@ -19,7 +19,10 @@ const move: PlannedMove = { shard: 0, source: "1", target: "2", group: 1 }
 const otherMove: PlannedMove = { shard: 1, source: "2", target: "3", group: 2 }
 const impossibleMove: PlannedMove = { shard: 0, source: "3", target: "2", group: 1 }
 
-/** The part of the contract that needs no reading of the cluster. A dispatcher that does nothing passes it, so prefer `makeDispatcherContract`. */
+/**
+ * The part of the contract that needs no reading of the cluster. A dispatcher that does nothing passes it, so prefer
+ * `makeDispatcherContract`.
+ */
 export const migrationDispatcherContract: ReadonlyArray<ContractCase<MigrationDispatcher>> = [
   {
     name: "returns once a move is carried out",
@@ -55,17 +58,16 @@ const attempt = (planned: PlannedMove) =>
     Effect.ignore(dispatcher.dispatch({ ...planned, kind: "replica" }))
   )
 
-/** The whole contract of `MigrationDispatcher`. `replicasOf` reads which nodes have a shard; at the start, shard 0 is on node 1 and shard 1 on node 2. */
+/**
+ * The whole contract of `MigrationDispatcher`. `replicasOf` reads which nodes have a shard; at the start, shard 0 is on
+ * node 1 and shard 1 on node 2.
+ */
 export const makeDispatcherContract = <E, R>(
   replicasOf: (shard: number) => Effect.Effect<ReadonlyArray<string>, E, R>
 ): ReadonlyArray<ContractCase<MigrationDispatcher | R>> => {
   const expectOn = (shard: number, ...wanted: ReadonlyArray<string>) =>
     Effect.flatMap(Effect.orDie(replicasOf(shard)), (found) =>
-      expect(
-        found.toSorted().join() === wanted.join(),
-        `shard ${shard} to be on ${wanted.join(" and ")}`,
-        found
-      )
+      expect(found.toSorted().join() === wanted.join(), `shard ${shard} to be on ${wanted.join(" and ")}`, found)
     )
   return [
     ...migrationDispatcherContract,

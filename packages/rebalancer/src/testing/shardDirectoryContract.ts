@@ -1,4 +1,7 @@
-/** What every `ShardDirectory` does; run each case against a cluster in which all 12 shards called `rooms` have an owner. */
+/**
+ * What every `ShardDirectory` does; run each case against a cluster in which all 12 shards called `rooms` have an
+ * owner.
+ */
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
@@ -38,9 +41,7 @@ export const shardDirectoryContract: ReadonlyArray<ContractCase<ShardDirectory>>
   {
     name: "refuses an unknown name, and names the known ones",
     run: Effect.gen(function* () {
-      const error = yield* Effect.flip(
-        (yield* ShardDirectory).explain({ space: "halls", which: { shard: 0 } })
-      )
+      const error = yield* Effect.flip((yield* ShardDirectory).explain({ space: "halls", which: { shard: 0 } }))
       yield* expect(error._tag === "ShardsUnknown" && error.detail.includes("rooms"), "ShardsUnknown", error)
     })
   }

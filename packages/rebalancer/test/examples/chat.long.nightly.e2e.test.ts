@@ -33,9 +33,7 @@ describe("examples/chat.ts", () => {
       const due = guests.map(({ unheard }) => unheard)
       return pollUntil(
         async () =>
-          guests.every((guest, index) => guest.hasHeard(due[index] ?? []))
-            ? undefined
-            : `${what}\n${processes.output}`,
+          guests.every((guest, index) => guest.hasHeard(due[index] ?? [])) ? undefined : `${what}\n${processes.output}`,
         {
           timeoutMillis: 60_000,
           intervalMillis: 20

@@ -40,9 +40,7 @@ const inBrowser = async (url: string) => {
     platform: "browser",
     output: { format: "iife", name: "bundle" }
   })
-  const browser = await (
-    await import("playwright-core")
-  ).chromium.launch({ executablePath: locate("chromium") })
+  const browser = await (await import("playwright-core")).chromium.launch({ executablePath: locate("chromium") })
   onTestFinished(() => browser.close())
   const page = await browser.newPage()
   await page.addScriptTag({ content: output[0].code })
@@ -67,9 +65,7 @@ const openedTwice = (output: string, killed: { pid: string; atMillis: number }) 
       if (event === "opens") openIn.set(name, pid)
       else if (holder === pid) openIn.delete(name)
       const hasDied = holder === killed.pid && Number(at) > killed.atMillis
-      return event === "opens" && holder !== undefined && !hasDied
-        ? [`${line}, while it is open in ${holder}`]
-        : []
+      return event === "opens" && holder !== undefined && !hasDied ? [`${line}, while it is open in ${holder}`] : []
     })
 }
 
@@ -84,16 +80,12 @@ describe.skipIf(!requireEngine("haproxy", "examples/documents.ts").available)("e
     await Promise.all(ports.map(start))
     const scope = Scope.makeUnsafe()
     onTestFinished(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-    const url = (await Effect.runPromise(Scope.provide(startHaproxy(roundRobin(ports)), scope))).replace(
-      "http",
-      "ws"
-    )
+    const url = (await Effect.runPromise(Scope.provide(startHaproxy(roundRobin(ports)), scope))).replace("http", "ws")
     const open = process.env["COTERIE_BROWSERS"] === "1" ? inBrowser : inNode
     const editors = await Promise.all([open(url), open(url)])
 
     const words: Array<string> = []
-    const edit = () =>
-      Promise.all(editors.map((editor) => editor.edit(`w${words.push(`w${words.length + 1}`)}`)))
+    const edit = () => Promise.all(editors.map((editor) => editor.edit(`w${words.push(`w${words.length + 1}`)}`)))
     const converge = (what: string, readers: typeof editors, wanted = [...words]) =>
       pollUntil(
         async () => {
@@ -114,10 +106,9 @@ describe.skipIf(!requireEngine("haproxy", "examples/documents.ts").available)("e
       await editAndConverge(`restart of ${port}`)
     }
     const pid = `${processes.pid(`${ports[1]}`)}`
-    await pollUntil(
-      () => (processes.output.includes(`${pid} opens`) ? undefined : "it has no document yet"),
-      { timeoutMillis: 60_000 }
-    )
+    await pollUntil(() => (processes.output.includes(`${pid} opens`) ? undefined : "it has no document yet"), {
+      timeoutMillis: 60_000
+    })
     await processes.stop(`${ports[1]}`, "SIGKILL")
     const killed = { pid, atMillis: Date.now() }
     await editAndConverge("kill")

@@ -42,8 +42,7 @@ describe("examples/scheduler.ts", () => {
     await processes.stop("second", "SIGKILL")
     const total = customers.length * jobsPerCustomer + 1
     await pollUntil(
-      async () =>
-        count("waiting") + count("running") === 0 ? undefined : `${count("waiting")} jobs wait of ${total}`,
+      async () => (count("waiting") + count("running") === 0 ? undefined : `${count("waiting")} jobs wait of ${total}`),
       { timeoutMillis: 60_000, intervalMillis: 10 }
     )
 

@@ -82,9 +82,7 @@ describe("examples/tenants.ts", () => {
     }
     const allBook = (what: string) => {
       const before = new Map(booked)
-      return until(processes, what, () =>
-        [...booked].every(([tenant, count]) => count > (before.get(tenant) ?? 0) + 1)
-      )
+      return until(processes, what, () => [...booked].every(([tenant, count]) => count > (before.get(tenant) ?? 0) + 1))
     }
     const clients = [...booked.keys()].map(keepBooking)
     const [dying = 0, ...survivors] = ports

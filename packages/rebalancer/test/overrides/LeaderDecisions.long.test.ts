@@ -71,10 +71,7 @@ const makeCluster = Effect.gen(function* () {
   const start = Effect.fnUntraced(function* (self: string, aheadMillis: number = 0) {
     const scope = yield* Scope.fork(outer)
     const election = LeasedQuorumElection.layer({ lease: "2 seconds", defer: "50 millis" }).pipe(
-      Layer.provide([
-        HeartbeatLeaseTransport.layer,
-        FilePromiseStore.layer(join(folder, self, "promise.json"))
-      ])
+      Layer.provide([HeartbeatLeaseTransport.layer, FilePromiseStore.layer(join(folder, self, "promise.json"))])
     )
     const services = yield* LeaderDecisions.layer.pipe(
       Layer.provide(VotersNote.layer({ file: join(folder, self, "decisions.json") })),
@@ -180,35 +177,30 @@ describe("decisions on the voters' disks", () => {
       assert.deepStrictEqual([known.drained, known.record.length], [["c"], 2])
       for (const agent of agents)
         yield* Stream.runHead(
-          Stream.filter(
-            agent.decisions.changes,
-            ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2
-          )
+          Stream.filter(agent.decisions.changes, ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2)
         )
     }).pipe(quietly, withVirtualTime)
   )
 
-  it.effect(
-    "are made at any node, known at all, and hold under the next leader and after a restart of all",
-    () =>
-      Effect.gen(function* () {
-        const { startAll } = yield* makeCluster
-        const agents = yield* startAll
-        const leader = yield* leaderOf(agents)
-        const followers = agents.filter((agent) => agent !== leader)
-        const [asked] = followers
-        yield* (asked ?? leader).decisions.decide({ _tag: "drain", node: "x" })
-        assert.deepStrictEqual((yield* leader.decisions.read).drained, ["x"])
-        for (const { decisions } of agents)
-          yield* Stream.runHead(Stream.filter(decisions.changes, ({ drained }) => drained.includes("x")))
-        yield* leader.stop
-        const next = yield* leaderOf(followers)
-        assert.deepStrictEqual((yield* next.decisions.read).drained, ["x"])
-        yield* next.decisions.decide({ _tag: "drain", node: "y" })
-        for (const agent of followers) yield* agent.stop
-        const [again] = yield* startAll
-        assert.deepStrictEqual((yield* again.decisions.read).drained, ["x", "y"])
-      }).pipe(quietly, withVirtualTime)
+  it.effect("are made at any node, known at all, and hold under the next leader and after a restart of all", () =>
+    Effect.gen(function* () {
+      const { startAll } = yield* makeCluster
+      const agents = yield* startAll
+      const leader = yield* leaderOf(agents)
+      const followers = agents.filter((agent) => agent !== leader)
+      const [asked] = followers
+      yield* (asked ?? leader).decisions.decide({ _tag: "drain", node: "x" })
+      assert.deepStrictEqual((yield* leader.decisions.read).drained, ["x"])
+      for (const { decisions } of agents)
+        yield* Stream.runHead(Stream.filter(decisions.changes, ({ drained }) => drained.includes("x")))
+      yield* leader.stop
+      const next = yield* leaderOf(followers)
+      assert.deepStrictEqual((yield* next.decisions.read).drained, ["x"])
+      yield* next.decisions.decide({ _tag: "drain", node: "y" })
+      for (const agent of followers) yield* agent.stop
+      const [again] = yield* startAll
+      assert.deepStrictEqual((yield* again.decisions.read).drained, ["x", "y"])
+    }).pipe(quietly, withVirtualTime)
   )
 
   it.effect("are not to be had from an election without fencing tokens", () =>
@@ -223,10 +215,7 @@ describe("decisions on the voters' disks", () => {
         )
       )
       const exit = yield* Effect.exit(Layer.build(layer))
-      assert.include(
-        Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "",
-        "needs an election with fencing tokens"
-      )
+      assert.include(Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "", "needs an election with fencing tokens")
     }).pipe(quietly, withVirtualTime)
   )
 })
@@ -313,23 +302,15 @@ describe("a batch", () => {
       const service = Context.get(services, Decisions)
       yield* service.read
       const refused = yield* Effect.flip(service.decideAll({ decisions, expectedVersion: 0 }))
-      assert.deepStrictEqual(
-        [refused._tag, refused.detail],
-        ["DecisionRefused", "is it of an older release?"]
-      )
+      assert.deepStrictEqual([refused._tag, refused.detail], ["DecisionRefused", "is it of an older release?"])
     }).pipe(quietly, withVirtualTime)
   )
 })
 
 const hasVersion = ({ decisions }: Agent, least: number) =>
-  Effect.map(
-    Stream.runHead(Stream.filter(decisions.changes, ({ version }) => version >= least)),
-    Option.getOrThrow
-  )
+  Effect.map(Stream.runHead(Stream.filter(decisions.changes, ({ version }) => version >= least)), Option.getOrThrow)
 const unpaused = ({ decisions }: Agent, least: number) =>
-  Stream.runHead(
-    Stream.filter(decisions.changes, ({ paused, version }) => version >= least && paused === null)
-  )
+  Stream.runHead(Stream.filter(decisions.changes, ({ paused, version }) => version >= least && paused === null))
 
 const firstAt = ({ decisions }: Agent) =>
   Effect.forkChild(Effect.map(Stream.runHead(decisions.decisionsMade ?? Stream.empty), Option.getOrThrow))
@@ -378,8 +359,7 @@ describe("where the clocks are minutes apart", () => {
       const follower = agents.find((agent) => agent !== leader) ?? assert.fail()
       const early = yield* Effect.forEach(agents, firstAt)
       yield* leader.decisions.decide({ _tag: "drain", node: "x" })
-      for (const first of early)
-        assert.deepStrictEqual(yield* Fiber.join(first), { _tag: "drain", node: "x" })
+      for (const first of early) assert.deepStrictEqual(yield* Fiber.join(first), { _tag: "drain", node: "x" })
       yield* follower.stop
       const restarted = yield* start(follower.election.self, -600_000)
       const late = yield* firstAt(restarted)

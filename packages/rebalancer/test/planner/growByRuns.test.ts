@@ -41,10 +41,7 @@ const excessOf = ({ busy, keysPerSlot, nodeNoise, readingsBefore, seed }: Traffi
   let moved = 0
   for (let round = 0; round < readingsBefore + 8; round++) {
     const off = Array.from({ length: 4 }, () => 1 + nodeNoise * (2 * random() - 1))
-    const read = (slot: number) => [
-      random() < busy ? -Math.log(1 - random()) * off[owners[slot]] : 0,
-      keysPerSlot
-    ]
+    const read = (slot: number) => [random() < busy ? -Math.log(1 - random()) * off[owners[slot]] : 0, keysPerSlot]
     const { moves } = plan(snapshotOf(owners, round < readingsBefore ? 3 : 4, read))
     for (const { shard, to } of moves) owners[shard] = Number(to)
     moved += moves.length

@@ -8,8 +8,7 @@ import { finish, makeShardsCluster } from "../support/shardProcesses.ts"
 
 const directories = {
   "of a node": (directory: ShardDirectory["Service"]) => directory,
-  "of the ops port": (directory: ShardDirectory["Service"]) =>
-    combineDirectories(new Map([["rooms", directory]]))
+  "of the ops port": (directory: ShardDirectory["Service"]) => combineDirectories(new Map([["rooms", directory]]))
 }
 
 describe.for(Object.entries(directories))("ShardDirectory %s", ([, directoryOf]) => {

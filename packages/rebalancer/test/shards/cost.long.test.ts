@@ -13,9 +13,7 @@ const lifeOfCluster = Effect.fnUntraced(function* (shards: number) {
       Effect.sync(() => [starts++, running++]),
       () => Effect.sync(() => running--)
     )
-  const [a, b, c] = yield* Effect.forEach(["a", "b", "c"], (self) =>
-    cluster.start(self, { shards, run, expect: 3 })
-  )
+  const [a, b, c] = yield* Effect.forEach(["a", "b", "c"], (self) => cluster.start(self, { shards, run, expect: 3 }))
   let owned: ReadonlyArray<number> = []
   yield* Effect.forkScoped(Stream.runForEach(a.shards.owned, (list) => Effect.sync(() => (owned = list))))
   yield* until(() => running === shards && owned.length === shards / 3, "all shards to run")

@@ -50,9 +50,7 @@ describe("shards run in time", () => {
   it.effect("again soon after all processes were restarted at once", () =>
     Effect.gen(function* () {
       const { allRun, areEven, start, violations } = yield* makeProcesses
-      const ends = yield* Effect.forEach(names, (node) =>
-        Effect.map(start(node), ({ end }) => end("interrupted"))
-      )
+      const ends = yield* Effect.forEach(names, (node) => Effect.map(start(node), ({ end }) => end("interrupted")))
       yield* until(areEven, "every process to have its share")
       const [stopped] = yield* finish(Effect.all(ends, { concurrency: "unbounded" }))
       // Nobody is left to take the shards, which each process hears at once.

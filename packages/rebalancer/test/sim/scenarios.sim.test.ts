@@ -26,15 +26,10 @@ const truthOf = (rounds: ReadonlyArray<Round>): ClusterSnapshot =>
   (rounds.at(-1) ?? assert.fail("no round was played")).truth()
 
 const nodesOf = ({ nodes, shards }: ClusterSnapshot, shard: number): ReadonlyArray<number> =>
-  [...shards.replicas.subarray(shard * shards.copies, (shard + 1) * shards.copies)].filter(
-    (node) => nodes[node]
-  )
+  [...shards.replicas.subarray(shard * shards.copies, (shard + 1) * shards.copies)].filter((node) => nodes[node])
 
 const checks: {
-  readonly [K in keyof Expectation]-?: (
-    rounds: ReadonlyArray<Round>,
-    want: NonNullable<Expectation[K]>
-  ) => void
+  readonly [K in keyof Expectation]-?: (rounds: ReadonlyArray<Round>, want: NonNullable<Expectation[K]>) => void
 } = {
   balanced: (rounds, { from, fullest: most }) => {
     for (const [round, { truth }] of rounds.entries()) {
@@ -46,10 +41,7 @@ const checks: {
     assert.isBelow(late, from, "the last round that moved anything for balance")
   },
   movesMax: (rounds, most) => {
-    const moves = rounds.reduce(
-      (sum, { plan }) => sum + plan.moves.filter(({ wave }) => wave === 0).length,
-      0
-    )
+    const moves = rounds.reduce((sum, { plan }) => sum + plan.moves.filter(({ wave }) => wave === 0).length, 0)
     assert.isAtMost(moves, most)
   },
   empty: (rounds, { from, nodes }) => {

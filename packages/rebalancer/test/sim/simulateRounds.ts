@@ -1,15 +1,10 @@
 /**
- * A cluster that lives on while the planner plans: loads change, nodes come and go, readings tremble and arrive late, moves take time and may
- * fail. The planner sees readings only; what is asserted is the truth.
+ * A cluster that lives on while the planner plans: loads change, nodes come and go, readings tremble and arrive late,
+ * moves take time and may fail. The planner sees readings only; what is asserted is the truth.
  */
 import type { ExplainedPlan, ShardMove } from "../../src/planner/core/plan.ts"
 import type { PlannerSettings } from "../../src/planner/core/settings.ts"
-import {
-  type ClusterSnapshot,
-  makeSnapshot,
-  type Pin,
-  type SnapshotNode
-} from "../../src/planner/core/snapshot.ts"
+import { type ClusterSnapshot, makeSnapshot, type Pin, type SnapshotNode } from "../../src/planner/core/snapshot.ts"
 import { makeSteadyPlanner } from "../../src/planner/core/steadyPlanner.ts"
 import { seededNoise, seededRandom } from "../support/seededNoise.ts"
 
@@ -99,10 +94,7 @@ export const simulateRounds = (scenario: Scenario, seed: number): ReadonlyArray<
   return played
 }
 
-const snapshotOf = (
-  { dimensions = ["ops"], pins = [] }: Scenario,
-  { nodes, shards }: World
-): ClusterSnapshot => ({
+const snapshotOf = ({ dimensions = ["ops"], pins = [] }: Scenario, { nodes, shards }: World): ClusterSnapshot => ({
   ...makeSnapshot({ dimensions, nodes: [...nodes].map(([id, node]) => Object.assign({ id }, node)), shards }),
   pins
 })
@@ -122,10 +114,6 @@ const withMove = (world: World, { from, kind, shard, to }: ShardMove): World => 
   if (from !== undefined && !replicas.includes(from)) return world
   const swapped = replicas.map((id) => (id === from ? to : id === to ? (from ?? id) : id))
   const moved =
-    from === undefined
-      ? [to, ...replicas]
-      : kind === "leader"
-        ? [to, ...swapped.filter((id) => id !== to)]
-        : swapped
+    from === undefined ? [to, ...replicas] : kind === "leader" ? [to, ...swapped.filter((id) => id !== to)] : swapped
   return { ...world, shards: world.shards.with(shard, { load, replicas: moved }) }
 }

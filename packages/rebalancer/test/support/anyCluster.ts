@@ -59,9 +59,7 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
   const listed = shards.map(({ followerLoad, load, on, size, wanted }) => ({
     replicas: [...new Set(on.map(idOf))].slice(0, isSingle ? 1 : undefined),
     load: (kind === "equal groups" ? [20, 10] : load).slice(0, width),
-    ...(wanted !== undefined &&
-      !isSingle &&
-      (uses.includes("wanted") || kind === "equal groups") && { wanted }),
+    ...(wanted !== undefined && !isSingle && (uses.includes("wanted") || kind === "equal groups") && { wanted }),
     ...(followerLoad &&
       uses.includes("followers") &&
       kind === "groups" && { followerLoad: followerLoad.slice(0, width) }),

@@ -1,4 +1,7 @@
-/** An owner whose handler never answers `hang`. On SIGTERM it finishes a request of its own, which makes a call after the handover. */
+/**
+ * An owner whose handler never answers `hang`. On SIGTERM it finishes a request of its own, which makes a call after
+ * the handover.
+ */
 import process from "node:process"
 import { setTimeout as sleep } from "node:timers/promises"
 

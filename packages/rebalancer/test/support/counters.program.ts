@@ -1,4 +1,7 @@
-/** A process that keeps a counter in each shard, in PostgreSQL. The test steers it by messages, and can make `open` and `catchUp` fail or hang. */
+/**
+ * A process that keeps a counter in each shard, in PostgreSQL. The test steers it by messages, and can make `open` and
+ * `catchUp` fail or hang.
+ */
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { Pool } from "pg"
@@ -12,8 +15,7 @@ export type Faults = Partial<Record<"open" | "catchUp", "fails" | "hangs" | "hel
 
 let current: Faults = faults ?? {}
 const seen = { opens: 0, closes: 0, owned: [] as Array<number>, warnings: [] as Array<string> }
-const warn = (fields: object, message: string) =>
-  void seen.warnings.push(`${message} ${JSON.stringify(fields)}`)
+const warn = (fields: object, message: string) => void seen.warnings.push(`${message} ${JSON.stringify(fields)}`)
 
 const obey = async (step: keyof Faults) => {
   if (current[step] === "fails") throw new Error(`${step} is broken`)
@@ -37,13 +39,10 @@ const counters = await runShards({
     },
     catchUp: async (state, shard) => {
       await obey("catchUp")
-      const { rows } = await db.query<{ count: number }>("SELECT count FROM counters WHERE shard = $1", [
-        shard
-      ])
+      const { rows } = await db.query<{ count: number }>("SELECT count FROM counters WHERE shard = $1", [shard])
       return (state.count = rows[0]?.count ?? 0)
     },
-    fence: (shard, token) =>
-      db.query("UPDATE counters SET token = $2 WHERE shard = $1 AND token < $2", [shard, token]),
+    fence: (shard, token) => db.query("UPDATE counters SET token = $2 WHERE shard = $1 AND token < $2", [shard, token]),
     read: ({ count }) => count,
     close: () => seen.closes++
   },
@@ -53,10 +52,7 @@ const counters = await runShards({
     // It writes what it has in memory plus 1, so an owner with an old state loses a step.
     answer(async () => {
       const values = [shard, token, state.count + 1]
-      const { rowCount } = await db.query(
-        "UPDATE counters SET count = $3 WHERE shard = $1 AND token = $2",
-        values
-      )
+      const { rowCount } = await db.query("UPDATE counters SET count = $3 WHERE shard = $1 AND token = $2", values)
       if (rowCount === 0) throw new Error("fenced off")
       return catchUp()
     })

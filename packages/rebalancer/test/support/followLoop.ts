@@ -83,11 +83,7 @@ export const anyScenario = fc.record({
 
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
-const makeWorld = (
-  input,
-  settings,
-  { deferral, failing, fates, lagReadings = 0, methods, options, readMillis }
-) => {
+const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0, methods, options, readMillis }) => {
   const world = {
     cluster: copyOf({ pending: [], ...input }),
     running: new Set(),
@@ -106,10 +102,7 @@ const makeWorld = (
   const checkStart = (step) => {
     const others = [...running, ...cluster.pending]
     demand(!others.some(({ shard }) => shard === step.shard), () => `shard ${step.shard} is moving already`)
-    demand(
-      !world.isPaused || isLeaving(cluster, step.from ?? step.node ?? step.to),
-      () => "a step starts in a pause"
-    )
+    demand(!world.isPaused || isLeaving(cluster, step.from ?? step.node ?? step.to), () => "a step starts in a pause")
     for (const limit of ["maxMovesTotal", "maxMovesPending"])
       demand(others.length < (options[limit] ?? Infinity), () => `${limit} is exceeded`)
     if (step.kind === "drop") return carryOutDrop(copyOf(cluster), step, 0)
@@ -197,18 +190,15 @@ const makeWorld = (
     demand(!world.isReadBad, () => "a metric is missing")
     return makeSnapshot({ ...cluster, nodes: input.nodes, shards: cluster.shards.map(reported) })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
-  const layer = Layer.provide(
-    Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }),
-    [
-      Layer.succeed(Placement, { read }),
-      Layer.succeed(MigrationDispatcher, {
-        dispatch,
-        ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
-      }),
-      Planner.layer(settings),
-      ElectionGate.layerAlwaysReady
-    ]
-  )
+  const layer = Layer.provide(Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }), [
+    Layer.succeed(Placement, { read }),
+    Layer.succeed(MigrationDispatcher, {
+      dispatch,
+      ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
+    }),
+    Planner.layer(settings),
+    ElectionGate.layerAlwaysReady
+  ])
   return Object.assign(world, { finish, layer })
 }
 
@@ -232,15 +222,12 @@ const checkEnd = (cluster, settings, { methods, options }, { reason }) => {
 
 /** A shard that needs a repair which no failing node or shard stands in the way of; -1 for none. */
 const findPlaceable = ({ cluster, failingNodes, failingShards }, { methods }) => {
-  const nodes = cluster.nodes.map((node) =>
-    failingNodes.includes(node.id) ? { ...node, condition: "suspect" } : node
-  )
+  const nodes = cluster.nodes.map((node) => (failingNodes.includes(node.id) ? { ...node, condition: "suspect" } : node))
   return cluster.shards.findIndex(({ replicas, wanted = Math.max(1, replicas.length) }, shard) => {
     if (failingShards.includes(shard)) return false
     if (replicas.length > wanted) return methods.includes("dropReplica")
     const needsHome =
-      replicas.some((id) => isLeaving(cluster, id)) ||
-      (replicas.length < wanted && methods.includes("addReplica"))
+      replicas.some((id) => isLeaving(cluster, id)) || (replicas.length < wanted && methods.includes("addReplica"))
     return needsHome && hasPlainHome({ ...cluster, nodes }, shard)
   })
 }
@@ -262,7 +249,10 @@ const awaitPlaceable = (world, scenario, wait) =>
     }
   })
 
-/** Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it runs until it rests. */
+/**
+ * Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it
+ * runs until it rests.
+ */
 export const followLoop = (input, settings, scenario) =>
   Effect.gen(function* () {
     const world = makeWorld(input, settings, scenario)

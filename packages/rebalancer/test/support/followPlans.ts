@@ -7,7 +7,10 @@ export const demand = (holds: boolean, otherwise: () => string): void => {
   if (!holds) throw new Error(otherwise())
 }
 
-/** Plans until a plan is empty, and returns the last plan and the cluster. Pending moves run as long as the first plan does. */
+/**
+ * Plans until a plan is empty, and returns the last plan and the cluster. Pending moves run as long as the first plan
+ * does.
+ */
 export const followPlans = (input, settings = {}) => {
   const cluster = { ...input, shards: input.shards.map((shard) => ({ ...shard })) }
   for (let round = 0; round < plansMax; round++) {
@@ -38,8 +41,7 @@ const conditionOf = (cluster, id) => nodeOf(cluster, id).condition ?? "active"
 export const isLeaving = (cluster, id) => ["draining", "dead", "removed"].includes(conditionOf(cluster, id))
 export const isGone = (cluster, id) => ["dead", "removed"].includes(conditionOf(cluster, id))
 const tenantOf = ({ tenants }, shard) => tenants?.find(({ shards }) => shards.includes(shard))
-const say = ({ cause, from, kind, shard, to }) =>
-  `the ${kind} move of ${shard} from ${from} to ${to} (${cause})`
+const say = ({ cause, from, kind, shard, to }) => `the ${kind} move of ${shard} from ${from} to ${to} (${cause})`
 
 export const replicasAfter = ({ shards }, { from, kind, shard, to }) => {
   const { replicas } = shards[shard]
@@ -76,28 +78,18 @@ export const carryOutDrop = (cluster, { node, shard }, round) => {
     const hasOne = (ids) => ids.some((id) => healthy.includes(conditionOf(cluster, id)))
     demand(hasOne(left) || !hasOne(replicas), () => `${shard} drops its last healthy replica, on ${node}`)
   }
-  cluster.shards[shard].replicas =
-    replicas[0] === node && (round + shard) % 2 === 1 ? left.toReversed() : left
+  cluster.shards[shard].replicas = replicas[0] === node && (round + shard) % 2 === 1 ? left.toReversed() : left
 }
 
 export const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
-  demand(
-    new Set(moves.map(({ shard }) => shard)).size === moves.length,
-    () => "a shard moves twice in a wave"
-  )
+  demand(new Set(moves.map(({ shard }) => shard)).size === moves.length, () => "a shard moves twice in a wave")
   const { pending = [] } = cluster
   for (const { id, limit = [] } of cluster.nodes) {
     for (const end of isGone(cluster, id) ? ["to"] : ["from", "to"])
-      demand(
-        moves.filter((move) => move[end] === id).length <= movesPerNode,
-        () => `too many moves ${end} ${id}`
-      )
+      demand(moves.filter((move) => move[end] === id).length <= movesPerNode, () => `too many moves ${end} ${id}`)
     for (const [d, most] of limit.entries()) {
       const peak = peakOn(cluster, [...moves, ...pending], id, d)
-      demand(
-        peak <= Math.max(most, peakOn(cluster, pending, id, d)),
-        () => `${id} carries ${peak} of ${most}`
-      )
+      demand(peak <= Math.max(most, peakOn(cluster, pending, id, d)), () => `${id} carries ${peak} of ${most}`)
     }
   }
 }
@@ -114,10 +106,7 @@ export const carryOutMove = (cluster, move) => {
   demand(kind === "leader" || suits(cluster, shard, to), () => `${say(move)} does not suit its tenant`)
   const after = replicasAfter(cluster, move)
   for (const depth of cause === "balance" ? [1, 2] : [])
-    demand(
-      domainsOf(cluster, after, depth) >= domainsOf(cluster, replicas, depth),
-      () => `${say(move)} loses a domain`
-    )
+    demand(domainsOf(cluster, after, depth) >= domainsOf(cluster, replicas, depth), () => `${say(move)} loses a domain`)
   cluster.shards[shard].replicas = after
 }
 
@@ -147,10 +136,7 @@ export const checkLastPlan = (cluster, { remaining, rest, stranded }) => {
     demand(!hasPlainHome(cluster, shard), () => `${shard} is stranded, although a node can take a replica`)
     undone.push(`shard ${shard} is stranded`)
   }
-  demand(
-    undone.length === 0 || !["balanced", "idle"].includes(rest._tag),
-    () => `"${rest._tag}", but ${undone[0]}`
-  )
+  demand(undone.length === 0 || !["balanced", "idle"].includes(rest._tag), () => `"${rest._tag}", but ${undone[0]}`)
 }
 
 const findUnmet = (cluster) => {

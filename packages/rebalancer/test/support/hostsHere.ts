@@ -1,4 +1,7 @@
-/** Hosts of `runShards` in the test's own process, on real sockets and a real SQLite file, with a record of what they run. */
+/**
+ * Hosts of `runShards` in the test's own process, on real sockets and a real SQLite file, with a record of what they
+ * run.
+ */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"

@@ -10,9 +10,7 @@ const memberOf = (id: string, state: MemberState): Member => ({
   metadata: {}
 })
 
-export const makeMembership = Effect.fnUntraced(function* (
-  known: Readonly<Record<string, MemberState>> = {}
-) {
+export const makeMembership = Effect.fnUntraced(function* (known: Readonly<Record<string, MemberState>> = {}) {
   const states = new Map(Object.entries(known))
   const changes = yield* PubSub.unbounded<{
     id: string

@@ -1,4 +1,7 @@
-/** The handlers that run both on a plain server and behind `forward`. Each request carries its plan in its URL, and the handler notes what it sees. */
+/**
+ * The handlers that run both on a plain server and behind `forward`. Each request carries its plan in its URL, and the
+ * handler notes what it sees.
+ */
 import { createHash } from "node:crypto"
 import { createServer } from "node:http"
 
@@ -8,8 +11,7 @@ import { WebSocketServer } from "ws"
 export const bytesOf = (size: number) => Buffer.alloc(size, "0123456789abcdefghijklmnopqrstuvwxyz\r\n\u00e9")
 
 /** Stands for these bytes in a note. */
-export const digest = (bytes: Uint8Array) =>
-  `${bytes.length} bytes, ${createHash("sha1").update(bytes).digest("hex")}`
+export const digest = (bytes: Uint8Array) => `${bytes.length} bytes, ${createHash("sha1").update(bytes).digest("hex")}`
 
 /** More than the kernel and a channel hold together. */
 export const floodBytes = 12 * 1024 * 1024
@@ -69,8 +71,7 @@ const requestHandlers = {
     if (begins) response.write("begun", destroy)
     else destroy()
   },
-  flood: ({ givesUp }, _request, response, note) =>
-    flood(response, note, () => givesUp && response.destroy()),
+  flood: ({ givesUp }, _request, response, note) => flood(response, note, () => givesUp && response.destroy()),
   readLate: (_plan, request, response, note) =>
     setTimeout(() => {
       note(`held back: ${request.socket.bytesRead < 1_000_000}`)

@@ -12,16 +12,11 @@ export const clusterOf = (
   makeSnapshot({
     dimensions: ["ops"],
     nodes: Object.keys(loads).map((id) => Object.assign({ id }, nodes[id])),
-    shards: Object.entries(loads).flatMap(([id, shards]) =>
-      shards.map((load) => ({ replicas: [id], load: [load] }))
-    )
+    shards: Object.entries(loads).flatMap(([id, shards]) => shards.map((load) => ({ replicas: [id], load: [load] })))
   })
 
 /** The snapshot once every move of the plan is done. */
-export const afterPlan = (
-  snapshot: ClusterSnapshot,
-  { moves }: Pick<ExplainedPlan, "moves">
-): ClusterSnapshot => {
+export const afterPlan = (snapshot: ClusterSnapshot, { moves }: Pick<ExplainedPlan, "moves">): ClusterSnapshot => {
   const { copies } = snapshot.shards
   const replicas = snapshot.shards.replicas.slice()
   const indexOf = (id: string | undefined): number => snapshot.nodes.findIndex((node) => node.id === id)
@@ -43,13 +38,15 @@ export const loadsOf = ({ dimensions, nodes, shards }: ClusterSnapshot, d = 0): 
   for (const [row, node] of shards.replicas.entries()) {
     const source = row % shards.copies === 0 ? shards.load : (shards.followerLoad ?? shards.load)
     if (node >= 0)
-      loads[node] =
-        (loads[node] ?? 0) + (source[Math.floor(row / shards.copies) * dimensions.length + d] ?? 0)
+      loads[node] = (loads[node] ?? 0) + (source[Math.floor(row / shards.copies) * dimensions.length + d] ?? 0)
   }
   return loads
 }
 
-/** Plans round after round, each carried out before the next, until nothing moves; returns all moves and where they lead. */
+/**
+ * Plans round after round, each carried out before the next, until nothing moves; returns all moves and where they
+ * lead.
+ */
 export const settle = (
   start: ClusterSnapshot,
   plan: (snapshot: ClusterSnapshot) => ExplainedPlan = planUnlimited
@@ -66,11 +63,8 @@ export const settle = (
 }
 
 /** Plans without a limit on moves. */
-export const planUnlimited = (
-  snapshot: ClusterSnapshot,
-  settings: Partial<PlannerSettings> = {}
-): ExplainedPlan => planShards(snapshot, { maxMoves: 1e6, ...settings })
+export const planUnlimited = (snapshot: ClusterSnapshot, settings: Partial<PlannerSettings> = {}): ExplainedPlan =>
+  planShards(snapshot, { maxMoves: 1e6, ...settings })
 
 /** `count` times the same number. */
-export const times = (count: number, load: number): ReadonlyArray<number> =>
-  Array.from({ length: count }, () => load)
+export const times = (count: number, load: number): ReadonlyArray<number> => Array.from({ length: count }, () => load)

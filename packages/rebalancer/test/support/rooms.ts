@@ -1,4 +1,7 @@
-/** A program as users write it. It notes in one file, which all processes share, what begins and ends; SIGUSR2 drains it. */
+/**
+ * A program as users write it. It notes in one file, which all processes share, what begins and ends; SIGUSR2 drains
+ * it.
+ */
 import { appendFileSync } from "node:fs"
 import process from "node:process"
 

@@ -86,8 +86,7 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
     pass(millis: number): void {
       for (const end = nowMillis + millis; nowMillis < end; nowMillis++) {
         if (nowMillis >= coordinator.tickAtMillis) coordinate({ _tag: "Tick" })
-        for (const [node, host] of hosts)
-          if (nowMillis >= hostDeadlineMillis(host)) tell(node, { _tag: "Tick" })
+        for (const [node, host] of hosts) if (nowMillis >= hostDeadlineMillis(host)) tell(node, { _tag: "Tick" })
       }
     },
     /** How many shards each node runs. */

@@ -12,8 +12,7 @@ export const makeShardRecord = (count: number) => {
 
   const start = (node: string, shard: number, token: number) => {
     const nodes = running[shard] ?? new Set()
-    if (nodes.size > 0)
-      violations.push(`shard ${shard} starts at ${node} while it runs at ${[...nodes].join()}`)
+    if (nodes.size > 0) violations.push(`shard ${shard} starts at ${node} while it runs at ${[...nodes].join()}`)
     const last = tokens.get(shard) ?? 0
     if (token <= last) violations.push(`shard ${shard} starts with token ${token} after ${last}`)
     tokens.set(shard, token)

@@ -1,4 +1,7 @@
-/** A process with the recipe for Socket.IO. It appends each message to a file that all processes share, and sends its port to its parent once it is ready. */
+/**
+ * A process with the recipe for Socket.IO. It appends each message to a file that all processes share, and sends its
+ * port to its parent once it is ready.
+ */
 import { once } from "node:events"
 import { appendFile } from "node:fs/promises"
 import { createServer } from "node:http"

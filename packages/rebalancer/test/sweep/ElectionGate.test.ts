@@ -59,9 +59,7 @@ describe("the election gate", () => {
       const listless = Layer.succeed(ConsensusGroups, { ...groups, list: Effect.fail(failure) })
       const blind = Layer.succeed(ConsensusGroups, { ...groups, list: Effect.succeed(["orders", "users"]) })
       for (const layer of [listless, blind]) {
-        const held = yield* asked.pipe(
-          Effect.provide(Layer.provide(ElectionGate.layerConsensusGroups, layer))
-        )
+        const held = yield* asked.pipe(Effect.provide(Layer.provide(ElectionGate.layerConsensusGroups, layer)))
         assert.deepStrictEqual(held, { group: failure.group, detail: failure.message })
       }
     })

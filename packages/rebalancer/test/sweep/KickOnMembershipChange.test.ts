@@ -4,12 +4,7 @@ import { Duration, Effect, Layer, Ref } from "effect"
 import { TestClock } from "effect/testing"
 
 import { putNode } from "../../src/compat/nodedb/core/topology.ts"
-import {
-  layerKickOnMembershipChange,
-  Rebalancer,
-  RebalancerOptions,
-  updateControlState
-} from "../../src/index.ts"
+import { layerKickOnMembershipChange, Rebalancer, RebalancerOptions, updateControlState } from "../../src/index.ts"
 import { load } from "../support/loads.ts"
 import { makeMembership } from "../support/membership.ts"
 import { makeWorld } from "../support/world.ts"

@@ -10,16 +10,10 @@ import {
 } from "../../src/testing/index.ts"
 import { threeNodes } from "../support/world.ts"
 
-const layer = MigrationDispatcher.layerControlStore.pipe(
-  Layer.provideMerge(ControlStore.layerMemory(threeNodes))
-)
+const layer = MigrationDispatcher.layerControlStore.pipe(Layer.provideMerge(ControlStore.layerMemory(threeNodes)))
 const layers = {
-  layerControlStore: MigrationDispatcher.layerControlStore.pipe(
-    Layer.provide(ControlStore.layerMemory(dispatchState))
-  ),
-  layerRecordingDispatcher: Layer.unwrap(
-    Effect.map(Ref.make<ReadonlyArray<PlannedMove>>([]), layerRecordingDispatcher)
-  )
+  layerControlStore: MigrationDispatcher.layerControlStore.pipe(Layer.provide(ControlStore.layerMemory(dispatchState))),
+  layerRecordingDispatcher: Layer.unwrap(Effect.map(Ref.make<ReadonlyArray<PlannedMove>>([]), layerRecordingDispatcher))
 }
 
 describe.for(Object.entries(layers))("MigrationDispatcher.%s", ([, layer]) => {
@@ -28,15 +22,11 @@ describe.for(Object.entries(layers))("MigrationDispatcher.%s", ([, layer]) => {
 
 describe("the contract that reads the cluster", () => {
   const cases = makeDispatcherContract((shard) =>
-    ControlStore.use(({ read }) =>
-      Effect.map(read, ({ state }) => state.routing.groups.get(shard + 1).members)
-    )
+    ControlStore.use(({ read }) => Effect.map(read, ({ state }) => state.routing.groups.get(shard + 1).members))
   )
   const failures = (dispatcher: Layer.Layer<MigrationDispatcher, never, ControlStore>) =>
     Effect.filter(cases, ({ run }) =>
-      Effect.isFailure(
-        Effect.provide(run, Layer.provideMerge(dispatcher, ControlStore.layerMemory(dispatchState)))
-      )
+      Effect.isFailure(Effect.provide(run, Layer.provideMerge(dispatcher, ControlStore.layerMemory(dispatchState))))
     )
 
   it.effect("passes layerControlStore", () =>
@@ -48,9 +38,7 @@ describe("the contract that reads the cluster", () => {
       dispatch: (planned) => inner.dispatch({ ...planned, source: String(planned.group) })
     }))
     return Effect.map(
-      failures(
-        Layer.provide(Layer.effect(MigrationDispatcher, careless), MigrationDispatcher.layerControlStore)
-      ),
+      failures(Layer.provide(Layer.effect(MigrationDispatcher, careless), MigrationDispatcher.layerControlStore)),
       (failed) => assert.lengthOf(failed, 1)
     )
   })
@@ -61,9 +49,7 @@ describe("the contract that reads the cluster", () => {
       dispatchAll: () => Effect.succeed([]),
       addReplica: () => Effect.void
     }
-    return Effect.map(failures(Layer.succeed(MigrationDispatcher, idle)), (failed) =>
-      assert.lengthOf(failed, 4)
-    )
+    return Effect.map(failures(Layer.succeed(MigrationDispatcher, idle)), (failed) => assert.lengthOf(failed, 4))
   })
 })
 

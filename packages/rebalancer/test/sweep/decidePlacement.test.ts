@@ -80,39 +80,37 @@ describe("a sweep over a placement", () => {
     }).pipe(withOwnMetrics)
   )
 
-  it.effect(
-    "reports what an operator has to see to: imbalance, shards without a home, nodes that take no part",
-    () =>
-      Effect.gen(function* () {
-        const snapshot = makeSnapshot({
-          dimensions: ["ops"],
-          nodes: [
-            { id: "a" },
-            { id: "b" },
-            { id: "c" },
-            { id: "d", condition: "suspect" },
-            { id: "e", condition: "draining" }
-          ],
-          shards: [
-            { replicas: ["a"], load: [300] },
-            { replicas: ["b"], load: [100] },
-            { replicas: ["c"], load: [Number.NaN] },
-            { replicas: ["e"], load: [0] }
-          ]
-        })
-        yield* sweep(Effect.succeed({ ...snapshot, tenants: [{ shards: [3], requires: ["gpu"] }] }), {
-          dispatch: () => Effect.void
-        })
-        assert.deepStrictEqual(yield* samples("rebalancer_max_over_fair"), { "dim=ops": 1.5 })
-        assert.deepStrictEqual(yield* samples("rebalancer_gap"), { "dim=ops": 0 })
-        assert.deepStrictEqual(yield* samples("rebalancer_drain_remaining"), { "": 1 })
-        assert.deepStrictEqual(yield* samples("rebalancer_stranded_shards"), { "": 1 })
-        assert.deepStrictEqual(yield* samples("rebalancer_frozen_nodes"), {
-          "reason=joining": 0,
-          "reason=suspect": 1,
-          "reason=unreadable": 1
-        })
-      }).pipe(withOwnMetrics)
+  it.effect("reports what an operator has to see to: imbalance, shards without a home, nodes that take no part", () =>
+    Effect.gen(function* () {
+      const snapshot = makeSnapshot({
+        dimensions: ["ops"],
+        nodes: [
+          { id: "a" },
+          { id: "b" },
+          { id: "c" },
+          { id: "d", condition: "suspect" },
+          { id: "e", condition: "draining" }
+        ],
+        shards: [
+          { replicas: ["a"], load: [300] },
+          { replicas: ["b"], load: [100] },
+          { replicas: ["c"], load: [Number.NaN] },
+          { replicas: ["e"], load: [0] }
+        ]
+      })
+      yield* sweep(Effect.succeed({ ...snapshot, tenants: [{ shards: [3], requires: ["gpu"] }] }), {
+        dispatch: () => Effect.void
+      })
+      assert.deepStrictEqual(yield* samples("rebalancer_max_over_fair"), { "dim=ops": 1.5 })
+      assert.deepStrictEqual(yield* samples("rebalancer_gap"), { "dim=ops": 0 })
+      assert.deepStrictEqual(yield* samples("rebalancer_drain_remaining"), { "": 1 })
+      assert.deepStrictEqual(yield* samples("rebalancer_stranded_shards"), { "": 1 })
+      assert.deepStrictEqual(yield* samples("rebalancer_frozen_nodes"), {
+        "reason=joining": 0,
+        "reason=suspect": 1,
+        "reason=unreadable": 1
+      })
+    }).pipe(withOwnMetrics)
   )
 
   it.effect("moves nothing while nobody can say who owns what", () =>
@@ -198,12 +196,7 @@ describe("the options of a sweep over a placement", () => {
           /^$/
         ],
         ["prefer a node's own cpu to that of its shards", { a: { cpu: 0.3 } }, 39, /^$/],
-        [
-          "judge a node by its shards if its own cpu is unreadable",
-          { a: { cpu: Number.NaN } },
-          "backpressure",
-          /^$/
-        ],
+        ["judge a node by its shards if its own cpu is unreadable", { a: { cpu: Number.NaN } }, "backpressure", /^$/],
         [
           "name a node that reports no cpu, and still judge the others",
           { isCpuRelative: true, a: { cpu: 0.9 } },
@@ -211,10 +204,7 @@ describe("the options of a sweep over a placement", () => {
           /to node b/
         ]
       ] as const
-    ).map(
-      ([title, nodes, outcome, warning]) =>
-        [title, { backpressureCpu: 0.8 }, nodes, outcome, warning] as const
-    ),
+    ).map(([title, nodes, outcome, warning]) => [title, { backpressureCpu: 0.8 }, nodes, outcome, warning] as const),
     ["let a busy node be drained", { backpressureCpu: 0.8 }, { a: { condition: "draining" } }, 60, /^$/],
     [
       "are named when there is no cpu to judge by",

@@ -229,10 +229,7 @@ describe("a running rebalancer", () => {
   it.effect("stops with its layer's scope", () =>
     Effect.gen(function* () {
       const world = yield* makeTimedWorld("30 seconds")
-      yield* TestClock.adjust("30 seconds").pipe(
-        Effect.provide(Rebalancer.layerRun),
-        Effect.provide(world.context)
-      )
+      yield* TestClock.adjust("30 seconds").pipe(Effect.provide(Rebalancer.layerRun), Effect.provide(world.context))
       assert.deepStrictEqual(world.starts, [30_000])
       yield* TestClock.adjust("1 hour")
       assert.deepStrictEqual(world.starts, [30_000])

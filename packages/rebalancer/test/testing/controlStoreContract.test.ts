@@ -12,8 +12,7 @@ const lastWriterWins = Layer.effect(
     const current = yield* Ref.make<ControlSnapshot>({ revision: 1, state: threeNodes })
     return {
       read: Ref.get(current),
-      compareAndSet: (_, state) =>
-        Ref.updateAndGet(current, ({ revision }) => ({ revision: revision + 1, state })),
+      compareAndSet: (_, state) => Ref.updateAndGet(current, ({ revision }) => ({ revision: revision + 1, state })),
       changes: Stream.fromEffectRepeat(Ref.get(current))
     }
   })

@@ -17,8 +17,7 @@ export interface BackupRun {
 
 const missedIn = (run: BackupRun): ReadonlyArray<string> =>
   Object.entries({
-    "a backup takes over 1.5 times as long as with the engine's tool":
-      run.agentSeconds > 1.5 * run.toolSeconds,
+    "a backup takes over 1.5 times as long as with the engine's tool": run.agentSeconds > 1.5 * run.toolSeconds,
     "an agent grows by 100 MB or more": run.grownMegabytes >= 100,
     "the agents' leader lost its lease": !run.keptLease,
     "no write succeeded": run.writes === 0
@@ -32,10 +31,7 @@ const cellsOf = ({ agentSeconds, grownMegabytes, keptLease, toolSeconds, writes 
   String(writes)
 ]
 
-export const backupBenchmark = async (
-  systems: ReadonlyArray<string>,
-  megabytes: number
-): Promise<BenchmarkReport> => {
+export const backupBenchmark = async (systems: ReadonlyArray<string>, megabytes: number): Promise<BenchmarkReport> => {
   const engines = (["etcd", "rqlite"] as const).filter((one) => systems.length === 0 || systems.includes(one))
   if (engines.length < systems.length) throw new CommandError("--system must be etcd or rqlite")
   const program = new URL("backupProcess.ts", import.meta.url)

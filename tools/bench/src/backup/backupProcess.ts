@@ -22,8 +22,7 @@ const curl = "curl --fail-with-body -sS --noproxy '*'"
 
 /** Each leaves a durable file, as the agent does. */
 const tools = {
-  etcd: (url: string) =>
-    `https_proxy= HTTPS_PROXY= etcdctl ${access} --endpoints ${url} snapshot save tool.db`,
+  etcd: (url: string) => `https_proxy= HTTPS_PROXY= etcdctl ${access} --endpoints ${url} snapshot save tool.db`,
   rqlite: (url: string) => `${curl} ${access} -o tool.db '${url}/db/backup?noleader' && sync tool.db`
 }
 
@@ -59,8 +58,7 @@ const measure = async (): Promise<BackupRun> => {
   const urls = await platform.urlsOf("t1")
   let writes = 0
   void (async () => {
-    for (; ; await pause(10))
-      await fleet.engine.write(urls[0] ?? "", String(writes)).then(() => writes++, String)
+    for (; ; await pause(10)) await fleet.engine.write(urls[0] ?? "", String(writes)).then(() => writes++, String)
   })()
   const agents = machines
     .map((one) => Number(one.pidOf("agent")))

@@ -71,9 +71,7 @@ const steady = async (call: Call, concurrency: number, millis: number): Promise<
 
 const burst = async (call: Call, calls: number): Promise<Burst> => {
   const began = performance.now()
-  const results = await Promise.allSettled(
-    Array.from({ length: calls }, (_, index) => checkedCall(call, index))
-  )
+  const results = await Promise.allSettled(Array.from({ length: calls }, (_, index) => checkedCall(call, index)))
   return {
     failed: results.filter(({ status }) => status === "rejected").length,
     millis: performance.now() - began

@@ -1,4 +1,7 @@
-/** Calls between two processes on one machine: Coterie beside plain HTTP, Effect's RPC and cluster, and a bare socket as the limit. */
+/**
+ * Calls between two processes on one machine: Coterie beside plain HTTP, Effect's RPC and cluster, and a bare socket as
+ * the limit.
+ */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -59,11 +62,7 @@ const startPair = Effect.fnUntraced(function* (system: SystemName) {
 })
 
 /** The systems take turns within each round, so that a change in the machine's load hits all alike. */
-const measureSteady = Effect.fnUntraced(function* (
-  systems: ReadonlyArray<SystemName>,
-  rounds: number,
-  millis: number
-) {
+const measureSteady = Effect.fnUntraced(function* (systems: ReadonlyArray<SystemName>, rounds: number, millis: number) {
   const pairs = yield* Effect.forEach(systems, startPair)
   const round = (concurrency: number) =>
     Effect.forEach(pairs, ({ caller }) => caller<Steady>({ _tag: "Steady", concurrency, millis }))
@@ -110,11 +109,8 @@ export const callsBenchmark = async ({
   readonly scenarios: ReadonlyArray<string>
 }): Promise<CallsReport> => {
   const all = Object.keys(callSystems) as Array<SystemName>
-  const systems = all.filter(
-    (name) => scenarios.length === 0 || scenarios.some((part) => name.includes(part))
-  )
-  if (systems.length === 0)
-    throw new CommandError(`a scenario is a part of one of these names: ${all.join("; ")}`)
+  const systems = all.filter((name) => scenarios.length === 0 || scenarios.some((part) => name.includes(part)))
+  if (systems.length === 0) throw new CommandError(`a scenario is a part of one of these names: ${all.join("; ")}`)
   const rows = await Effect.runPromise(measureSteady(systems, rounds, 1000 * seconds))
   const burst = await Effect.runPromise(measureBurst)
   return { rows, burst, broken: [...slowerThanPromised(rows), ...brokenByBurst(burst)] }
@@ -133,10 +129,7 @@ const slowerThanPromised = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string
   ]
   return goals
     .filter(({ least, ratio }) => ratio < least)
-    .map(
-      ({ least, ratio, what }) =>
-        `${what}: ${ratio.toFixed(2)} times the calls of plain HTTP, at least ${least}`
-    )
+    .map(({ least, ratio, what }) => `${what}: ${ratio.toFixed(2)} times the calls of plain HTTP, at least ${least}`)
 }
 
 const brokenByBurst = ({ ends, failed }: BurstReport): ReadonlyArray<string> => [

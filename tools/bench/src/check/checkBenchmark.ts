@@ -81,13 +81,7 @@ const measure = Effect.fnUntraced(function* ({ title, tool, url }: Subject, prog
   })
 })
 
-const cellsOf = ({
-  cluster,
-  command,
-  millis,
-  peakMegabytes,
-  processorMillis
-}: Row): ReadonlyArray<string> => [
+const cellsOf = ({ cluster, command, millis, peakMegabytes, processorMillis }: Row): ReadonlyArray<string> => [
   cluster,
   `\`${command}\``,
   `${millis.toFixed(0)} ms`,
@@ -112,9 +106,7 @@ export const checkBenchmark = async ({ names, rounds, size }: CheckOptions): Pro
     Effect.runPromise
   )
   return {
-    tables: [
-      markdownTable(["cluster", "command", "time", "processor time", "peak memory"], rows.map(cellsOf))
-    ],
+    tables: [markdownTable(["cluster", "command", "time", "processor time", "peak memory"], rows.map(cellsOf))],
     data: { rows },
     broken: rows.filter(({ isOk }) => !isOk).map(({ cluster, command }) => `${command} failed on ${cluster}`)
   }

@@ -59,9 +59,7 @@ const nats = Effect.fnUntraced(function* (streams: number): Effect.fn.Return<Sub
   return { title: `NATS, ${streams} streams`, url, tool }
 })
 
-const valkey = Effect.fnUntraced(function* (
-  servers: number
-): Effect.fn.Return<Subject, unknown, Scope.Scope> {
+const valkey = Effect.fnUntraced(function* (servers: number): Effect.fn.Return<Subject, unknown, Scope.Scope> {
   const { primaries } = yield* startValkeyCluster({
     primaries: Math.ceil(servers / 2),
     replicasPerPrimary: 1,

@@ -1,4 +1,7 @@
-/** A replica of `bench -- cron`. Its argument is a `ReplicaOptions` in JSON. It prints `up`, and then a `CronLine` for each event. */
+/**
+ * A replica of `bench -- cron`. Its argument is a `ReplicaOptions` in JSON. It prints `up`, and then a `CronLine` for
+ * each event.
+ */
 import { setTimeout } from "node:timers/promises"
 
 import { type CronSetting, type CronSystem, cronSystems } from "./cronSystems.ts"

@@ -23,10 +23,7 @@ const coterie = async ({ leaseMillis, periodMillis, run, store, warned }: CronSe
   const { openJobs } = await import("@coterie/election/jobs")
   const warn = (fields: Record<string, unknown>, message: string) =>
     message === "the job was skipped"
-      ? warned(
-          String(fields["job"]).replace("shop.", ""),
-          Math.round(Date.parse(String(fields["due"])) / periodMillis)
-        )
+      ? warned(String(fields["job"]).replace("shop.", ""), Math.round(Date.parse(String(fields["due"])) / periodMillis))
       : console.error(message, fields)
   const { runOnce, stop } = await openJobs({
     store,
@@ -43,7 +40,10 @@ type Redlock = new (
   options: { readonly retryCount: number }
 ) => { lock(name: string, millis: number): Promise<{ unlock(): Promise<void> }> }
 
-/** Every replica tries the job's lock at each tick. The lock is released after the job, but not before `keptShare` of a period. */
+/**
+ * Every replica tries the job's lock at each tick. The lock is released after the job, but not before `keptShare` of a
+ * period.
+ */
 const redlock =
   (keptShare: number) =>
   async ({ leaseMillis, periodMillis, run, store }: CronSetting): Promise<Opened> => {
@@ -70,7 +70,10 @@ const redlock =
     }
   }
 
-/** BullMQ has a scheduler of its own. Each job has a queue, so that a worker gets no job that its release lacks, and no job overlaps itself. */
+/**
+ * BullMQ has a scheduler of its own. Each job has a queue, so that a worker gets no job that its release lacks, and no
+ * job overlaps itself.
+ */
 const bullmq = async ({ jobs, periodMillis, run, store }: CronSetting): Promise<Opened> => {
   const [{ Queue, Worker }, { Redis }] = await Promise.all([import("bullmq"), import("ioredis")])
   const connection = new Redis(store, { maxRetriesPerRequest: null })
@@ -82,11 +85,9 @@ const bullmq = async ({ jobs, periodMillis, run, store }: CronSetting): Promise<
       if ((await queue.getJobSchedulersCount()) === 0)
         await queue.upsertJobScheduler(job, { pattern: `*/${periodMillis / 1000} * * * * *` })
       // The id of a scheduled job ends with the time at which it is due.
-      return new Worker(
-        job,
-        ({ id = "" }) => run(job, Math.round(Number(id.split(":").at(-1)) / periodMillis)),
-        { connection }
-      )
+      return new Worker(job, ({ id = "" }) => run(job, Math.round(Number(id.split(":").at(-1)) / periodMillis)), {
+        connection
+      })
     })
   )
   return { onTick: () => Promise.resolve(), stop: () => Promise.all(workers.map((worker) => worker.close())) }

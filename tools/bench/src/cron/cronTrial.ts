@@ -87,16 +87,12 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
   })
   /** The living replica that ran this job last, or else any. */
   const runnerOf = (name: string): number =>
-    events.findLast(({ job, kind, replica }) => kind === "began" && job === name && alive.has(replica))
-      ?.replica ?? Math.min(...alive.keys())
+    events.findLast(({ job, kind, replica }) => kind === "began" && job === name && alive.has(replica))?.replica ??
+    Math.min(...alive.keys())
   return { alive, events, failures, runnerOf, start, stop }
 }
 
-const runFaults = Effect.fnUntraced(function* (
-  [system, kind]: CronSetup,
-  ticks: number,
-  periodMillis: number
-) {
+const runFaults = Effect.fnUntraced(function* ([system, kind]: CronSetup, ticks: number, periodMillis: number) {
   const { count, url: store } = yield* countRoundTrips(yield* stores[kind])
   const { alive, events, failures, runnerOf, start, stop } = makeReplicas({
     system,
@@ -105,8 +101,7 @@ const runFaults = Effect.fnUntraced(function* (
     leaseMillis
   })
   const now = () => Date.now() / periodMillis
-  const until = (moment: number) =>
-    Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
+  const until = (moment: number) => Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
   const old = yield* Effect.all([start(releases.old, 0), start(releases.old, 0), start(releases.old, 0)])
   const first = Math.ceil(now() + 0.1)
   const last = first + ticks - 1
@@ -180,9 +175,7 @@ const header = [
 export const cronTrial = (seconds: number, ticks: number, setups: ReadonlyArray<CronSetup> = allSetups) =>
   Effect.gen(function* () {
     if (60 % seconds !== 0 || seconds > 3)
-      return yield* Effect.die(
-        new Error("--seconds must be 1, 2 or 3, so that the long job ends within a lease")
-      )
+      return yield* Effect.die(new Error("--seconds must be 1, 2 or 3, so that the long job ends within a lease"))
     yield* bundleReplica
     const results = yield* Effect.forEach(setups, (setup) => runFaults(setup, ticks, 1000 * seconds), {
       concurrency: "unbounded"
@@ -198,12 +191,9 @@ export const cronTrial = (seconds: number, ticks: number, setups: ReadonlyArray<
       ],
       data: { rows },
       broken: rows
-        .filter(
-          (row) => row.system === "Coterie" && row.twice + row.overlaps + row.unwarned + row.unexplained > 0
-        )
+        .filter((row) => row.system === "Coterie" && row.twice + row.overlaps + row.unwarned + row.unexplained > 0)
         .map(
-          ({ store }) =>
-            `on ${store}, a job ran twice, overlapped itself, or was skipped with no warning or no cause`
+          ({ store }) => `on ${store}, a job ran twice, overlapped itself, or was skipped with no warning or no cause`
         )
     }
   }).pipe(Effect.runPromise)

@@ -31,7 +31,10 @@ export interface JudgedTick {
   readonly tick: number
   readonly runs: number
   readonly isWarnedOf: boolean
-  /** Whether a replica crashed during its call for this tick. If it had recorded the tick, the run counts as interrupted, and no replica warns. */
+  /**
+   * Whether a replica crashed during its call for this tick. If it had recorded the tick, the run counts as
+   * interrupted, and no replica warns.
+   */
   readonly wasCutShort: boolean
   /** Whether the job's previous run, or the lease of a crashed call, was in the way for the whole period. */
   readonly wasBlocked: boolean
@@ -51,9 +54,8 @@ const spanOf = ({ atMillis, job, tick }: CronEvent, endMillis: number) => ({ job
 export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
   const { crashes, events, first, last, leaseMillis, periodMillis } = history
   const later = (from: CronEvent, kind: CronLine["kind"]) =>
-    events.find(
-      (to) => to.kind === kind && to.replica === from.replica && to.job === from.job && to.tick === from.tick
-    )?.atMillis
+    events.find((to) => to.kind === kind && to.replica === from.replica && to.job === from.job && to.tick === from.tick)
+      ?.atMillis
   const runs = events
     .filter(({ kind }) => kind === "began")
     .map((began) => spanOf(began, later(began, "ended") ?? crashes.get(began.replica) ?? Infinity))
@@ -84,8 +86,7 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
         ({ atMillis, endMillis }) => atMillis < overMillis && endMillis + noticeMillis > overMillis
       ),
       overlaps: others(runs).some(
-        ({ atMillis, endMillis }) =>
-          startMillis !== undefined && atMillis < startMillis && startMillis < endMillis
+        ({ atMillis, endMillis }) => startMillis !== undefined && atMillis < startMillis && startMillis < endMillis
       ),
       schedulerMillis: Math.max(
         ...own.flatMap(({ atMillis, kind }) => (kind === "saw" ? atMillis - tick * periodMillis : []))

@@ -25,10 +25,7 @@ export const costAtRest = Effect.fnUntraced(function* (
   })
   yield* Effect.promise(() => Promise.all(firstProcesses.map((name) => start(name))).then(() => atRest()))
   const [own, database] = yield* Effect.promise(() =>
-    Promise.all([
-      processCost(processes.pids, seconds),
-      processCost(processTree(postgres.node.pid ?? 0), seconds)
-    ])
+    Promise.all([processCost(processes.pids, seconds), processCost(processTree(postgres.node.pid ?? 0), seconds)])
   )
   return {
     shards: options.shards,

@@ -18,11 +18,7 @@ const owned = new Set<number>()
 let coordinates = false
 const reportOwned = (): void => report({ owned: [...owned], coordinates })
 
-const serve = (
-  shard: number,
-  { answer, signal }: OwnedShard<null, number>,
-  raise: () => Promise<number>
-): void => {
+const serve = (shard: number, { answer, signal }: OwnedShard<null, number>, raise: () => Promise<number>): void => {
   if (signal.aborted) return
   answer(raise)
   owned.add(shard)

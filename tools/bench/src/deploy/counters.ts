@@ -17,10 +17,7 @@ export const createCounters = (shards: number): string => `
   INSERT INTO counters(shard) SELECT generate_series(0, ${shards - 1})`
 
 /** Connects a process to the counters. */
-export const connectCounters = ({
-  database,
-  loadMillis
-}: Pick<ServiceSettings, "database" | "loadMillis">) => {
+export const connectCounters = ({ database, loadMillis }: Pick<ServiceSettings, "database" | "loadMillis">) => {
   const pool = new Pool({ connectionString: database, max: 5, allowExitOnIdle: true })
   // Idle connections break when the server goes down; the pool opens new ones.
   pool.on("error", () => {})
@@ -42,11 +39,10 @@ export const connectCounters = ({
     fence: (shard: number, token: number) =>
       pool.query("UPDATE counters SET token = $2 WHERE shard = $1 AND token < $2", [shard, token]),
     raise: (shard: number, token: number) =>
-      query(
-        "raise",
-        "UPDATE counters SET value = value + 1 WHERE shard = $1 AND token = $2 RETURNING value",
-        [shard, token]
-      ),
+      query("raise", "UPDATE counters SET value = value + 1 WHERE shard = $1 AND token = $2 RETURNING value", [
+        shard,
+        token
+      ]),
     close: () => pool.end()
   }
 }

@@ -1,4 +1,7 @@
-/** Shards that take 7 s to load, through a deployment and its accidents: with standbys, without `state`, and on Effect's own cluster. */
+/**
+ * Shards that take 7 s to load, through a deployment and its accidents: with standbys, without `state`, and on Effect's
+ * own cluster.
+ */
 import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { Effect } from "effect"
@@ -24,21 +27,14 @@ const systemNames = ["standbys", "no-state", "effect"] as const
 /** One service, and what happens to it. */
 type Run = readonly [SystemName, ReadonlyArray<ScenarioName>]
 
-const select = <Name extends string>(
-  flag: string,
-  all: ReadonlyArray<Name>,
-  wanted: ReadonlyArray<string>
-) => {
+const select = <Name extends string>(flag: string, all: ReadonlyArray<Name>, wanted: ReadonlyArray<string>) => {
   const unknown = wanted.find((name) => !all.some((known) => known === name))
   if (unknown !== undefined) throw new CommandError(`--${flag} is one of ${all.join(", ")}, not "${unknown}"`)
   return all.filter((name) => wanted.length === 0 || wanted.includes(name))
 }
 
 /** Throws `CommandError` for an unknown name, before anything starts. */
-export const deployBenchmark = (
-  options: DeployOptions,
-  say: (line: string) => void
-): Promise<DeployReport> => {
+export const deployBenchmark = (options: DeployOptions, say: (line: string) => void): Promise<DeployReport> => {
   const parts = select("scenario", [...scenarioNames, "reads", "rest"], options.scenarios)
   const systems = select("system", systemNames, options.systems)
   const names = scenarioNames.filter((name) => parts.includes(name))
@@ -66,16 +62,10 @@ export const deployBenchmark = (
       return yield* Effect.promise(() => runScenarios(service, { names: its, say, system }))
     }, Effect.scoped)
     // The systems mostly wait, so they run at the same time. The parts that measure the processor run alone.
-    const found = yield* Effect.forEach(waves, (wave) =>
-      Effect.forEach(wave, runSystem, { concurrency: "unbounded" })
-    )
-    const rows = found
-      .flat(2)
-      .toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
+    const found = yield* Effect.forEach(waves, (wave) => Effect.forEach(wave, runSystem, { concurrency: "unbounded" }))
+    const rows = found.flat(2).toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
     const localReadsPerSecond = parts.includes("reads") ? yield* localReads : undefined
-    const atRest = yield* Effect.forEach(rests, (rest) =>
-      costAtRest({ ...rest, program: coterie }, options.seconds)
-    )
+    const atRest = yield* Effect.forEach(rests, (rest) => costAtRest({ ...rest, program: coterie }, options.seconds))
     return { rows, localReadsPerSecond, atRest }
   }).pipe(Effect.scoped, Effect.runPromise)
 }

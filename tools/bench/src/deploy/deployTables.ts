@@ -61,13 +61,7 @@ const scenarioTable = (rows: ReadonlyArray<DeployRow>): string =>
 
 const restTable = (rows: ReadonlyArray<RestRow>): string =>
   markdownTable(
-    [
-      "at rest",
-      "shards",
-      "three processes, share of a core",
-      "PostgreSQL, share of a core",
-      "its replies a second"
-    ],
+    ["at rest", "shards", "three processes, share of a core", "PostgreSQL, share of a core", "its replies a second"],
     rows.map(({ databasePercent, hasState, processesPercent, repliesPerSecond, shards }) => [
       systemTitles[hasState ? "standbys" : "no-state"],
       whole(shards),

@@ -1,4 +1,7 @@
-/** A process of the same service on Effect's own cluster, with its defaults. Each shard has one entity, which loads when it is first called. */
+/**
+ * A process of the same service on Effect's own cluster, with its defaults. Each shard has one entity, which loads when
+ * it is first called.
+ */
 import process from "node:process"
 
 import { NodeClusterSocket, NodeRuntime } from "@effect/platform-node"
@@ -14,9 +17,7 @@ import { keysOf, startClients } from "./startClients.ts"
 const settings = JSON.parse(process.argv[2] ?? "") as ServiceSettings
 const counters = connectCounters(settings)
 
-const CounterEntity = Entity.make("Counter", [
-  Rpc.make("Raise", { success: Schema.Finite, error: Schema.String })
-])
+const CounterEntity = Entity.make("Counter", [Rpc.make("Raise", { success: Schema.Finite, error: Schema.String })])
 
 const owned = new Set<number>()
 const setOwned = (shard: number, isOwned: boolean) =>
@@ -57,9 +58,4 @@ const cluster = NodeClusterSocket.layer({
 }).pipe(Layer.provide(PgClient.layer({ url: Redacted.make(settings.store ?? settings.database) })))
 
 // On SIGTERM the layers close in this order, so the clients finish their calls first.
-Layer.effectDiscard(clients).pipe(
-  Layer.provide(entities),
-  Layer.provide(cluster),
-  Layer.launch,
-  NodeRuntime.runMain
-)
+Layer.effectDiscard(clients).pipe(Layer.provide(entities), Layer.provide(cluster), Layer.launch, NodeRuntime.runMain)

@@ -40,5 +40,4 @@ export const throwIfBroken = ({ isBroken }: ServiceSettings): void => {
 }
 
 /** Writes one line to the benchmark. */
-export const report = (line: Report | OwnedShards): void =>
-  void process.stdout.write(`${JSON.stringify(line)}\n`)
+export const report = (line: Report | OwnedShards): void => void process.stdout.write(`${JSON.stringify(line)}\n`)

@@ -7,13 +7,7 @@ import { Effect } from "effect"
 
 import { figuresOf } from "./core/figures.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
-import {
-  brokenProcesses,
-  firstProcesses,
-  fourthProcess,
-  nextProcesses,
-  type Service
-} from "./startService.ts"
+import { brokenProcesses, firstProcesses, fourthProcess, nextProcesses, type Service } from "./startService.ts"
 
 /** How many shards each service has. */
 export const shardCount = 30
@@ -81,7 +75,10 @@ export const needsOwnStore = (name: ScenarioName): boolean =>
 /** In the order in which they run. */
 export const scenarioNames = Object.keys(scenarios) as ReadonlyArray<ScenarioName>
 
-/** Starts the processes and runs the scenarios. If the service gets stuck, the rows of that scenario and of the later ones say so. */
+/**
+ * Starts the processes and runs the scenarios. If the service gets stuck, the rows of that scenario and of the later
+ * ones say so.
+ */
 export const runScenarios = async (
   service: Service,
   {
@@ -95,8 +92,7 @@ export const runScenarios = async (
   }
 ): Promise<ReadonlyArray<DeployRow>> => {
   const rows: Array<DeployRow> = []
-  let prepare: (() => Promise<unknown>) | void = () =>
-    Promise.all(firstProcesses.map((name) => service.start(name)))
+  let prepare: (() => Promise<unknown>) | void = () => Promise.all(firstProcesses.map((name) => service.start(name)))
   let stuck: string | undefined
   for (const scenario of names) {
     let [fromMillis, startsBefore] = [now(), service.processes.starts]
@@ -124,15 +120,12 @@ export const runScenarios = async (
       reads,
       loads,
       // Without standbys, a shard that moves on during its load was never served.
-      movesPerShard:
-        Math.max(service.processes.starts - startsBefore, system === "standbys" ? 0 : loads) / shardCount,
+      movesPerShard: Math.max(service.processes.starts - startsBefore, system === "standbys" ? 0 : loads) / shardCount,
       brokenProcesses: brokenProcesses.filter((name) => service.processes.names.includes(name)).length,
       seconds: (window.toMillis - fromMillis) / 1000,
       stuck
     })
-    say(
-      `${system}, ${scenario}: ${stuck ?? `${calls.failed} of ${calls.count} calls failed, ${loads} loads`}`
-    )
+    say(`${system}, ${scenario}: ${stuck ?? `${calls.failed} of ${calls.count} calls failed, ${loads} loads`}`)
   }
   return rows
 }

@@ -6,7 +6,10 @@ import { report, timeoutMillis } from "./protocol.ts"
 /** How often a process asks each shard. */
 const roundMillis = 500
 
-/** Sends a request to each shard in turn, and reports how it went. The result ends that, and waits for the open requests. */
+/**
+ * Sends a request to each shard in turn, and reports how it went. The result ends that, and waits for the open
+ * requests.
+ */
 export const startClients = (
   kind: "Call" | "Read",
   shards: number,

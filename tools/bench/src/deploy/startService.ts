@@ -9,10 +9,7 @@ import { createCounters } from "./counters.ts"
 import type { Report, ServiceSettings } from "./protocol.ts"
 
 /** Which service to start. */
-export interface ServiceOptions extends Pick<
-  ServiceSettings,
-  "shards" | "loadMillis" | "hasClients" | "hasState"
-> {
+export interface ServiceOptions extends Pick<ServiceSettings, "shards" | "loadMillis" | "hasClients" | "hasState"> {
   /** The path that `bundleProgram` gave. */
   readonly program: string
   /** Whether the store is a server of its own. Default false. */
@@ -30,7 +27,10 @@ export interface Service {
   readonly loads: ReadonlyArray<number>
   /** Starts a process, and waits until it says that it is ready. */
   readonly start: (name: string, timeoutMillis?: number) => Promise<void>
-  /** Waits until every shard is loaded at its owner, and nothing moves or loads any more. In a rollout the shares may be uneven. */
+  /**
+   * Waits until every shard is loaded at its owner, and nothing moves or loads any more. In a rollout the shares may be
+   * uneven.
+   */
   readonly atRest: (state?: { readonly isInRollout: boolean }) => Promise<void>
 }
 
@@ -49,20 +49,11 @@ export const brokenProcesses = ["x", "y", "z"] as const
 const pollOptions = { timeoutMillis: 90_000, intervalMillis: 20 }
 
 /** Starts the database. The processes that are started later end with the scope too. */
-export const startService = Effect.fnUntraced(function* ({
-  hasOwnStore = false,
-  program,
-  ...options
-}: ServiceOptions) {
+export const startService = Effect.fnUntraced(function* ({ hasOwnStore = false, program, ...options }: ServiceOptions) {
   const postgres = yield* startPostgres()
   yield* postgres.query(createCounters(options.shards))
   const store = hasOwnStore ? yield* startPostgres() : undefined
-  const names: ReadonlyArray<string> = [
-    ...firstProcesses,
-    fourthProcess,
-    ...nextProcesses,
-    ...brokenProcesses
-  ]
+  const names: ReadonlyArray<string> = [...firstProcesses, fourthProcess, ...nextProcesses, ...brokenProcesses]
   const ports = yield* Effect.promise(() => freePorts(names.length))
   const calls: Array<Request> = []
   const reads: Array<Request> = []

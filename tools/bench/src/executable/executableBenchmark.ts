@@ -17,9 +17,7 @@ import { Effect } from "effect"
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { median } from "../harness/median.ts"
 
-const buildScript = fileURLToPath(
-  new URL("../../../../packages/node-agent/buildExecutable.ts", import.meta.url)
-)
+const buildScript = fileURLToPath(new URL("../../../../packages/node-agent/buildExecutable.ts", import.meta.url))
 
 /** One form of the program. */
 interface Form {
@@ -92,14 +90,15 @@ const startAgent = Effect.fnUntraced(function* ({ command, folder }: Form, url: 
       })
   )
   const notYet = async () =>
-    (await httpAnswer(`http://${endpoint}/v1/members`)).status === 200
-      ? undefined
-      : "the agent does not answer"
+    (await httpAnswer(`http://${endpoint}/v1/members`)).status === 200 ? undefined : "the agent does not answer"
   yield* Effect.promise(() => pollUntil(notYet, { timeoutMillis: 60_000, intervalMillis: 10 }))
   return { endpoint, pid, startMillis: performance.now() - start }
 })
 
-/** Mapped files are the kernel's cache: processes share them, and their size depends on how the file was last read or written. */
+/**
+ * Mapped files are the kernel's cache: processes share them, and their size depends on how the file was last read or
+ * written.
+ */
 const memoryRows = (pids: ReadonlyArray<number>): ReadonlyArray<Row> =>
   Object.entries({ RssAnon: "an agent's own memory", RssFile: "its mapped files" }).map(([field, what]) => ({
     what,

@@ -1,4 +1,7 @@
-/** Failover of our elections beside etcd's own Raft: three processes each on loopback, equal timing, one after the other. */
+/**
+ * Failover of our elections beside etcd's own Raft: three processes each on loopback, equal timing, one after the
+ * other.
+ */
 import { type Exit, startContenders } from "@coterie/tools-trials/election/contenderCluster"
 import { failoverTiming } from "@coterie/tools-trials/election/settings"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
@@ -59,18 +62,13 @@ const row = (system: ElectionSystem, exit: Exit, rounds: number) =>
   })
 
 /** Runs `rounds` failovers of each kind on each side, and says each row as it comes. */
-export const failoverBenchmark = (
-  rounds: number,
-  say: (line: string) => void
-): Promise<ReadonlyArray<FailoverRow>> => {
+export const failoverBenchmark = (rounds: number, say: (line: string) => void): Promise<ReadonlyArray<FailoverRow>> => {
   const systems = electionSystems("bench election")
   const cases = exits.flatMap((exit) => systems.map((system) => ({ exit, system })))
   return Effect.runPromise(
     Effect.forEach(cases, ({ exit, system }) =>
       Effect.tap(row(system, exit, rounds), ({ p50Millis, p99Millis }) =>
-        Effect.sync(() =>
-          say(`${exit} ${system.name}: p50 ${p50Millis.toFixed(0)}, p99 ${p99Millis.toFixed(0)} ms`)
-        )
+        Effect.sync(() => say(`${exit} ${system.name}: p50 ${p50Millis.toFixed(0)}, p99 ${p99Millis.toFixed(0)} ms`))
       )
     )
   )

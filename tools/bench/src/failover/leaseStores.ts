@@ -29,8 +29,7 @@ export interface BenchmarkStore {
   start(timing: FailoverTiming): Effect.Effect<RunningStore, EngineStartError, Scope.Scope>
 }
 
-const urlsOf = (nodes: ReadonlyArray<EngineNode>) =>
-  nodes.map(({ url }) => url) as [string, ...ReadonlyArray<string>]
+const urlsOf = (nodes: ReadonlyArray<EngineNode>) => nodes.map(({ url }) => url) as [string, ...ReadonlyArray<string>]
 
 /** All stores: a file, clusters of three on loopback with the timing of the comparison, and one PostgreSQL server. */
 export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
@@ -69,7 +68,6 @@ export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
   {
     name: "PostgreSQL",
     engine: "postgres",
-    start: () =>
-      Effect.map(startPostgres(), ({ node, url }) => ({ place: { system: "postgres", url }, nodes: [node] }))
+    start: () => Effect.map(startPostgres(), ({ node, url }) => ({ place: { system: "postgres", url }, nodes: [node] }))
   }
 ]

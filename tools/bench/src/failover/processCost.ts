@@ -15,7 +15,10 @@ export interface ProcessCost {
   readonly bytes: number
 }
 
-/** Watches processes for a while; what a thread, or a connection of under half a second, cost before it ended may be missed. */
+/**
+ * Watches processes for a while; what a thread, or a connection of under half a second, cost before it ended may be
+ * missed.
+ */
 export const processCost = async (pids: ReadonlyArray<number>, seconds: number): Promise<ProcessCost> => {
   const start = performance.now()
   const firstCpu = cpuNanos(pids)

@@ -1,4 +1,7 @@
-/** `npm run fuzz -- TARGET [--packets N] [--seed N]`: fails, and prints the command that replays it, when a promise was broken. */
+/**
+ * `npm run fuzz -- TARGET [--packets N] [--seed N]`: fails, and prints the command that replays it, when a promise was
+ * broken.
+ */
 import { readFuzzCommand, usage } from "./readFuzzCommand.ts"
 import { fuzzSqlFraming, fuzzSqlParser } from "./sqlFuzz.ts"
 import { fuzzSwim } from "./swimFuzz.ts"

@@ -72,9 +72,7 @@ const promise = (holds: boolean, what: string): void => {
 
 const freshQuery = (draw: Draw): Buffer =>
   Buffer.from(
-    Array.from({ length: 1 + draw.below(3) }, () => draw.pick(statements)).join(
-      draw.pick([";", " ;\n", ";;"])
-    )
+    Array.from({ length: 1 + draw.below(3) }, () => draw.pick(statements)).join(draw.pick([";", " ;\n", ";;"]))
   )
 
 const checkLevel = (level: string) => (level === "strong" ? undefined : "no level")
@@ -83,10 +81,7 @@ const checkQuery = (text: string): boolean => {
   const rewritten = rewrite(text, checkLevel)
   const isInText = (position: number) => position >= 1 && position <= charactersIn(text) + 1
   if ("code" in rewritten) {
-    promise(
-      rewritten.code !== "42601" || isInText(rewritten.position ?? 0),
-      "a syntax error points into the text"
-    )
+    promise(rewritten.code !== "42601" || isInText(rewritten.position ?? 0), "a syntax error points into the text")
     return false
   }
   promise(
@@ -94,10 +89,7 @@ const checkQuery = (text: string): boolean => {
     "no name becomes a statement, or swallows one"
   )
   const again = rewrite(rewritten.text, checkLevel)
-  promise(
-    "text" in again && again.text === rewritten.text,
-    "none of the console's statements is left for PostgreSQL"
-  )
+  promise("text" in again && again.text === rewritten.text, "none of the console's statements is left for PostgreSQL")
   const end = charactersIn(rewritten.text) + 1
   promise(
     [1, Math.ceil(end / 2), end].map(rewritten.originalPosition).every(isInText),
@@ -155,10 +147,7 @@ const checkStream = (bytes: Buffer, draw: Draw): boolean => {
     messages.every(({ body }) => body.length <= bytesMax),
     "no message is over the limit"
   )
-  promise(
-    problem !== undefined || bytes.length - read.length < 5 + bytesMax,
-    "no more than one message is held back"
-  )
+  promise(problem !== undefined || bytes.length - read.length < 5 + bytesMax, "no more than one message is held back")
   if (messages[0] !== undefined) openingOf(messages[0])
   for (const query of messages.map(queryIn))
     promise(

@@ -60,9 +60,7 @@ export const fuzzSwim = ({ onProgress, packets, seed }: FuzzOptions): FuzzReport
 }
 
 const freshBytes = (draw: Draw, victim: Victim): Uint8Array =>
-  draw.below(4) === 0
-    ? encodeStreamMessage(anyStreamMessage(draw))
-    : encodePacket(anyPacket(draw, victim.seq()))
+  draw.below(4) === 0 ? encodeStreamMessage(anyStreamMessage(draw)) : encodePacket(anyPacket(draw, victim.seq()))
 
 /** A tenth noise, a fifth as it was sent, the rest damaged. */
 const nextBytes = (draw: Draw, victim: Victim, pool: Array<Uint8Array>): Uint8Array => {

@@ -8,12 +8,7 @@ import type { PacketBody } from "@coterie/membership/-/src/swim/core/wire/packet
 import type { StreamMessage } from "@coterie/membership/-/src/swim/core/wire/streamCodec.ts"
 import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
-const instances = [
-  "0".repeat(32),
-  `${"0".repeat(31)}1`,
-  "0123456789abcdef".repeat(2),
-  "f".repeat(32)
-] as const
+const instances = ["0".repeat(32), `${"0".repeat(31)}1`, "0123456789abcdef".repeat(2), "f".repeat(32)] as const
 const incarnations = [0, 1, 2, 128, 2 ** 32 - 2, 2 ** 32 - 1] as const
 const generations = [0, 1, 2, 1_700_000_000_000, generationMax - 1, generationMax] as const
 const u32s = [0, 1, 127, 128, 2 ** 31, 2 ** 32 - 1] as const
@@ -25,8 +20,7 @@ export const victim = "n0"
 export const anyId = (draw: Draw): string =>
   draw.below(50) === 0 ? "x".repeat(1 + draw.below(128)) : `n${draw.below(40)}`
 
-const text = (draw: Draw, max: number): string =>
-  draw.pick(["a", "zürich", "日本", "😀"]).repeat(draw.below(max))
+const text = (draw: Draw, max: number): string => draw.pick(["a", "zürich", "日本", "😀"]).repeat(draw.below(max))
 
 const key = (draw: Draw) => ({
   id: anyId(draw),
@@ -44,9 +38,7 @@ const record = (draw: Draw): MemberRecord => ({
     { min: 0, current: 9, max: 255 }
   ]),
   capabilities: draw.pick(u32s),
-  metadata: Object.fromEntries(
-    Array.from({ length: draw.below(4) }, (_, index) => [`k${index}`, text(draw, 8)])
-  )
+  metadata: Object.fromEntries(Array.from({ length: draw.below(4) }, (_, index) => [`k${index}`, text(draw, 8)]))
 })
 
 const accusation = (draw: Draw): Accusation => ({

@@ -3,11 +3,7 @@ import { swimProfiles, type SwimOptions } from "@coterie/membership/-/src/swim/c
 import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
 import { nextDeadlineMillis, step } from "@coterie/membership/-/src/swim/core/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
-import {
-  isCallMessage,
-  packetSizes,
-  type PacketBody
-} from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
+import { isCallMessage, packetSizes, type PacketBody } from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
 import type { StreamMessage } from "@coterie/membership/-/src/swim/core/wire/streamCodec.ts"
 import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 

@@ -1,4 +1,7 @@
-/** What elections cost while nothing happens: three processes each on loopback, equal timing, one system after the other. */
+/**
+ * What elections cost while nothing happens: three processes each on loopback, equal timing, one system after the
+ * other.
+ */
 import { setTimeout as delay } from "node:timers/promises"
 
 import { type EngineNode, startEtcdCluster } from "@coterie/tools-engines"
@@ -33,10 +36,7 @@ const settleMillis = 5000
 const pidsOf = (nodes: ReadonlyArray<EngineNode>): ReadonlyArray<number> =>
   nodes.flatMap(({ pid }) => (pid === undefined ? [] : processTree(pid)))
 
-const ours = Effect.fnUntraced(function* (
-  system: Exclude<ElectionSystem, { readonly kind: "etcd" }>,
-  seconds: number
-) {
+const ours = Effect.fnUntraced(function* (system: Exclude<ElectionSystem, { readonly kind: "etcd" }>, seconds: number) {
   const store = system.kind === "lease" ? yield* system.store.start(failoverTiming) : undefined
   const cluster = yield* startContenders({
     timing: failoverTiming,
@@ -72,26 +72,20 @@ const etcd = Effect.fnUntraced(function* (seconds: number) {
 }, Effect.scoped)
 
 const row = (system: ElectionSystem, seconds: number) =>
-  Effect.map(
-    system.kind === "etcd" ? etcd(seconds) : ours(system, seconds),
-    ({ cost, ...store }): IdleRow => {
-      const perNodeSecond = (value: number): number => value / cost.seconds / nodeCount
-      return {
-        system: system.name,
-        windowSeconds: cost.seconds,
-        cpuMillisPerNodeSecond: perNodeSecond(cost.cpuMillis),
-        messagesPerNodeSecond: perNodeSecond(cost.messages),
-        bytesPerNodeSecond: perNodeSecond(cost.bytes),
-        ...store
-      }
+  Effect.map(system.kind === "etcd" ? etcd(seconds) : ours(system, seconds), ({ cost, ...store }): IdleRow => {
+    const perNodeSecond = (value: number): number => value / cost.seconds / nodeCount
+    return {
+      system: system.name,
+      windowSeconds: cost.seconds,
+      cpuMillisPerNodeSecond: perNodeSecond(cost.cpuMillis),
+      messagesPerNodeSecond: perNodeSecond(cost.messages),
+      bytesPerNodeSecond: perNodeSecond(cost.bytes),
+      ...store
     }
-  )
+  })
 
 /** Measures every system for a while, and says which one is being measured. */
-export const idleBenchmark = (
-  seconds: number,
-  say: (line: string) => void
-): Promise<ReadonlyArray<IdleRow>> =>
+export const idleBenchmark = (seconds: number, say: (line: string) => void): Promise<ReadonlyArray<IdleRow>> =>
   Effect.runPromise(
     Effect.forEach(electionSystems("bench election, idle"), (system) =>
       Effect.andThen(

@@ -1,4 +1,7 @@
-/** What one `import` costs a new process: the built packages of this checkout and of others, beside ioredis with `redlock`. */
+/**
+ * What one `import` costs a new process: the built packages of this checkout and of others, beside ioredis with
+ * `redlock`.
+ */
 import { execFileSync } from "node:child_process"
 import { existsSync } from "node:fs"
 import { join, resolve } from "node:path"

@@ -1,4 +1,7 @@
-/** `coterie lead` beside `etcdctl lock`, on one etcd, around a shell script that starts children. Needs root, for the cut. */
+/**
+ * `coterie lead` beside `etcdctl lock`, on one etcd, around a shell script that starts children. Needs root, for the
+ * cut.
+ */
 import { execFileSync, spawn } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -62,7 +65,10 @@ interface Place {
   readonly leaseSeconds: number
 }
 
-/** Hurts the wrapper of the running script in both systems at once, and watches until one lease after the next scripts have started. */
+/**
+ * Hurts the wrapper of the running script in both systems at once, and watches until one lease after the next scripts
+ * have started.
+ */
 const runRound = Effect.fnUntraced(function* (
   { etcd, leaseSeconds, wan }: Place,
   fault: (typeof faults)[number],
@@ -83,8 +89,7 @@ const runRound = Effect.fnUntraced(function* (
   const struckAt = performance.now()
   const lastSeenAt = first.map(() => struckAt)
   const look = Effect.sync(() => {
-    for (const [index, { pids }] of first.entries())
-      if (pids.some(isRunning)) lastSeenAt[index] = performance.now()
+    for (const [index, { pids }] of first.entries()) if (pids.some(isRunning)) lastSeenAt[index] = performance.now()
   })
   yield* Effect.raceFirst(
     Effect.forever(Effect.delay(look, 10)),
@@ -112,12 +117,7 @@ const memoryOf = (pid: number): string => {
 const measureCost = Effect.fnUntraced(function* (store: string, rounds: number, leaseSeconds: number) {
   const runs = yield* Effect.forEach(Array.from({ length: 2 * rounds + 1 }), (_, index) =>
     Effect.gen(function* () {
-      const run = yield* startWrapper([
-        ...boundToUs,
-        ...coterieLead,
-        `--store=${store}`,
-        `--name=free-${index}`
-      ])
+      const run = yield* startWrapper([...boundToUs, ...coterieLead, `--store=${store}`, `--name=free-${index}`])
       yield* untilStarted(run)
       if (index === 2 * rounds) yield* Effect.sleep(3000 * leaseSeconds)
       return { millis: run.startedAt - run.spawnedAt, memory: [run.child.pid ?? 0, run.parent].map(memoryOf) }

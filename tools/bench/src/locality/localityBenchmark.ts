@@ -45,25 +45,16 @@ const decisionTimes = (): ReadonlyArray<BenchmarkRow> => {
   const freshness = { nowMillis: 0, maxAgeMillis: 300_000, minRounds: 1 }
   return [
     time("a decision for 7 voters", () => quorumLatency(unguarded, sevenView, limits)),
-    time("decisions for 1000 groups of 5", () =>
-      fiveViews.map((view) => quorumLatency(unguarded, view, limits))
-    ),
+    time("decisions for 1000 groups of 5", () => fiveViews.map((view) => quorumLatency(unguarded, view, limits))),
     time("the same, distances read from the matrix", () =>
       fiveViews.map((view) =>
-        quorumLatency(
-          unguarded,
-          { ...view, distances: distancesBetween(matrix, five.ids, freshness) },
-          limits
-        )
+        quorumLatency(unguarded, { ...view, distances: distancesBetween(matrix, five.ids, freshness) }, limits)
       )
     )
   ]
 }
 
-const measuredMatrix = (
-  ids: ReadonlyArray<string>,
-  rttMillis: ReadonlyArray<ReadonlyArray<number>>
-): LatencyMatrix => {
+const measuredMatrix = (ids: ReadonlyArray<string>, rttMillis: ReadonlyArray<ReadonlyArray<number>>): LatencyMatrix => {
   let matrix = emptyMatrix
   for (const [from, row] of rttMillis.entries()) {
     for (const [to, bestMillis] of row.entries()) {
@@ -75,20 +66,13 @@ const measuredMatrix = (
   return matrix
 }
 
-const brokenPromises = ({
-  decisions,
-  noise,
-  sweep
-}: Omit<LocalityReport, "broken">): ReadonlyArray<string> => {
+const brokenPromises = ({ decisions, noise, sweep }: Omit<LocalityReport, "broken">): ReadonlyArray<string> => {
   const broken: Array<string> = []
   const expect = (holds: boolean, otherwise: string): void => {
     if (!holds) broken.push(otherwise)
   }
   for (const { aboveOptimum, mostTransfers, rotations, voters } of sweep) {
-    expect(
-      aboveOptimum <= 0.01,
-      `${voters} voters: ${percent(aboveOptimum)} above the optimum, not within 1 %`
-    )
+    expect(aboveOptimum <= 0.01, `${voters} voters: ${percent(aboveOptimum)} above the optimum, not within 1 %`)
     expect(mostTransfers <= 1, `${voters} voters: ${mostTransfers} transfers in a stable topology`)
     expect(rotations === 0, `${voters} voters: ${rotations} rotations`)
   }

@@ -1,4 +1,7 @@
-/** Where agents take the leader of a group: locality's own core on a virtual clock, in a healthy group whose engine answers at once. */
+/**
+ * Where agents take the leader of a group: locality's own core on a virtual clock, in a healthy group whose engine
+ * answers at once.
+ */
 import { LocalityOptions, placementLimits, type RowReport } from "@coterie/locality"
 import { nearestPeer } from "@coterie/locality/-/src/placement/core/policy/nearestPeer.ts"
 import type { Distance, QuorumView } from "@coterie/locality/-/src/placement/core/policy/QuorumView.ts"
@@ -62,7 +65,10 @@ export const runTenHours = (
   return { leader: ids.indexOf(fleet.group.leader ?? ""), transfers: fleet.group.handOvers }
 }
 
-/** Runs the agent beside the leader, told everything by the others, until one is content: for good, as the distances do not change. */
+/**
+ * Runs the agent beside the leader, told everything by the others, until one is content: for good, as the distances do
+ * not change.
+ */
 export const runUntilContent = (
   {
     ids,
@@ -82,8 +88,7 @@ export const runUntilContent = (
     probe: (from, to) => rttMillis[ids.indexOf(from)]?.[ids.indexOf(to)] ?? Number.NaN,
     told: reports
   })
-  for (let pass = 0; pass < passesMax && fleet.rule !== "gainTooSmall"; pass++)
-    fleet.pass(limits.intervalMillis)
+  for (let pass = 0; pass < passesMax && fleet.rule !== "gainTooSmall"; pass++) fleet.pass(limits.intervalMillis)
   return { leader: ids.indexOf(fleet.group.leader ?? ""), transfers: fleet.group.handOvers }
 }
 

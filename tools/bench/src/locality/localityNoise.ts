@@ -64,7 +64,10 @@ const noiseRow = (
 const roundValue = (rtt: number, random: () => number): number =>
   Math.min(sample(rtt, random), sample(rtt, random), sample(rtt, random))
 
-/** 2 % of noise on the path, half a millisecond of jitter, and in one sample of twenty a queue of 80 ms; the last two exponential. */
+/**
+ * 2 % of noise on the path, half a millisecond of jitter, and in one sample of twenty a queue of 80 ms; the last two
+ * exponential.
+ */
 const sample = (rtt: number, random: () => number): number => {
   const gaussian = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random())
   const queue = random() < 0.05 ? exponential(80, random) : 0

@@ -1,17 +1,13 @@
-/** Every start of every set of regions, without noise: where leadership ends up under each policy, and what a write costs there. */
+/**
+ * Every start of every set of regions, without noise: where leadership ends up under each policy, and what a write
+ * costs there.
+ */
 import { measuredDistance } from "@coterie/locality/-/src/placement/core/policy/QuorumView.ts"
 import { commitCost } from "@coterie/locality/core/quorumCost"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 
-import {
-  type Distances,
-  nearestTarget,
-  reportsOf,
-  type Rtts,
-  runUntilContent,
-  viewOf
-} from "./localityGroup.ts"
+import { type Distances, nearestTarget, reportsOf, type Rtts, runUntilContent, viewOf } from "./localityGroup.ts"
 import { allSets, type Regions, randomSets } from "./localityRegions.ts"
 
 /** What a write costs in ms, over all starts. */
@@ -123,8 +119,7 @@ const nearestPeerRound = ({ ids, rttMillis }: Group, start: number): ReadonlyArr
   }
 }
 
-const mean = (values: ReadonlyArray<number>): number =>
-  values.reduce((sum, value) => sum + value, 0) / values.length
+const mean = (values: ReadonlyArray<number>): number => values.reduce((sum, value) => sum + value, 0) / values.length
 
 class Costing {
   readonly #values: Array<number> = []

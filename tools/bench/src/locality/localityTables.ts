@@ -5,11 +5,7 @@ import { timingTable } from "../harness/timingTable.ts"
 import type { LocalityReport } from "./localityBenchmark.ts"
 
 /** The sweep, the noise runs and the decision times. */
-export const localityTables = ({
-  decisions,
-  noise,
-  sweep
-}: Omit<LocalityReport, "broken">): ReadonlyArray<string> => [
+export const localityTables = ({ decisions, noise, sweep }: Omit<LocalityReport, "broken">): ReadonlyArray<string> => [
   markdownTable(
     [
       "voters",

@@ -87,8 +87,9 @@ export class Cluster {
   }
 
   /**
-   * Keeps the process of a node busy for so long, in the middle of a probe whose answers then wait in its sockets; returns when that is over.
-   * Ours only. Packets to the node take `answerMillis` meanwhile: longer than the time-out of a direct probe, shorter than its round.
+   * Keeps the process of a node busy for so long, in the middle of a probe whose answers then wait in its sockets;
+   * returns when that is over. Ours only. Packets to the node take `answerMillis` meanwhile: longer than the time-out
+   * of a direct probe, shorter than its round.
    */
   async stall(name: string, millis: number, answerMillis: number): Promise<void> {
     await this.#slow(name, answerMillis)

@@ -58,7 +58,10 @@ export class HarnessProcess {
     })
   }
 
-  /** Asks, and resolves with the answer; rejects with what the harness says is wrong, when it is gone, and after two minutes. */
+  /**
+   * Asks, and resolves with the answer; rejects with what the harness says is wrong, when it is gone, and after two
+   * minutes.
+   */
   ask(request: Request): Promise<unknown> {
     const id = (this.#lastId += 1)
     return new Promise((resolve, reject) => {

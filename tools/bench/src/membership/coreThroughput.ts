@@ -1,4 +1,7 @@
-/** How fast SWIM is without sockets: bytes to messages, messages into a core that knows 300 members, and whole nodes with and without keys. */
+/**
+ * How fast SWIM is without sockets: bytes to messages, messages into a core that knows 300 members, and whole nodes
+ * with and without keys.
+ */
 import type { MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
 import { instanceHash, type PacketMessage } from "@coterie/membership/-/src/swim/core/messages.ts"
 import { swimProfiles } from "@coterie/membership/-/src/swim/core/options.ts"

@@ -27,8 +27,8 @@ export class FaultyLinks {
   }
 
   /**
-   * Resolves once another stream was begun, right before the timers that are due then: a process that is held up there runs them late, and
-   * before it reads what came in meanwhile.
+   * Resolves once another stream was begun, right before the timers that are due then: a process that is held up there
+   * runs them late, and before it reads what came in meanwhile.
    */
   nextStream(): Promise<void> {
     return new Promise((resolve) => {

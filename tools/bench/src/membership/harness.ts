@@ -1,4 +1,7 @@
-/** Harness around `SwimMembership`: nodes in one process, driven by JSON lines (`protocol.ts`). The end of input ends the process. */
+/**
+ * Harness around `SwimMembership`: nodes in one process, driven by JSON lines (`protocol.ts`). The end of input ends
+ * the process.
+ */
 import { flushCompileCache } from "node:module"
 import { createInterface } from "node:readline"
 

@@ -5,15 +5,7 @@ import { Cluster } from "./Cluster.ts"
 import { machineLoad, machineName } from "./kernel.ts"
 import type { Scenario } from "./Scenario.ts"
 import { scenarios } from "./scenarios.ts"
-import {
-  describeLoad,
-  describeSpread,
-  membershipTable,
-  type Row,
-  rowsOf,
-  type Run,
-  spreadOf
-} from "./summary.ts"
+import { describeLoad, describeSpread, membershipTable, type Row, rowsOf, type Run, spreadOf } from "./summary.ts"
 import { memberlist, ours, type System } from "./systems.ts"
 
 /** What to run. */

@@ -1,8 +1,9 @@
 /**
- * What the driver says to a harness, ours or the one around memberlist, and what it answers: one JSON object per line each way.
+ * What the driver says to a harness, ours or the one around memberlist, and what it answers: one JSON object per line
+ * each way.
  *
- * A request carries an `id` that its answer repeats: `{"id":1,"ok":true,...}` or `{"id":1,"ok":false,"error":"..."}`. Requests are served beside each
- * other. Times are ms of the machine's monotonic clock, which all processes share.
+ * A request carries an `id` that its answer repeats: `{"id":1,"ok":true,...}` or `{"id":1,"ok":false,"error":"..."}`.
+ * Requests are served beside each other. Times are ms of the machine's monotonic clock, which all processes share.
  */
 import { Schema } from "effect"
 
@@ -40,8 +41,8 @@ export const Request = Schema.Union([
     cut: Schema.Boolean
   }),
   /**
-   * Keeps the process busy for so long, once, right after it began a stream; beside a member that is slow to answer that is the middle of a
-   * probe. Ours only, since it is about the one thread of Node.js.
+   * Keeps the process busy for so long, once, right after it began a stream; beside a member that is slow to answer
+   * that is the middle of a probe. Ours only, since it is about the one thread of Node.js.
    */
   Schema.Struct({ cmd: Schema.Literal("stall"), millis: Schema.Finite }),
   Schema.Struct({ cmd: Schema.Literal("stats") }),
@@ -72,8 +73,8 @@ export const Stats = Schema.Struct({
 export type Stats = typeof Stats.Type
 
 /**
- * What one node saw of another. `started` and `stopped` are about the observer itself; memberlist says `failed` for `left`, and never
- * `suspected`.
+ * What one node saw of another. `started` and `stopped` are about the observer itself; memberlist says `failed` for
+ * `left`, and never `suspected`.
  */
 export const Sighting = Schema.Struct({
   at: Schema.Finite,

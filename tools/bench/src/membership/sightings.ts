@@ -26,11 +26,8 @@ export const detection = (log: ReadonlyArray<Sighting>, member: string, since: n
 }
 
 /** What was seen in a time, from `since` to before `until`. */
-export const between = (
-  log: ReadonlyArray<Sighting>,
-  since: number,
-  until = Infinity
-): ReadonlyArray<Sighting> => log.filter(({ at }) => at >= since && at < until)
+export const between = (log: ReadonlyArray<Sighting>, since: number, until = Infinity): ReadonlyArray<Sighting> =>
+  log.filter(({ at }) => at >= since && at < until)
 
 /** How often members other than these were called failed. */
 export const falseLeaves = (log: ReadonlyArray<Sighting>, gone: ReadonlyArray<string> = []): number =>
@@ -43,9 +40,7 @@ export const accusations = (
 ): number =>
   log.filter(
     ({ event, member, observer }) =>
-      (event === "suspected" || event === "failed") &&
-      (by === undefined || observer === by) &&
-      member !== except
+      (event === "suspected" || event === "failed") && (by === undefined || observer === by) && member !== except
   ).length
 
 /** How long after `since` so many running nodes first all held each other, in ms; infinite when they never did. */

@@ -16,11 +16,7 @@ export interface System {
 /** `SwimMembership`. */
 export const ours: System = {
   name: "ours",
-  command: [
-    process.execPath,
-    "--conditions=@coterie/source",
-    fileURLToPath(new URL("harness.ts", import.meta.url))
-  ]
+  command: [process.execPath, "--conditions=@coterie/source", fileURLToPath(new URL("harness.ts", import.meta.url))]
 }
 
 const sources = fileURLToPath(new URL("../../peers/memberlist", import.meta.url))

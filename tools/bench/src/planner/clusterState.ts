@@ -2,11 +2,7 @@
 import type { ClusterSnapshot, ShardMove } from "@coterie/rebalancer"
 
 /** Each node's load by dimension as a part of its fair share. */
-export const fullnessOf = ({
-  dimensions,
-  nodes,
-  shards
-}: ClusterSnapshot): ReadonlyArray<ReadonlyArray<number>> => {
+export const fullnessOf = ({ dimensions, nodes, shards }: ClusterSnapshot): ReadonlyArray<ReadonlyArray<number>> => {
   const width = dimensions.length
   const loads = new Float64Array(nodes.length * width)
   const total = new Float64Array(width)

@@ -18,8 +18,8 @@ const nodedbCompat: Opponent = (snapshot, maxMoves) => {
 }
 
 /**
- * Evens out numbers of shards: a node that has more than its part of them, weighted by capacity and beyond `tolerance`, gives its lowest ones to
- * those that have less.
+ * Evens out numbers of shards: a node that has more than its part of them, weighted by capacity and beyond `tolerance`,
+ * gives its lowest ones to those that have less.
  */
 const byCount =
   (tolerance: number, isWeighted: boolean): Opponent =>
@@ -28,13 +28,10 @@ const byCount =
     const allWeights = weights.reduce((a, b) => a + b, 0)
     const expected = weights.map((weight) => Math.floor((shards.count * weight) / allWeights))
     const owned: ReadonlyArray<Array<number>> = nodes.map(() => [])
-    for (let shard = 0; shard < shards.count; shard++)
-      owned[shards.replicas[shard * shards.copies] ?? 0]?.push(shard)
+    for (let shard = 0; shard < shards.count; shard++) owned[shards.replicas[shard * shards.copies] ?? 0]?.push(shard)
     const surplus = owned.map((own, node) => own.length - (expected[node] ?? 0))
     if (surplus.every((count, node) => Math.abs(count) <= tolerance * (expected[node] ?? 0))) return []
-    const vacancies = surplus.flatMap((count, node) =>
-      Array.from({ length: Math.max(0, -count) }, () => node)
-    )
+    const vacancies = surplus.flatMap((count, node) => Array.from({ length: Math.max(0, -count) }, () => node))
     const given = owned.flatMap((own, node) =>
       own.slice(0, Math.max(0, surplus[node] ?? 0)).map((shard) => ({ shard, node }))
     )

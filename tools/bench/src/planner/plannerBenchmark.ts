@@ -69,7 +69,10 @@ export const plannerBenchmark = (say: (line: string) => void): PlannerReport => 
   return { rows, proofMillis, memoryMegabytes, broken: brokenPromises(rows, proofMillis) }
 }
 
-/** Measures our planner in a new process: agents plan in a thread of their own, too, which no other work has filled with garbage. */
+/**
+ * Measures our planner in a new process: agents plan in a thread of their own, too, which no other work has filled with
+ * garbage.
+ */
 const measure = ({ copies, nodes, shards }: ClusterSize): PlannerMeasurement => {
   const program = fileURLToPath(new URL("plannerProcess.ts", import.meta.url))
   const size = [shards, nodes, copies].map(String)
@@ -133,30 +136,26 @@ const brokenPromises = (rows: ReadonlyArray<PlannerRow>, proofMillis: number): R
   expect((slots?.millis ?? 9e9) <= 60, "16,384 slots on 32 nodes take more than 60 ms")
   expect(proofMillis <= 5, "the proof that nothing needs to move takes more than 5 ms")
   const growth = growthOf(rows)
-  expect(
-    growth <= growthMax,
-    `100 times the shards take ${growth.toFixed(0)} times as long, n log n is ${growthMax}`
-  )
+  expect(growth <= growthMax, `100 times the shards take ${growth.toFixed(0)} times as long, n log n is ${growthMax}`)
   return broken
 }
 
 /** n log n from 10,000 to 1,000,000. */
 const growthMax = 150
 
-/** How many times as long 1,000,000 shards take as 10,000 do, with 1,000 shards per node in both: nodes grow with the shards, as clusters do. */
+/**
+ * How many times as long 1,000,000 shards take as 10,000 do, with 1,000 shards per node in both: nodes grow with the
+ * shards, as clusters do.
+ */
 const growthOf = (rows: ReadonlyArray<PlannerRow>): number => {
   const millisOf = (shards: number): number =>
-    rows.find((row) => row.shards === shards && row.copies === 1 && row.planner.startsWith("coterie"))
-      ?.millis ?? Number.NaN
+    rows.find((row) => row.shards === shards && row.copies === 1 && row.planner.startsWith("coterie"))?.millis ??
+    Number.NaN
   return millisOf(1e6) / millisOf(1e4)
 }
 
 /** The result as tables for people. */
-export const plannerTables = ({
-  memoryMegabytes,
-  proofMillis,
-  rows
-}: PlannerReport): ReadonlyArray<string> => [
+export const plannerTables = ({ memoryMegabytes, proofMillis, rows }: PlannerReport): ReadonlyArray<string> => [
   markdownTable(
     ["shards", "nodes", "copies", "planner", "fullest before", "after", "moves", "ms"],
     rows.map(({ after, before, copies, millis, moves, nodes, planner, shards }) => [

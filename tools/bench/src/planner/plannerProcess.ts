@@ -1,4 +1,7 @@
-/** `node plannerProcess.ts SHARDS NODES COPIES`: measures the planner on one size of cluster, and prints a `PlannerMeasurement` as JSON. */
+/**
+ * `node plannerProcess.ts SHARDS NODES COPIES`: measures the planner on one size of cluster, and prints a
+ * `PlannerMeasurement` as JSON.
+ */
 import { planShards } from "@coterie/rebalancer"
 
 import { median } from "../harness/median.ts"
@@ -6,7 +9,10 @@ import { carryOut, fullestOf } from "./clusterState.ts"
 import type { PlannerMeasurement, PlannerRow } from "./plannerBenchmark.ts"
 import { type ClusterSize, skewedCluster } from "./skewedCluster.ts"
 
-/** Median of an odd number of runs. Runs of the same size go before them and are not counted: the compiler has done its work by then. */
+/**
+ * Median of an odd number of runs. Runs of the same size go before them and are not counted: the compiler has done its
+ * work by then.
+ */
 const runPlanner = (size: ClusterSize, settle: number): PlannerRow => {
   const snapshot = skewedCluster(size)
   const plan = () => planShards(snapshot, { settle, maxMoves: size.shards * size.copies })

@@ -14,8 +14,8 @@ const dimensions = ["cpu", "bytes", "keys"]
 const racks = 5
 
 /**
- * Loads follow a power law in each of three dimensions independently, every second node is twice as large as the others, and the first nodes
- * have many times more shards than the last.
+ * Loads follow a power law in each of three dimensions independently, every second node is twice as large as the
+ * others, and the first nodes have many times more shards than the last.
  */
 export const skewedCluster = ({ copies, nodes, shards }: ClusterSize): ClusterSnapshot => {
   const random = seededRandom(42)

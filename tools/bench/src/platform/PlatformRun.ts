@@ -64,24 +64,14 @@ const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore:
 /** One row for each phase and node. */
 export const platformTable = ({ phases, title }: PlatformRun): string =>
   markdownTable(
-    [
-      title,
-      "node",
-      "replicas",
-      "agent's CPU",
-      "agent's memory",
-      "requests",
-      "engines' CPU",
-      "engines' memory"
-    ],
+    [title, "node", "replicas", "agent's CPU", "agent's memory", "requests", "engines' CPU", "engines' memory"],
     phases.flatMap(({ command, name, nodes, seconds }) => {
       const labels = [
         `${name}, ${seconds.toFixed(0)} s`,
         command && `one ${command.name}: ${command.seconds.toFixed(1)} s`,
         command && command.givenUp > 0 ? `${command.givenUp} gave up` : undefined
       ]
-      const cpu = (millis: number) =>
-        `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`
+      const cpu = (millis: number) => `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`
       return nodes.map((cost, index) => {
         const requests = Object.values(cost.requests).reduce((sum, count) => sum + count, 0)
         return [

@@ -39,7 +39,10 @@ const ownCheckout = resolve(import.meta.dirname, "../../../..")
 /** Longer than the target of a join, so that a near miss gets a figure. */
 const patienceSeconds = 420
 
-/** Go's spare threads would spin in each of dozens of servers. The second variable is the one that the systemd unit sets. */
+/**
+ * Go's spare threads would spin in each of dozens of servers. The second variable is the one that the systemd unit
+ * sets.
+ */
 const variables = ["GOMAXPROCS=1", "STATE_DIRECTORY=/var/lib/coterie"]
 
 /** Runs each engine at each size, one after the other. Only this checkout must meet the targets. */
@@ -51,9 +54,7 @@ export const platformBenchmark = async (
   if (missing !== undefined) throw new CommandError(`the benchmark needs network namespaces: ${missing}`)
   const plans = (systems.length === 0 ? ["etcd"] : systems)
     .map(engineNamed)
-    .flatMap((engine) =>
-      (groups === undefined ? [1, 24, 60] : [groups]).map((size) => ({ engine, groups: size }))
-    )
+    .flatMap((engine) => (groups === undefined ? [1, 24, 60] : [groups]).map((size) => ({ engine, groups: size })))
   const programs = [ownCheckout, ...checkouts].map((checkout) => ({
     checkout,
     program: buildExecutable(checkout)
@@ -80,15 +81,13 @@ export const platformBenchmark = async (
 const engineNamed = (given: string): EngineName => {
   const engine = engineNames.find((name) => name === given)
   if (engine === undefined) throw new CommandError(`--system is ${engineNames.join(" or ")}, not "${given}"`)
-  if (locate(engine) === undefined)
-    throw new CommandError(`${engine} is missing; run npm run engines:install`)
+  if (locate(engine) === undefined) throw new CommandError(`${engine} is missing; run npm run engines:install`)
   return engine
 }
 
 const buildExecutable = (checkout: string): string => {
   const file = resolve(checkout, "packages/node-agent/buildExecutable.ts")
-  if (!existsSync(file))
-    throw new CommandError(`--checkout names a checkout of Coterie, but ${file} is missing`)
+  if (!existsSync(file)) throw new CommandError(`--checkout names a checkout of Coterie, but ${file} is missing`)
   return execFileSync(process.execPath, [file], { encoding: "utf8" }).trim()
 }
 
@@ -99,13 +98,7 @@ const runPlatform = Effect.fnUntraced(function* (plan: Omit<PlatformJob, "folder
   const job: PlatformJob = { ...plan, folder }
   // The host finds the engine on its PATH.
   symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
-  const command = [
-    `PATH=${folder}:${process.env["PATH"]}`,
-    ...variables,
-    process.execPath,
-    driver,
-    JSON.stringify(job)
-  ]
+  const command = [`PATH=${folder}:${process.env["PATH"]}`, ...variables, process.execPath, driver, JSON.stringify(job)]
   const log = yield* runIsolated(command, folder, (5 * patienceSeconds + plan.restSeconds) / 60)
   const file = join(folder, "phases.json")
   const phases = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ReadonlyArray<Phase>) : []

@@ -1,4 +1,7 @@
-/** The process of one run, inside its namespaces. Its argument is a `PlatformJob` as JSON. It writes `phases.json` into the job's folder. */
+/**
+ * The process of one run, inside its namespaces. Its argument is a `PlatformJob` as JSON. It writes `phases.json` into
+ * the job's folder.
+ */
 import { execFileSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"

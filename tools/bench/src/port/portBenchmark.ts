@@ -82,7 +82,10 @@ const holdConnections = async (forwarder: Forwarder) => {
   return { count: sockets.length, filesMax, megabytes }
 }
 
-/** The client asks for over a gigabyte, and reads none of it. Gives the memory once the kernel's buffers are full, and later. */
+/**
+ * The client asks for over a gigabyte, and reads none of it. Gives the memory once the kernel's buffers are full, and
+ * later.
+ */
 const stall = async (forwarder: Forwarder, seconds: number) => {
   const socket = connect(forwarder.ports[0] ?? 0, "127.0.0.1")
   socket.write("GET /metrics HTTP/1.1\r\nHost: etcd\r\n\r\n".repeat(20_000))
@@ -132,10 +135,7 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
   }
   return {
     tables: [
-      markdownTable(
-        ["path", "median read", `writes a second, ${writers} clients`, "its CPU for a write"],
-        speeds
-      ),
+      markdownTable(["path", "median read", `writes a second, ${writers} clients`, "its CPU for a write"], speeds),
       markdownTable(["the forwarder", "memory"], sizes)
     ],
     data,

@@ -66,8 +66,6 @@ export const commandTable = (rows: ReadonlyArray<CommandRow>): string =>
   markdownTable(
     ["command", "first run", "median", "Node alone"],
     rows.map(({ command, firstMillis, medianMillis, nodeMillis }) =>
-      [`coterie ${command}`].concat(
-        [firstMillis, medianMillis, nodeMillis].map((millis) => `${millis.toFixed(0)} ms`)
-      )
+      [`coterie ${command}`].concat([firstMillis, medianMillis, nodeMillis].map((millis) => `${millis.toFixed(0)} ms`))
     )
   )

@@ -1,4 +1,7 @@
-/** Agents that run in one process, so that 50 of them fit on a small machine; each is a whole one. The argument has their configurations. */
+/**
+ * Agents that run in one process, so that 50 of them fit on a small machine; each is a whole one. The argument has
+ * their configurations.
+ */
 import { Agent, configFrom } from "@coterie/node-agent"
 import { NodeRuntime } from "@effect/platform-node"
 import { Effect, Layer, References } from "effect"

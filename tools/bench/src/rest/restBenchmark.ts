@@ -95,9 +95,7 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
   const { nodes } = yield* startRqliteCluster()
   return yield* Effect.gen(function* () {
     const urls = nodes.map(({ url }) => url)
-    const [watched, ...others] = yield* Effect.promise(() =>
-      fleetSettings(membership, peers + 1, { folder, urls })
-    )
+    const [watched, ...others] = yield* Effect.promise(() => fleetSettings(membership, peers + 1, { folder, urls }))
     for (let first = 0; first < others.length; first += peersPerProcess) {
       const some = JSON.stringify(others.slice(first, first + peersPerProcess))
       yield* start(["--conditions=@coterie/source", peersProgram, some])
@@ -151,9 +149,7 @@ export const restBenchmark = async (
       const rows = [yield* nodeAtRest(Math.min(seconds, 10))]
       const commands: Array<CommandRow> = []
       for (const membership of kinds) {
-        say(
-          `an agent and ${peers} peers, ${membership}: ${settleSeconds} s to settle, at rest for ${seconds} s`
-        )
+        say(`an agent and ${peers} peers, ${membership}: ${settleSeconds} s to settle, at rest for ${seconds} s`)
         const measured = yield* agentAtRest(membership, peers, seconds)
         rows.push(measured.row)
         commands.push(...measured.commands)

@@ -1,4 +1,7 @@
-/** Measures what this process costs. Stalls count in processor time of the main thread, so other work on the machine does not lengthen them. */
+/**
+ * Measures what this process costs. Stalls count in processor time of the main thread, so other work on the machine
+ * does not lengthen them.
+ */
 import type { Phase } from "./Axis.ts"
 
 /** The cost of a process since the last reading. */

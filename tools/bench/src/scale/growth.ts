@@ -22,8 +22,7 @@ export const withGrowth = (
     phases.map((phase) => {
       const smaller = runs[index - 1]
       const before = smaller?.phases.find(({ name }) => name === phase.name)
-      const growth =
-        smaller && before && (phase.cpuMillis / before.cpuMillis) ** (1 / Math.log10(size / smaller.size))
+      const growth = smaller && before && (phase.cpuMillis / before.cpuMillis) ** (1 / Math.log10(size / smaller.size))
       return { ...phase, size, growth }
     })
   )

@@ -34,9 +34,7 @@ export const scaleBenchmark = async (
     tables: results.map(({ axis, name, rows }) => `${name}: ${axis.runsOn}\n\n${tableOf(axis, rows)}`),
     data: Object.fromEntries(results.map(({ name, rows }) => [name, rows])),
     broken: results.flatMap(({ name, rows }) =>
-      rows.flatMap((row) =>
-        missedTargets(row).map((miss) => `${name}, ${row.name} at ${counted(row.size)}: ${miss}`)
-      )
+      rows.flatMap((row) => missedTargets(row).map((miss) => `${name}, ${row.name} at ${counted(row.size)}: ${miss}`))
     )
   }
 }

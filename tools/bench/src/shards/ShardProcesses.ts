@@ -32,7 +32,10 @@ export class ShardProcesses {
   readonly #command: (name: string) => ReadonlyArray<string>
   readonly #onLine: (name: string, line: string) => void
 
-  /** `command` gives the script and its settings for a process of this name. `onLine` gets the lines that are not about owned shards. */
+  /**
+   * `command` gives the script and its settings for a process of this name. `onLine` gets the lines that are not about
+   * owned shards.
+   */
   constructor(
     shards: number,
     command: (name: string) => ReadonlyArray<string>,

@@ -85,8 +85,7 @@ class Cores {
 
   #tell(host: HostState, event: HostEvent): void {
     for (const effect of stepHost(host, event, this.#now)) {
-      if (effect._tag === "Stop")
-        this.#tell(host, { _tag: "WorkEnded", shard: effect.shard, token: effect.token })
+      if (effect._tag === "Stop") this.#tell(host, { _tag: "WorkEnded", shard: effect.shard, token: effect.token })
       if (effect._tag === "Renew") this.#renew(host, JSON.stringify(effect.renewal))
     }
   }
@@ -108,8 +107,7 @@ class Cores {
 export const coordinatorCost = (hosts: number, shards: number): number => {
   const cores = new Cores(hosts, shards)
   cores.pass(startMillis)
-  if (cores.running !== shards)
-    throw new Error(`${cores.running} of ${shards} shards run after ${startMillis} ms`)
+  if (cores.running !== shards) throw new Error(`${cores.running} of ${shards} shards run after ${startMillis} ms`)
   const before = cores.spentMillis
   cores.pass(restMillis)
   return ((cores.spentMillis - before) / restMillis) * 100

@@ -29,8 +29,4 @@ const tellOwned = Effect.gen(function* () {
   }).pipe(Effect.repeat(Schedule.spaced("5 millis")))
 })
 
-Layer.effectDiscard(Effect.forkScoped(tellOwned)).pipe(
-  Layer.provide(cluster),
-  Layer.launch,
-  NodeRuntime.runMain
-)
+Layer.effectDiscard(Effect.forkScoped(tellOwned)).pipe(Layer.provide(cluster), Layer.launch, NodeRuntime.runMain)

@@ -1,4 +1,7 @@
-/** What the processes of a shards measurement are told, as one JSON argument, and what they say: one JSON line per change. */
+/**
+ * What the processes of a shards measurement are told, as one JSON argument, and what they say: one JSON line per
+ * change.
+ */
 
 /** A process of Coterie's shards. */
 export interface HostSettings {

@@ -11,9 +11,7 @@ const { ports, self, shards, stateFile } = JSON.parse(process.argv[2] ?? "{}") a
 
 const running = new Set<number>()
 let coordinates = false
-const tell = Effect.sync(() =>
-  process.stdout.write(`${JSON.stringify({ owned: [...running], coordinates })}\n`)
-)
+const tell = Effect.sync(() => process.stdout.write(`${JSON.stringify({ owned: [...running], coordinates })}\n`))
 
 /** Says so when this process begins or ends to coordinate. */
 const watchLeader = Effect.flatMap(Election, ({ changes }) =>

@@ -1,4 +1,7 @@
-/** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and to keep. */
+/**
+ * Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and
+ * to keep.
+ */
 import { shardOfKey } from "@coterie/rebalancer"
 import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/-/src/shards/core/ownerTable.ts"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
@@ -40,7 +43,10 @@ const kinds: ReadonlyArray<{
   { what: "`kill -9`, coordinator's process", coordinates: true, signal: "SIGKILL" }
 ]
 
-/** Each departure gets a new cluster. Restarts in turn would look like a rollout, which leaves the shards uneven for two minutes. */
+/**
+ * Each departure gets a new cluster. Restarts in turn would look like a rollout, which leaves the shards uneven for two
+ * minutes.
+ */
 const timeDeparture = Effect.fnUntraced(function* (
   system: ShardSystem,
   shards: number,
@@ -97,8 +103,7 @@ export const shardsBenchmark = async (
   say: (line: string) => void
 ): Promise<ShardsReport> => {
   const known = shardSystems.map(({ id }) => id)
-  if (systems.some((id) => !known.includes(id)))
-    throw new CommandError(`--system must be one of ${known.join(", ")}`)
+  if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
   const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
   const lookupsPerSecond = lookups()
   const costs = [
@@ -138,11 +143,7 @@ const brokenPromises = (
 ]
 
 /** The report for people. */
-export const shardsTables = ({
-  costs,
-  departures: rows,
-  lookupsPerSecond
-}: ShardsReport): ReadonlyArray<string> => [
+export const shardsTables = ({ costs, departures: rows, lookupsPerSecond }: ShardsReport): ReadonlyArray<string> => [
   markdownTable(
     ["every shard runs elsewhere after", "system", "shards", "median", "longest"],
     rows.map(({ longestMillis, medianMillis, shards, system, what }) => [

@@ -33,9 +33,7 @@ const measure = Effect.fnUntraced(function* (rounds: number) {
   const env = { COTERIE_ENDPOINT: `127.0.0.1:${port}`, XDG_CACHE_HOME: dirname(program) }
   const start = (...args: ReadonlyArray<string>) =>
     Effect.acquireRelease(
-      Effect.sync(() =>
-        spawn(process.execPath, [program, ...args], { env, stdio: ["ignore", "pipe", "ignore"] })
-      ),
+      Effect.sync(() => spawn(process.execPath, [program, ...args], { env, stdio: ["ignore", "pipe", "ignore"] })),
       (child) => Effect.sync(() => child.kill("SIGKILL"))
     )
   const coterie = (...args: ReadonlyArray<string>) =>
@@ -65,10 +63,7 @@ const measure = Effect.fnUntraced(function* (rounds: number) {
   const { engine, slots } = yield* Effect.promise(() => connectOnce(listener))
   const rows = [
     ["first use", `${first.toFixed(1)} s`],
-    ...[...medians].map(([query, seconds]) => [
-      `\`-c "${query}"\`, median of ${rounds}`,
-      `${seconds.toFixed(1)} s`
-    ]),
+    ...[...medians].map(([query, seconds]) => [`\`-c "${query}"\`, median of ${rounds}`, `${seconds.toFixed(1)} s`]),
     ["memory of the command or listener", `${residentMb(listener.pid)} MB`],
     ["memory of each connection's process", `${engine} MB`],
     ["memory of the agent before, and after", `${agentBefore} MB, ${residentMb(agent.pid)} MB`]

@@ -1,4 +1,7 @@
-/** What every system in the benchmark of streams does: one process writes to rooms, and each other process reads all of them. */
+/**
+ * What every system in the benchmark of streams does: one process writes to rooms, and each other process reads all of
+ * them.
+ */
 
 /** A small message. `sentAt` is in ms on the machine's monotonic clock. */
 export interface Message {

@@ -1,4 +1,7 @@
-/** The front or the server behind it in the benchmark of forwarded requests, as a process. It says `ready` once it serves. */
+/**
+ * The front or the server behind it in the benchmark of forwarded requests, as a process. It says `ready` once it
+ * serves.
+ */
 import { once } from "node:events"
 import { Agent, createServer, type RequestListener } from "node:http"
 import { join } from "node:path"
@@ -17,19 +20,14 @@ export interface HttpSettings {
 const { folder, ports, role, system } = JSON.parse(process.argv[2] ?? "{}") as HttpSettings
 
 const body = JSON.stringify({ text: "x".repeat(64) })
-const respond: RequestListener = (_, response) =>
-  void response.setHeader("content-type", "application/json").end(body)
-const listen = (listener: RequestListener) =>
-  once(createServer(listener).listen(ports[role], "127.0.0.1"), "listening")
+const respond: RequestListener = (_, response) => void response.setHeader("content-type", "application/json").end(body)
+const listen = (listener: RequestListener) => once(createServer(listener).listen(ports[role], "127.0.0.1"), "listening")
 
 const startCoterie = async () => {
   const options = { name: "bench", shards: 64, store: `sqlite:${join(folder, "shards.db")}` }
-  const shards = await runShards(
-    role === "front" ? options : { ...options, run: (_, { serve }) => serve(respond) }
-  )
+  const shards = await runShards(role === "front" ? options : { ...options, run: (_, { serve }) => serve(respond) })
   await shards.ready()
-  if (role === "front")
-    await listen((request, response) => shards.forward(request.url ?? "", request, response))
+  if (role === "front") await listen((request, response) => shards.forward(request.url ?? "", request, response))
 }
 
 /** With connections that are kept alive, which is its fast setting. */

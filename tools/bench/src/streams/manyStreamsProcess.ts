@@ -1,4 +1,7 @@
-/** An owner or the reader of many streams, as a process. Each stream yields its owner's name at once, and then every second. */
+/**
+ * An owner or the reader of many streams, as a process. Each stream yields its owner's name at once, and then every
+ * second.
+ */
 import { join } from "node:path"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -22,7 +25,10 @@ export interface Strain {
   readonly residentBytes: number
 }
 
-/** What the parent asks for. `Open` and `Await` are answered when the latest item of every stream is from one of `owners`. */
+/**
+ * What the parent asks for. `Open` and `Await` are answered when the latest item of every stream is from one of
+ * `owners`.
+ */
 export type ManyOrder =
   | { readonly _tag: "Open"; readonly streams: number; readonly owners: ReadonlyArray<string> }
   | { readonly _tag: "Await"; readonly owners: ReadonlyArray<string> }
@@ -53,8 +59,7 @@ await shards.ready()
 const latestOwners: Array<string> = []
 const read = async (index: number): Promise<void> => {
   latestOwners[index] = ""
-  for await (const owner of shards.subscribe(`key-${index}`, null, { timeout: "1 minute" }))
-    latestOwners[index] = owner
+  for await (const owner of shards.subscribe(`key-${index}`, null, { timeout: "1 minute" })) latestOwners[index] = owner
 }
 
 const obey = async (order: ManyOrder): Promise<Strain | true> => {

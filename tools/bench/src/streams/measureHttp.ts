@@ -29,9 +29,7 @@ const measureRound = async (port: number) => {
     while (sent < requestsPerRound) {
       const askedAt = now()
       const path = `/${rooms[sent++ % rooms.length]}`
-      const [response] = (await once(get({ host: "127.0.0.1", port, path, agent }), "response")) as [
-        IncomingMessage
-      ]
+      const [response] = (await once(get({ host: "127.0.0.1", port, path, agent }), "response")) as [IncomingMessage]
       if (response.statusCode !== 200) throw new Error(`a request got the status ${response.statusCode}`)
       await once(response.resume(), "end")
       latencies.push(now() - askedAt)

@@ -60,8 +60,7 @@ const write = async (messages: number, perSecond: number | undefined): Promise<t
 const received = async (messages: number): Promise<Received> => {
   const deadline = now() + 60_000
   while (latencies.length < messages && now() < deadline) await sleep(20)
-  if (latencies.length !== messages)
-    throw new Error(`${name}: ${latencies.length} of ${messages} messages arrived`)
+  if (latencies.length !== messages) throw new Error(`${name}: ${latencies.length} of ${messages} messages arrived`)
   const found = { millis: lastReadAt - firstSentAt, p99Millis: percentile(latencies, 0.99) }
   latencies = []
   firstSentAt = Infinity

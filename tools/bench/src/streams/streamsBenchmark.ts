@@ -1,4 +1,7 @@
-/** Messages from a writer at one process to readers at two others, beside Socket.IO, Effect's cluster and a direct WebSocket; then forwarded HTTP requests, and 10,000 open streams. */
+/**
+ * Messages from a writer at one process to readers at two others, beside Socket.IO, Effect's cluster and a direct
+ * WebSocket; then forwarded HTTP requests, and 10,000 open streams.
+ */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -137,7 +140,10 @@ const measureMany = Effect.gen(function* () {
   return { openMillis, flowingAgainMillis, ends }
 }).pipe(Effect.scoped)
 
-/** Measures the systems whose names contain one of `systems`, or all. The scenarios `http` and `many` run only those parts. */
+/**
+ * Measures the systems whose names contain one of `systems`, or all. The scenarios `http` and `many` run only those
+ * parts.
+ */
 export const streamsBenchmark = async (options: {
   readonly rounds: number
   readonly scenarios: ReadonlyArray<string>
@@ -147,16 +153,13 @@ export const streamsBenchmark = async (options: {
   const systems = all.filter(
     (name) => options.systems.length === 0 || options.systems.some((part) => name.includes(part))
   )
-  if (systems.length === 0)
-    throw new CommandError(`a system is a part of one of these names: ${all.join("; ")}`)
+  if (systems.length === 0) throw new CommandError(`a system is a part of one of these names: ${all.join("; ")}`)
   const { rounds, scenarios } = options
   if (scenarios.some((name) => name !== "http" && name !== "many"))
     throw new CommandError("the scenarios are http and many")
   const runs = (scenario: string) => scenarios.length === 0 || scenarios.includes(scenario)
   const rows = scenarios.length > 0 ? [] : await Effect.runPromise(measureSystems(systems, rounds))
-  const measuringHttp = Effect.scoped(
-    Effect.flatMap(temporaryFolder, (folder) => measureHttp(folder, rounds))
-  )
+  const measuringHttp = Effect.scoped(Effect.flatMap(temporaryFolder, (folder) => measureHttp(folder, rounds)))
   const http = runs("http") ? await Effect.runPromise(measuringHttp) : []
   const many = runs("many") ? await Effect.runPromise(measureMany) : undefined
   return {
@@ -207,11 +210,7 @@ const speedTable = (
     : [
         markdownTable(
           ["system", ...headings],
-          rows.map(({ p99Millis, perSecond, system }) => [
-            system,
-            whole(perSecond),
-            `${p99Millis.toFixed(2)} ms`
-          ])
+          rows.map(({ p99Millis, perSecond, system }) => [system, whole(perSecond), `${p99Millis.toFixed(2)} ms`])
         )
       ]
 

@@ -10,8 +10,7 @@ interface Recorded {
 
 const [nodeCount, groupCount, slotCount, zoneCount] = [200, 1000, 16_384, 5]
 
-const times = <A>(length: number, make: (index: number) => A) =>
-  Array.from({ length }, (_, index) => make(index))
+const times = <A>(length: number, make: (index: number) => A) => Array.from({ length }, (_, index) => make(index))
 
 const nodes = times(nodeCount, (index) => ({
   index,
@@ -20,13 +19,11 @@ const nodes = times(nodeCount, (index) => ({
   address: `10.0.0.${index}:4002`
 }))
 
-/** Every link is measured, and no two neighbouring slots have the same owner: the worst case for both views. Answers by path. */
-export const largeCluster = ({
-  members,
-  rtt,
-  status,
-  store
-}: Recorded): Readonly<Record<string, object>> => ({
+/**
+ * Every link is measured, and no two neighbouring slots have the same owner: the worst case for both views. Answers by
+ * path.
+ */
+export const largeCluster = ({ members, rtt, status, store }: Recorded): Readonly<Record<string, object>> => ({
   "/v1/status": {
     ...status,
     membership: { mode: "swim", alive: nodeCount, suspect: 0, dead: 0, left: 0 },

@@ -20,8 +20,7 @@ export const standIn = async (agentUrl: string, answers: Readonly<Record<string,
       return void response.writeHead(200, { "content-type": "text/event-stream" }).write(": ping\n\n")
     }
     const text = texts.get(path)
-    if (text !== undefined)
-      return void response.writeHead(200, { "content-type": "application/json" }).end(text)
+    if (text !== undefined) return void response.writeHead(200, { "content-type": "application/json" }).end(text)
     recorded.set(url, recorded.get(url) ?? record(url))
     void recorded.get(url)?.then(
       ([status, type, body]) => response.writeHead(status, { "content-type": type }).end(body),
@@ -45,8 +44,7 @@ export const standIn = async (agentUrl: string, answers: Readonly<Record<string,
           : { change: "suspected", from: "alive", to: "suspect" })
       }))
       texts.set("/v1/events/recent", JSON.stringify({ events: events.slice(-300) }))
-      for (const stream of streams)
-        stream.write(events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join(""))
+      for (const stream of streams) stream.write(events.map((event) => `data: ${JSON.stringify(event)}\n\n`).join(""))
     },
     [Symbol.dispose]: () => server.close().closeAllConnections()
   }

@@ -1,4 +1,7 @@
-/** What the web page costs: the agent's processor time, the time to draw a large cluster, and the page's memory under many events. */
+/**
+ * What the web page costs: the agent's processor time, the time to draw a large cluster, and the page's memory under
+ * many events.
+ */
 import { readFileSync } from "node:fs"
 import { setTimeout } from "node:timers/promises"
 import { gzipSync } from "node:zlib"
@@ -37,10 +40,7 @@ const sizeOfPage = async (url: string): Promise<Row> => {
   const files = await Promise.all(
     ["ui", "ui/page.js", "ui/page.css"].map(async (path) => (await fetch(`${url}/${path}`)).text())
   )
-  return [
-    "the page, gzipped",
-    `${Math.round(files.reduce((sum, text) => sum + gzipSync(text).length, 0) / 1000)} kB`
-  ]
+  return ["the page, gzipped", `${Math.round(files.reduce((sum, text) => sum + gzipSync(text).length, 0) / 1000)} kB`]
 }
 
 /** User and system time of all threads, in ticks of 10 ms. */
@@ -49,11 +49,7 @@ const ticksOf = (pid: number): number => {
   return Number(fields[11]) + Number(fields[12])
 }
 
-const costForAgent = async (
-  browser: Browser,
-  { pid, url }: { pid: number; url: string },
-  seconds: number
-) => {
+const costForAgent = async (browser: Browser, { pid, url }: { pid: number; url: string }, seconds: number) => {
   const percent = async () => {
     const before = ticksOf(pid)
     await setTimeout(seconds * 1000)
@@ -101,9 +97,7 @@ const drawLargeCluster = async (browser: Browser, url: string): Promise<Readonly
     const session = await page.context().newCDPSession(page)
     await session.send("Performance.enable", { timeDomain: "threadTicks" })
     await page.goto(`${server.url}/ui#${view}`)
-    const drawn = await page.waitForFunction(
-      `document.body.textContent.includes("${text}") && performance.now()`
-    )
+    const drawn = await page.waitForFunction(`document.body.textContent.includes("${text}") && performance.now()`)
     const longest = await page.evaluate<number>("longest")
     const { metrics } = await session.send("Performance.getMetrics")
     const busy = 1000 * (metrics.find(({ name }) => name === "TaskDuration")?.value ?? Number.NaN)

@@ -1,4 +1,7 @@
-/** The recipes of the guide to scheduled jobs, as they are printed. They are tested here, because this tool has their packages. */
+/**
+ * The recipes of the guide to scheduled jobs, as they are printed. They are tested here, because this tool has their
+ * packages.
+ */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -23,10 +26,7 @@ const save = (imported, edit = (source) => source) => {
     block.includes(`"${imported}"`)
   )
   const file = join(folder, `${imported.replaceAll(/\W/g, "")}.ts`)
-  writeFileSync(
-    file,
-    edit(source.replace("redis://localhost", store).replaceAll('"0 * * * *"', '"* * * * * *"'))
-  )
+  writeFileSync(file, edit(source.replace("redis://localhost", store).replaceAll('"0 * * * *"', '"* * * * * *"')))
   return file
 }
 

@@ -7,7 +7,10 @@ import { processCost, processTree } from "../../src/failover/processCost.ts"
 
 const children: Array<ChildProcess> = []
 
-/** Resolves when Node has started: on a busy machine, a start costs as much processor time as a busy process gets in a second. */
+/**
+ * Resolves when Node has started: on a busy machine, a start costs as much processor time as a busy process gets in a
+ * second.
+ */
 const run = async (script: string): Promise<number> => {
   const started = 'require("node:fs").writeSync(1, "started");'
   const child = spawn(process.execPath, ["-e", started + script], { stdio: ["ignore", "pipe", "ignore"] })

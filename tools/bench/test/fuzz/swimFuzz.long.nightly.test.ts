@@ -32,7 +32,6 @@ describe("the command line", () => {
       [["swim", "--seed", "x"], /--seed is a whole number from 0/],
       [["swim", "--more"], /--more/]
     ]
-    for (const [args, message] of wrong)
-      assert.match(JSON.stringify(readFuzzCommand(args)), message, args.join(" "))
+    for (const [args, message] of wrong) assert.match(JSON.stringify(readFuzzCommand(args)), message, args.join(" "))
   })
 })

@@ -1,13 +1,7 @@
 import { assert, describe, it } from "vitest"
 
 import type { Sighting } from "../../src/membership/protocol.ts"
-import {
-  accusations,
-  between,
-  convergedAfter,
-  detection,
-  falseLeaves
-} from "../../src/membership/sightings.ts"
+import { accusations, between, convergedAfter, detection, falseLeaves } from "../../src/membership/sightings.ts"
 
 /** `3 a joined b`: at 3 ms a saw b join. */
 const logOf = (...lines: ReadonlyArray<string>): ReadonlyArray<Sighting> =>
@@ -68,27 +62,13 @@ describe("convergedAfter", () => {
   })
 
   it("a node that starts again sees nobody at first, and those that stopped count no more", () => {
-    const restarted = logOf(
-      ...pair,
-      "6 b stopped",
-      "7 a failed b",
-      "8 b started",
-      "9 b joined a",
-      "11 a joined b"
-    )
+    const restarted = logOf(...pair, "6 b stopped", "7 a failed b", "8 b started", "9 b joined a", "11 a joined b")
     assert.strictEqual(convergedAfter(restarted, 2, 6), 5)
     assert.strictEqual(convergedAfter(logOf(...pair, "6 b stopped"), 1, 6), 0)
   })
 
   it("entries for those that are gone do not stand for those that are missing", () => {
-    const log = logOf(
-      "1 a started",
-      "1 b started",
-      "2 a joined x",
-      "3 a joined b",
-      "4 b joined x",
-      "9 b joined a"
-    )
+    const log = logOf("1 a started", "1 b started", "2 a joined x", "3 a joined b", "4 b joined x", "9 b joined a")
     assert.strictEqual(convergedAfter(log, 2, 0), 9)
   })
 })

@@ -125,7 +125,10 @@ const startFirst = (
   }
 }
 
-/** The first server's file with an empty store and a tag of its own, and without what only one server on a host can have. */
+/**
+ * The first server's file with an empty store and a tag of its own, and without what only one server on a host can
+ * have.
+ */
 const copyConfiguration = (cluster: string, directory: string, name: string): void =>
   writeFileSync(
     join(directory, "nats.conf"),

@@ -1,4 +1,7 @@
-/** A client that writes numbers to a cluster whose nodes come and go, and checks afterwards that every acknowledged one is there. */
+/**
+ * A client that writes numbers to a cluster whose nodes come and go, and checks afterwards that every acknowledged one
+ * is there.
+ */
 import { setTimeout as pause } from "node:timers/promises"
 
 import { Effect, type Scope } from "effect"
@@ -113,8 +116,7 @@ const post = async (url: string, body: unknown, timeoutMillis = 3000): Promise<s
   return answer.body
 }
 
-const numbersIn = (text: string, pattern: RegExp) =>
-  [...text.matchAll(pattern)].map(([, digits]) => Number(digits))
+const numbersIn = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, digits]) => Number(digits))
 
 /** One command on a connection of its own; follows one redirection. */
 const askValkey = async (
@@ -158,10 +160,7 @@ const stores: Readonly<Record<Written["engine"], Store>> = {
     prepare: async () => undefined,
     write: (url, value) => askValkey(url, ["SADD", valkeyKeys[value % 3] ?? "", String(value)]),
     read: async (url) =>
-      numbersIn(
-        String(await Promise.all(valkeyKeys.map((key) => askValkey(url, ["SMEMBERS", key])))),
-        /(\d+)/g
-      )
+      numbersIn(String(await Promise.all(valkeyKeys.map((key) => askValkey(url, ["SMEMBERS", key])))), /(\d+)/g)
   },
   sentinel: {
     prepare: async () => undefined,
@@ -170,15 +169,13 @@ const stores: Readonly<Record<Written["engine"], Store>> = {
   },
   rqlite: {
     prepare: (url) => post(`${url}/db/execute`, ["CREATE TABLE IF NOT EXISTS writes (value INTEGER)"]),
-    write: (url, value) =>
-      post(`${url}/db/execute`, [["INSERT INTO writes VALUES (?)", value]], writeTimeoutMillis),
+    write: (url, value) => post(`${url}/db/execute`, [["INSERT INTO writes VALUES (?)", value]], writeTimeoutMillis),
     read: async (url) =>
       numbersIn(await post(`${url}/db/query?level=strong`, ["SELECT value FROM writes"]), /\[(\d+)\]/g)
   },
   etcd: {
     prepare: async () => undefined,
-    write: (url, value) =>
-      post(`${url}/v3/kv/put`, { key: btoa(`w/${value}`), value: "" }, writeTimeoutMillis),
+    write: (url, value) => post(`${url}/v3/kv/put`, { key: btoa(`w/${value}`), value: "" }, writeTimeoutMillis),
     read: async (url) => {
       const text = await post(`${url}/v3/kv/range`, {
         key: btoa("w/"),

@@ -29,7 +29,10 @@ export interface EtcdClusterOptions extends LaunchOptions {
   readonly electionTimeout?: Duration.Input
   /** TLS of the client URLs. */
   readonly tls?: TlsFiles
-  /** Serves HTTP at port `http` and gRPC alone at port `client`, which is the one advertised; etcd 3.4.25, 3.5.8 and newer. Default false. */
+  /**
+   * Serves HTTP at port `http` and gRPC alone at port `client`, which is the one advertised; etcd 3.4.25, 3.5.8 and
+   * newer. Default false.
+   */
   readonly separateHttp?: boolean
   /** Further arguments for every member. */
   readonly extraArguments?: ReadonlyArray<string>
@@ -37,7 +40,10 @@ export interface EtcdClusterOptions extends LaunchOptions {
   readonly placements?: ReadonlyArray<EtcdPlacement>
 }
 
-/** A member of an etcd cluster; ports `client`, `peer` and `http`, which is `client` by default; `url` is the JSON gateway's. */
+/**
+ * A member of an etcd cluster; ports `client`, `peer` and `http`, which is `client` by default; `url` is the JSON
+ * gateway's.
+ */
 export interface EtcdNode extends EngineNode {
   /** Client URL as the member advertises it. */
   readonly clientUrl: string

@@ -9,7 +9,10 @@ import { freePorts } from "../freePorts.ts"
 import { launchCluster } from "../launchCluster.ts"
 import { listens } from "../listens.ts"
 
-/** Starts HAProxy with the configuration for a free address on loopback, waits until it listens there, and answers its URL. Ends with the scope. */
+/**
+ * Starts HAProxy with the configuration for a free address on loopback, waits until it listens there, and answers its
+ * URL. Ends with the scope.
+ */
 export const startHaproxy = (
   configuration: (address: string) => string
 ): Effect.Effect<string, EngineStartError, Scope.Scope> =>

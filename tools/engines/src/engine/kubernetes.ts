@@ -1,4 +1,7 @@
-/** Starts a Kubernetes API server with RBAC, and its etcd, on loopback. There is no kubelet and no controller, so no pod ever runs. */
+/**
+ * Starts a Kubernetes API server with RBAC, and its etcd, on loopback. There is no kubelet and no controller, so no pod
+ * ever runs.
+ */
 import { execFile } from "node:child_process"
 import { generateKeyPairSync, randomUUID } from "node:crypto"
 import { writeFileSync } from "node:fs"
@@ -40,7 +43,10 @@ export interface Kubernetes {
   readonly kubectl: (words: ReadonlyArray<string>, input?: string) => Promise<string>
   /** Runs Helm with this server's kubeconfig. */
   readonly helm: (words: ReadonlyArray<string>) => Promise<string>
-  /** Creates a namespace with the ServiceAccount `app`, which may get, create and update the Leases of these names, or any without names. */
+  /**
+   * Creates a namespace with the ServiceAccount `app`, which may get, create and update the Leases of these names, or
+   * any without names.
+   */
   readonly account: (namespace: string, leases?: ReadonlyArray<string>) => Promise<KubernetesAccount>
 }
 
@@ -91,11 +97,9 @@ export const startKubernetes = Effect.fnUntraced(function* ({
       // The authorizer learns of a new RoleBinding a moment later.
       await pollUntil(
         () =>
-          kubectl([
-            ...canGet,
-            `--namespace=${namespace}`,
-            `--as=system:serviceaccount:${namespace}:app`
-          ]).then(() => undefined),
+          kubectl([...canGet, `--namespace=${namespace}`, `--as=system:serviceaccount:${namespace}:app`]).then(
+            () => undefined
+          ),
         { timeoutMillis: 60_000 }
       )
       return { url: node.url, namespace, tokenFile, caFile: tls.certificate }
@@ -103,10 +107,7 @@ export const startKubernetes = Effect.fnUntraced(function* ({
   }
 })
 
-const writeFiles = (
-  directory: string,
-  { tls, token, url }: { url: string; token: string; tls: TlsFiles }
-): void => {
+const writeFiles = (directory: string, { tls, token, url }: { url: string; token: string; tls: TlsFiles }): void => {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" })
   const kubeconfig = {
     "current-context": "test",
@@ -119,8 +120,7 @@ const writeFiles = (
     "tokens.csv": `${token},admin,1,system:masters\n`,
     kubeconfig: JSON.stringify(kubeconfig)
   }
-  for (const [name, text] of Object.entries(files))
-    writeFileSync(join(directory, "data", name), text, { mode: 0o600 })
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, "data", name), text, { mode: 0o600 })
 }
 
 /** By default the server listens on all interfaces and allows everything. */
@@ -141,12 +141,7 @@ const flagsOf = (port: number, etcd: string, { certificate, key }: TlsFiles): Re
 ]
 
 /** With an environment of its own, so that no other cluster's kubeconfig, cache or proxy is used. */
-const run = (
-  tool: "helm" | "kubectl",
-  words: ReadonlyArray<string>,
-  directory: string,
-  input = ""
-): Promise<string> =>
+const run = (tool: "helm" | "kubectl", words: ReadonlyArray<string>, directory: string, input = ""): Promise<string> =>
   new Promise((resolve, reject) => {
     const home = join(directory, "data")
     const child = execFile(

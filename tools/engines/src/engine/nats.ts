@@ -59,8 +59,8 @@ const user: NatsUser = { username: "app", password: "app" }
 const systemUser: NatsUser = { username: "sys", password: "sys" }
 
 /**
- * Starts a cluster and waits until every server's JetStream is healthy: the meta group has a leader, and the
- * server is current and has a route to every other. Ends with the scope.
+ * Starts a cluster and waits until every server's JetStream is healthy: the meta group has a leader, and the server is
+ * current and has a route to every other. Ends with the scope.
  */
 export const startNatsCluster = (
   options: NatsClusterOptions = {}
@@ -72,10 +72,7 @@ export const startNatsCluster = (
       nodes: servers.map((server) => {
         const path = join(directory, `${server.id}.conf`)
         const storage = join(directory, "data", server.id)
-        writeFileSync(
-          path,
-          configuration({ server, storage, routes, extra: options.extraConfiguration ?? "" })
-        )
+        writeFileSync(path, configuration({ server, storage, routes, extra: options.extraConfiguration ?? "" }))
         const monitor = `http://${server.controlHost}:${server.monitorPort}`
         return {
           id: server.id,

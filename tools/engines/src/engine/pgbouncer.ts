@@ -19,8 +19,8 @@ export interface PgBouncerOptions extends LaunchOptions {
 }
 
 /**
- * Starts a pooler that lets the server's superuser through from loopback, waits until it listens, and answers the server's URL by way of it.
- * By default it has two connections to the server. Ends with the scope.
+ * Starts a pooler that lets the server's superuser through from loopback, waits until it listens, and answers the
+ * server's URL by way of it. By default it has two connections to the server. Ends with the scope.
  */
 export const startPgBouncer = (
   { node }: Postgres,

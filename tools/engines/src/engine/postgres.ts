@@ -35,13 +35,11 @@ export interface Postgres {
 }
 
 /**
- * Starts a server with a fresh, not crash-safe (`fsync` off) data folder and waits until it accepts
- * connections. Under root it runs as `postgres`, or as `nobody` where there is no such user, since it
- * refuses to run as root. Ends with the scope.
+ * Starts a server with a fresh, not crash-safe (`fsync` off) data folder and waits until it accepts connections. Under
+ * root it runs as `postgres`, or as `nobody` where there is no such user, since it refuses to run as root. Ends with
+ * the scope.
  */
-export const startPostgres = (
-  options: PostgresOptions = {}
-): Effect.Effect<Postgres, EngineStartError, Scope.Scope> =>
+export const startPostgres = (options: PostgresOptions = {}): Effect.Effect<Postgres, EngineStartError, Scope.Scope> =>
   Effect.gen(function* () {
     const programs: Programs = {
       initdb: yield* companion("initdb"),
@@ -150,9 +148,7 @@ export const unprivilegedUser = (): User | undefined => {
 
 const userIds = (name: string): ReadonlyArray<number> => {
   try {
-    return ["-u", "-g"].map((flag) =>
-      Number(execFileSync("id", [flag, name], { stdio: ["ignore", "pipe", "ignore"] }))
-    )
+    return ["-u", "-g"].map((flag) => Number(execFileSync("id", [flag, name], { stdio: ["ignore", "pipe", "ignore"] })))
   } catch {
     return []
   }
@@ -162,13 +158,7 @@ const runAs = async (user: User | undefined, command: ReadonlyArray<string>): Pr
   const become =
     user === undefined
       ? []
-      : [
-          locateCommand("setpriv") ?? "setpriv",
-          `--reuid=${user.uid}`,
-          `--regid=${user.gid}`,
-          "--clear-groups",
-          "--"
-        ]
+      : [locateCommand("setpriv") ?? "setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--clear-groups", "--"]
   const [program = "", ...args] = [...become, ...command]
   await run(program, args, { cwd: "/" })
 }

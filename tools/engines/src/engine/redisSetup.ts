@@ -1,4 +1,7 @@
-/** Starts Redis or Valkey as a store of leases: one server, a primary and two replicas with three Sentinels, or a Cluster of three and three. Nothing is persisted. */
+/**
+ * Starts Redis or Valkey as a store of leases: one server, a primary and two replicas with three Sentinels, or a
+ * Cluster of three and three. Nothing is persisted.
+ */
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -24,7 +27,10 @@ export interface RedisPlacement {
 export interface RedisSetupOptions extends LaunchOptions {
   readonly engine: "redis" | "redis8" | "valkey"
   readonly topology: RedisTopology
-  /** Three machines, or six for one process each; a primary and its replicas are on different ones. Default: all on loopback. */
+  /**
+   * Three machines, or six for one process each; a primary and its replicas are on different ones. Default: all on
+   * loopback.
+   */
   readonly placements?: ReadonlyArray<RedisPlacement>
   /** Silence after which a primary is replaced. Default 1000. */
   readonly downAfterMillis?: number
@@ -48,8 +54,7 @@ export const startRedisSetup = Effect.fnUntraced(function* (options: RedisSetupO
     const nodes = await planNodes(options, context)
     const join = async () => {
       // The replica of the primary on one machine is on the next.
-      if (topology === "cluster")
-        await joinNodes(nodes.slice(0, 3), [...nodes.slice(4), ...nodes.slice(3, 4)])
+      if (topology === "cluster") await joinNodes(nodes.slice(0, 3), [...nodes.slice(4), ...nodes.slice(3, 4)])
     }
     return { nodes, join, ready: () => unsettled(topology, nodes) }
   })
@@ -151,8 +156,7 @@ const planNodes = async (
         ...(namespace === undefined ? {} : { namespace })
       },
       ready: async () =>
-        /^loading:1|master_link_down_since_seconds:-1/m.test(String(await send(["INFO"]))) &&
-        topology === "sentinel"
+        /^loading:1|master_link_down_since_seconds:-1/m.test(String(await send(["INFO"]))) && topology === "sentinel"
           ? "not in sync"
           : undefined
     }
@@ -163,12 +167,9 @@ const unsettled = async (topology: RedisTopology, plans: ReadonlyArray<Plan>): P
   const infos = await Promise.all(plans.map(async ({ send }) => String(await send(["INFO"]))))
   const count = (pattern: RegExp) => infos.join("").match(pattern)?.length ?? 0
   const replicas = { single: 0, sentinel: 2, cluster: 3 }[topology]
-  if (count(/master_link_status:up/g) !== replicas || count(/state=online/g) !== replicas)
-    return "replicas are missing"
+  if (count(/master_link_status:up/g) !== replicas || count(/state=online/g) !== replicas) return "replicas are missing"
   if (topology === "cluster")
-    return (await Promise.all(plans.map((plan) => notReady(plan, plans.length)))).find(
-      (reason) => reason !== undefined
-    )
+    return (await Promise.all(plans.map((plan) => notReady(plan, plans.length)))).find((reason) => reason !== undefined)
   const primary = plans.find((_, index) => infos[index]?.includes("connected_slaves:2") === true)
   if (topology === "single") return undefined
   const agreed = new RegExp(`status=ok,address=${primary && addressOf(primary)},slaves=2,sentinels=3`, "g")

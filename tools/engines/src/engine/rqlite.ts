@@ -80,8 +80,8 @@ export interface RqliteCluster {
 }
 
 /**
- * Starts a cluster and waits until every node is caught up and knows a leader. The voter at `firstLeader`
- * leads at first. The cluster ends with the scope.
+ * Starts a cluster and waits until every node is caught up and knows a leader. The voter at `firstLeader` leads at
+ * first. The cluster ends with the scope.
  */
 export const startRqliteCluster = (
   options: RqliteClusterOptions = {}
@@ -89,9 +89,7 @@ export const startRqliteCluster = (
   launchCluster("rqlite", options, async (context) => {
     const places = await placements(options)
     const leader = places[options.firstLeader ?? 0]
-    const nodes = places.map((place) =>
-      nodePlan(context, options, place, place === leader ? undefined : leader)
-    )
+    const nodes = places.map((place) => nodePlan(context, options, place, place === leader ? undefined : leader))
     return { nodes, ready: async () => firstReason(nodes.map((node) => node.synced(places.length))) }
   }).pipe(
     Effect.map(({ directory, nodes }) => ({
@@ -115,8 +113,7 @@ interface Place extends Required<Omit<RqlitePlacement, "controlHost" | "namespac
 
 const placements = async (options: RqliteClusterOptions): Promise<ReadonlyArray<Place>> => {
   const nonVoters = options.nonVoters ?? 0
-  const voters =
-    options.voters ?? (options.placements === undefined ? 3 : options.placements.length - nonVoters)
+  const voters = options.voters ?? (options.placements === undefined ? 3 : options.placements.length - nonVoters)
   const count = voters + nonVoters
   const ports = await freePorts(2 * count)
   return Array.from({ length: count }, (_, index): Place => {
@@ -170,9 +167,7 @@ const nodePlan = (
       const { body, status } = await ask("/readyz?sync&timeout=1s")
       if (status !== 200) return `/readyz?sync answered ${status} ${body.trim()}`
       const members: unknown = JSON.parse((await ask("/status?key=store.nodes")).body)
-      return Array.isArray(members) && members.length === count
-        ? undefined
-        : `node ${place.id} knows not all nodes`
+      return Array.isArray(members) && members.length === count ? undefined : `node ${place.id} knows not all nodes`
     }
   }
 }

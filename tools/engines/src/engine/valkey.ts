@@ -1,4 +1,7 @@
-/** Starts clusters of Valkey, or of Redis: primaries that share the slots evenly, each with its replicas, all on loopback. */
+/**
+ * Starts clusters of Valkey, or of Redis: primaries that share the slots evenly, each with its replicas, all on
+ * loopback.
+ */
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -38,11 +41,7 @@ export interface ValkeyCluster {
   /** The servers that have not met the cluster. */
   readonly spares: ReadonlyArray<EngineNode>
   /** Sends one command to a node and answers its reply in the shapes of RESP2; a failure is a defect. */
-  readonly command: (
-    node: EngineNode,
-    name: string,
-    ...words: ReadonlyArray<string>
-  ) => Effect.Effect<unknown>
+  readonly command: (node: EngineNode, name: string, ...words: ReadonlyArray<string>) => Effect.Effect<unknown>
   /** Folder of logs and data. */
   readonly directory: string
 }
@@ -198,10 +197,9 @@ export const joinNodes = async (
 
 /** A node learns of the others by gossip, some 100 ms after they met. */
 const untilKnown = (node: ValkeyPlan, id: string): Promise<void> =>
-  pollUntil(
-    async () => (String(await node.send(["CLUSTER", "NODES"])).includes(id) ? undefined : `${id} is unknown`),
-    { timeoutMillis: 10_000 }
-  )
+  pollUntil(async () => (String(await node.send(["CLUSTER", "NODES"])).includes(id) ? undefined : `${id} is unknown`), {
+    timeoutMillis: 10_000
+  })
 
 /** Why a node does not yet serve in a cluster of this size. */
 export const notReady = async (node: ValkeyPlan, size: number): Promise<NotYet> => {

@@ -10,10 +10,7 @@ import { cacheFolder } from "../locate.ts"
 import { runProgram } from "./runProgram.ts"
 
 /** Installs each engine's package into `.cache/<engine>` and links its programs into `.cache/bin`. */
-export const installCondaPackages = async (
-  micromamba: string,
-  names: ReadonlyArray<EngineName>
-): Promise<void> => {
+export const installCondaPackages = async (micromamba: string, names: ReadonlyArray<EngineName>): Promise<void> => {
   mkdirSync(cacheFolder, { recursive: true })
   for (const engine of names) {
     const { conda } = engines[engine]

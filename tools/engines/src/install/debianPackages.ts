@@ -1,6 +1,6 @@
 /**
- * Installs Debian packages without letting them start their services: a `policy-rc.d` that forbids it
- * stands for the time of the installation, and whatever stood there before comes back.
+ * Installs Debian packages without letting them start their services: a `policy-rc.d` that forbids it stands for the
+ * time of the installation, and whatever stood there before comes back.
  */
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs"
 

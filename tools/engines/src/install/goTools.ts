@@ -52,8 +52,6 @@ const moduleHash = (): string => {
 
 /** rqlite learns its version from the linker; otherwise it would say only its major number. */
 const rqliteVersionFlag = (): string => {
-  const required = /(github\.com\/rqlite\/rqlite\/v\d+) (v\S+)/.exec(
-    readFileSync(join(moduleFolder, "go.mod"), "utf8")
-  )
+  const required = /(github\.com\/rqlite\/rqlite\/v\d+) (v\S+)/.exec(readFileSync(join(moduleFolder, "go.mod"), "utf8"))
   return `-X ${required?.[1]}/cmd.Version=${required?.[2]}`
 }

@@ -1,6 +1,6 @@
 /**
- * Decides what the installer does, from what it found; nothing here touches the machine. Go builds come
- * before Debian packages, whose rqlite does not exist and whose NATS is too old to choose a leader.
+ * Decides what the installer does, from what it found; nothing here touches the machine. Go builds come before Debian
+ * packages, whose rqlite does not exist and whose NATS is too old to choose a leader.
  */
 import { type EngineName, engineNames, engines } from "../Engine.ts"
 
@@ -67,9 +67,7 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
     planProgram({ item: "psycopg", found: findings.psycopg, packages: ["python3-psycopg"] }, machine),
     planProgram({ item: "redis-py", found: findings.redisPy, packages: ["python3-redis"] }, machine),
     ...planPyrqlite(findings, machine),
-    ...(builds
-      ? [planProgram({ item: "cc", found: findings.cc, packages: ["gcc", "libc6-dev"] }, machine)]
-      : [])
+    ...(builds ? [planProgram({ item: "cc", found: findings.cc, packages: ["gcc", "libc6-dev"] }, machine)] : [])
   ]
 }
 
@@ -105,8 +103,7 @@ const planOther = (engine: EngineName, { go, others }: Findings): ReadonlyArray<
   if (item === undefined) return []
   const found = others[item] ?? {}
   const canBuild = go.path !== undefined
-  if (found.path !== undefined && !(canBuild && found.stale === true))
-    return [{ kind: "present", item, found }]
+  if (found.path !== undefined && !(canBuild && found.stale === true)) return [{ kind: "present", item, found }]
   return [canBuild ? { kind: "go", item } : { kind: "unavailable", item, advice: goAdvice }]
 }
 
@@ -123,8 +120,7 @@ interface Program {
 
 const planProgram = ({ item, found, packages }: Program, machine: Machine): Step => {
   if (found.path !== undefined) return { kind: "present", item, found }
-  if (!machine.apt)
-    return { kind: "unavailable", item, advice: `install it with this system's package manager` }
+  if (!machine.apt) return { kind: "unavailable", item, advice: `install it with this system's package manager` }
   return machine.root
     ? { kind: "debian", item, packages }
     : {

@@ -107,9 +107,7 @@ describe.skipIf(!requireEngine("rqlite", "rqlite cluster").available)("rqlite cl
       assert.deepStrictEqual([voter.voter, reader.voter], [true, false])
       assert.strictEqual((yield* send(voter, "/db/execute", "CREATE TABLE t (x)")).status, 401)
       assert.strictEqual((yield* send(voter, "/db/execute", "CREATE TABLE t (x)", admin)).status, 200)
-      const seen = yield* Effect.promise(() =>
-        httpAnswer(`${reader.url}/status?key=store.nodes`, { user: admin })
-      )
+      const seen = yield* Effect.promise(() => httpAnswer(`${reader.url}/status?key=store.nodes`, { user: admin }))
       assert.match(seen.body, /"suffrage":"nonvoter"/i)
     })
   )

@@ -12,8 +12,7 @@ export const releaseFolder = (checkout: string): string => join(checkout, "relea
 /** The commit that is checked out. Refuses a checkout whose files or versions do not match it. */
 export const releasableCommit = (checkout: string): string => {
   const changed = run("git", ["status", "--porcelain", "--untracked-files=normal"], checkout).stdout
-  if (changed !== "")
-    throw new Refusal(`A release is made from a commit. Commit or remove these changes:\n${changed}`)
+  if (changed !== "") throw new Refusal(`A release is made from a commit. Commit or remove these changes:\n${changed}`)
   if (globSync(".changeset/*.md", { cwd: checkout }).length > 0)
     throw new Refusal(
       "Changesets are pending, so the versions are out of date. Run `npm run release:version` and commit."

@@ -7,9 +7,7 @@ const setAddress = "npm pkg set repository.url=git+https://HOST/OWNER/NAME.git -
 const webAddress = (address: string): string => {
   const [, web] = /^git\+(https:\/\/[^@]+)\.git$/.exec(address) ?? []
   if (web === undefined)
-    throw new Refusal(
-      `repository.url is ${address}, to which no page can link. Run \`${setAddress}\` and commit.`
-    )
+    throw new Refusal(`repository.url is ${address}, to which no page can link. Run \`${setAddress}\` and commit.`)
   return web
 }
 
@@ -25,9 +23,6 @@ export const withAbsoluteLinks = (
 
 /** Refuses the placeholder, except for a registry on loopback: a published version cannot be corrected. */
 export const requirePublicAddress = (address: string, registry: string): void => {
-  if (
-    new URL(webAddress(address)).hostname.endsWith(".invalid") &&
-    new URL(registry).hostname !== "127.0.0.1"
-  )
+  if (new URL(webAddress(address)).hostname.endsWith(".invalid") && new URL(registry).hostname !== "127.0.0.1")
     throw new Refusal(`repository.url is still a placeholder. Run \`${setAddress}\`, commit, and pack again.`)
 }

@@ -1,8 +1,9 @@
 /**
- * What was proposed and answered about a note, and what must never happen: a text that was answered is lost, or one that an answer left out comes up
- * later.
+ * What was proposed and answered about a note, and what must never happen: a text that was answered is lost, or one
+ * that an answer left out comes up later.
  *
- * Each text is a name; a new one builds on the text before it, so that all texts that were ever answered must lie on one line.
+ * Each text is a name; a new one builds on the text before it, so that all texts that were ever answered must lie on
+ * one line.
  */
 
 interface Proposal {
@@ -34,7 +35,10 @@ export class NoteHistory {
     return text
   }
 
-  /** The leader of a term says that this text counts. One that is late, as another leads by now, speaks of what the other must have found. */
+  /**
+   * The leader of a term says that this text counts. One that is late, as another leads by now, speaks of what the
+   * other must have found.
+   */
   answered(text: string, term: number): void {
     const last = this.#last
     if (term < last.term) {
@@ -58,11 +62,7 @@ export class NoteHistory {
 
   /** Whether the later text builds on the earlier one. */
   #leadsTo(earlier: string, later: string): boolean {
-    for (
-      let found: string | undefined = later;
-      found !== undefined;
-      found = this.#proposals.get(found)?.before
-    )
+    for (let found: string | undefined = later; found !== undefined; found = this.#proposals.get(found)?.before)
       if (found === earlier) return true
     return false
   }

@@ -1,10 +1,5 @@
 /** A voter of the leased election that also keeps the leader's note, and writes into it while it leads. */
-import {
-  hearVoter,
-  type NoteLeader,
-  startNoteLeader,
-  writeNote
-} from "@coterie/election/-/src/note/core/noteLeader.ts"
+import { hearVoter, type NoteLeader, startNoteLeader, writeNote } from "@coterie/election/-/src/note/core/noteLeader.ts"
 import {
   answerLeader,
   type KeptNote,

@@ -1,4 +1,7 @@
-/** Leaders that hand over all the time, over links that lose much and are slow now and then: texts are left half written, and overtaken by later ones. */
+/**
+ * Leaders that hand over all the time, over links that lose much and are slow now and then: texts are left half
+ * written, and overtaken by later ones.
+ */
 import type { Scenario } from "../election/scenarios.ts"
 import { calm } from "../faults.ts"
 

@@ -27,10 +27,8 @@ export const readCommand = (args: ReadonlyArray<string>): ElectionCommand | stri
   try {
     const { positionals, values } = parseArgs({ args: [...args], allowPositionals: true, options: flags })
     if (positionals.join(" ") !== "election") return `expected the command "election"`
-    const scenario =
-      values.scenario === undefined ? undefined : oneOf("scenario", scenarioNames, values.scenario)
-    const strategy =
-      values.strategy === undefined ? undefined : oneOf("strategy", strategies, values.strategy)
+    const scenario = values.scenario === undefined ? undefined : oneOf("scenario", scenarioNames, values.scenario)
+    const strategy = values.strategy === undefined ? undefined : oneOf("strategy", strategies, values.strategy)
     if (strategy !== undefined && strategy !== "lease" && ofStore.some((name) => name === scenario))
       return `--scenario "${scenario}" is for --strategy lease, not "${strategy}"`
     if (strategy !== undefined && strategy !== "leased" && ofLeased.some((name) => name === scenario))
@@ -39,10 +37,7 @@ export const readCommand = (args: ReadonlyArray<string>): ElectionCommand | stri
       json: values.json,
       runs: whole("runs", values.runs, { minimum: 1, maximum: 10_000_000 }),
       firstSeed: whole("seed", values.seed, { minimum: 0, maximum: 2 ** 31 }),
-      nodes:
-        values.nodes === undefined
-          ? undefined
-          : whole("nodes", values.nodes, { minimum: 1, maximum: nodesMax }),
+      nodes: values.nodes === undefined ? undefined : whole("nodes", values.nodes, { minimum: 1, maximum: nodesMax }),
       scenario,
       strategy
     }

@@ -1,4 +1,7 @@
-/** Rolling deploys that change the voters or the lease of a leased quorum. They pause, roll back, and restart nodes on the way. */
+/**
+ * Rolling deploys that change the voters or the lease of a leased quorum. They pause, roll back, and restart nodes on
+ * the way.
+ */
 import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import { bothWays, calm, cutBetween, restart } from "../faults.ts"
@@ -18,11 +21,17 @@ export interface Deploy {
   readonly name: string
   readonly from: Settings
   readonly to: Settings
-  /** Whether half of the runs deliver only between nodes that list each other, as heartbeats over HTTP do. SWIM delivers to all. */
+  /**
+   * Whether half of the runs deliver only between nodes that list each other, as heartbeats over HTTP do. SWIM delivers
+   * to all.
+   */
   readonly overHttp: boolean
   /** The nodes that get the new settings behind a network cut, which leaves each side with a leader. */
   readonly behindCut?: string
-  /** A node that receives nothing for the first 30 s of the deploy. As the leader, it misses that its voters have restarted. */
+  /**
+   * A node that receives nothing for the first 30 s of the deploy. As the leader, it misses that its voters have
+   * restarted.
+   */
   readonly deaf?: string
 }
 
@@ -90,8 +99,7 @@ export const runDeploy = ({ behindCut, deaf, from, overHttp, to }: Deploy, seed:
   }
 
   // The leader that gives way must hear of the other, and stop its work.
-  const twoLeadersUntilMillis =
-    behindCut === undefined ? 0 : faultAtMillis + cutMillis + 3 * timing.heartbeatMillis
+  const twoLeadersUntilMillis = behindCut === undefined ? 0 : faultAtMillis + cutMillis + 3 * timing.heartbeatMillis
   const result = measureElection(world, { faultAtMillis, twoLeadersUntilMillis }, [])
   for (const id of from.voters) world.start(id)
   world.run(faultAtMillis)
@@ -124,7 +132,10 @@ export const runDeploy = ({ behindCut, deaf, from, overHttp, to }: Deploy, seed:
   return { ...measure, broken: measure.broken ?? (leads ? undefined : "no node leads after the deploy") }
 }
 
-/** Replaces one node, with or without a handover. During the pause that follows, leadership may fall vacant with both sides ready to bid. */
+/**
+ * Replaces one node, with or without a handover. During the pause that follows, leadership may fall vacant with both
+ * sides ready to bid.
+ */
 const roll = (world: Cluster, id: string, replace: (downMillis: number) => void): void => {
   const { random } = world
   const pass = (millis: number) => world.run(world.now + millis)

@@ -1,4 +1,7 @@
-/** What must hold in an election after every event, as named checks; the scripts of a broken rule show that they can fail. */
+/**
+ * What must hold in an election after every event, as named checks; the scripts of a broken rule show that they can
+ * fail.
+ */
 
 /** A node that believes it leads at this moment; `id` names its place, which no other process shares. */
 export interface Leading {

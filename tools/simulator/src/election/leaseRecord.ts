@@ -1,4 +1,7 @@
-/** The one lease that a simulated store keeps, with what an observer outside knows of it; compare-and-set as `LeaseStore` promises. */
+/**
+ * The one lease that a simulated store keeps, with what an observer outside knows of it; compare-and-set as
+ * `LeaseStore` promises.
+ */
 import type {
   Lease,
   LeaseAnswer,
@@ -59,7 +62,10 @@ export class LeaseRecord {
     return () => this.#broken
   }
 
-  /** Whoever leads holds the lease in the store, and leads no longer than its time to live after the last change that the store made. */
+  /**
+   * Whoever leads holds the lease in the store, and leads no longer than its time to live after the last change that
+   * the store made.
+   */
   leadsByTheLease(): Invariant<LeadingUntil> {
     return (leading) => {
       for (const { id, nodeId, token, untilMillis } of leading) {

@@ -1,4 +1,7 @@
-/** Watches an election: for how long nobody or several led, which invariants broke, and whether a fenced resource could be fooled. */
+/**
+ * Watches an election: for how long nobody or several led, which invariants broke, and whether a fenced resource could
+ * be fooled.
+ */
 import { realTimeOf, type World } from "../World.ts"
 import type { Contender } from "./Contender.ts"
 import {
@@ -22,7 +25,10 @@ export interface ElectionMeasure {
   readonly gapMillis: number
   /** The first broken invariant and when, if any. */
   readonly broken: string | undefined
-  /** How long before `broken` a node and its copy last ran with a cut around one of them; undefined if that never happened before. */
+  /**
+   * How long before `broken` a node and its copy last ran with a cut around one of them; undefined if that never
+   * happened before.
+   */
   readonly copyBehindCutAgoMillis: number | undefined
   /** Writes that the resource accepted with a token that another node had written with. */
   readonly fencedViolations: number
@@ -34,8 +40,8 @@ export interface ElectionMeasure {
 }
 
 /**
- * Starts watching, with the strategy's own invariants besides those of every safe one; the returned function reads the result. What must hold is
- * checked once `twoLeadersUntilMillis` has passed.
+ * Starts watching, with the strategy's own invariants besides those of every safe one; the returned function reads the
+ * result. What must hold is checked once `twoLeadersUntilMillis` has passed.
  */
 export const measureElection = <M, N extends Contender<M>>(
   world: World<M, N>,
@@ -56,8 +62,7 @@ export const measureElection = <M, N extends Contender<M>>(
     if (broken === undefined && now >= twoLeadersUntilMillis) {
       if (hasCopyBehindCut(world)) copyBehindCutAt = now
       for (const invariant of invariants) broken ??= complaint(invariant, leading, now)
-      if (broken !== undefined && copyBehindCutAt !== undefined)
-        copyBehindCutAgoMillis = now - copyBehindCutAt
+      if (broken !== undefined && copyBehindCutAt !== undefined) copyBehindCutAgoMillis = now - copyBehindCutAt
     }
     const [last, second] = lastTwo(leading, until, now)
     dual += second - now
@@ -124,13 +129,15 @@ const leadersOf = <M, N extends Contender<M>>({ now, seats }: World<M, N>): Read
     const local = seat.node?.leadsUntil()
     if (seat.node === undefined || local === undefined) continue
     const untilMillis = realTimeOf(seat, local)
-    if (untilMillis > now)
-      leading.push({ id: seat.id, nodeId: seat.nodeId, token: seat.node.token, untilMillis })
+    if (untilMillis > now) leading.push({ id: seat.id, nodeId: seat.nodeId, token: seat.node.token, untilMillis })
   }
   return leading
 }
 
-/** Every node that leads writes now and then; writes travel for up to ten seconds and the resource refuses an older token. */
+/**
+ * Every node that leads writes now and then; writes travel for up to ten seconds and the resource refuses an older
+ * token.
+ */
 const watchResource = <M, N extends Contender<M>>(world: World<M, N>, fromMillis: number) => {
   let highest = 0
   let owner = ""

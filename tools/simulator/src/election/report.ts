@@ -21,7 +21,10 @@ export interface ElectionRow {
   readonly fencedViolations: number
   /** First run with two leaders, a broken invariant or a fenced violation: its seed and what was wrong. */
   readonly failure: FailedRun | undefined
-  /** Runs that fail by the documented limit of the leased quorum: a copied node behind a cut. They are not counted as `failure`. */
+  /**
+   * Runs that fail by the documented limit of the leased quorum: a copied node behind a cut. They are not counted as
+   * `failure`.
+   */
   readonly copiesBehindCut: ReadonlyArray<FailedRun>
 }
 
@@ -42,14 +45,14 @@ export interface ElectionReportOptions {
 
 /** What was wrong with a run, or undefined. */
 export const failureOf = (measure: ElectionMeasure): string | undefined =>
-  measure.broken ??
-  (measure.fencedViolations > 0 ? "the fenced resource accepted one token from two nodes" : undefined)
+  measure.broken ?? (measure.fencedViolations > 0 ? "the fenced resource accepted one token from two nodes" : undefined)
 
-/** Whether a run first failed while a copied node ran behind a cut. Votes that were lent behind the cut last for one more lease. A lease in a store has no such limit. */
-export const isKnownLimit = (
-  strategy: Strategy,
-  { copyBehindCutAgoMillis = Infinity }: ElectionMeasure
-): boolean => strategy === "leased" && copyBehindCutAgoMillis <= timing.leaseMillis
+/**
+ * Whether a run first failed while a copied node ran behind a cut. Votes that were lent behind the cut last for one
+ * more lease. A lease in a store has no such limit.
+ */
+export const isKnownLimit = (strategy: Strategy, { copyBehindCutAgoMillis = Infinity }: ElectionMeasure): boolean =>
+  strategy === "leased" && copyBehindCutAgoMillis <= timing.leaseMillis
 
 const sum = (values: ReadonlyArray<number>): number => values.reduce((total, value) => total + value, 0)
 
@@ -81,12 +84,7 @@ const summarize = (
   }
 }
 
-const row = (
-  scenario: Scenario,
-  nodes: number,
-  strategy: Strategy,
-  options: ElectionReportOptions
-): ElectionRow => {
+const row = (scenario: Scenario, nodes: number, strategy: Strategy, options: ElectionReportOptions): ElectionRow => {
   const measures = Array.from({ length: options.runs }, (_, index) =>
     runElection({ strategy, scenario, nodes, seed: options.firstSeed + index })
   )
@@ -113,18 +111,14 @@ const deployRows = function* (options: ElectionReportOptions): Generator<Electio
   for (const deploy of strategy === "leased" ? deploys : []) {
     const { from, name, to } = deploy
     const nodes = new Set(from.voters + to.voters).size
-    if (options.scenario === undefined ? (options.nodes ?? nodes) !== nodes : options.scenario !== name)
-      continue
+    if (options.scenario === undefined ? (options.nodes ?? nodes) !== nodes : options.scenario !== name) continue
     const measures = Array.from({ length: runs }, (_, index) => runDeploy(deploy, firstSeed + index))
     yield summarize(measures, { scenario: name, nodes, strategy }, firstSeed)
   }
 }
 
 /** Only the leased quorum has voters that change. */
-const changingVotersRows = function* (
-  scenario: string,
-  options: ElectionReportOptions
-): Generator<ElectionRow> {
+const changingVotersRows = function* (scenario: string, options: ElectionReportOptions): Generator<ElectionRow> {
   const { firstSeed, runs, strategy = "leased" } = options
   if ((options.scenario ?? scenario) !== scenario || strategy !== "leased") return
   const missesFirstList = scenario === missedFirstList

@@ -47,7 +47,10 @@ export interface ElectionRun {
   readonly timing?: Partial<SimulatedTiming>
   /** The list of voters that a node of the leased strategy has after so many starts; default all members, always. */
   readonly voters?: (id: string, starts: number) => ReadonlyArray<string>
-  /** Whether a process of the leased strategy cannot be told from another with its id, as in the first release. Default false. */
+  /**
+   * Whether a process of the leased strategy cannot be told from another with its id, as in the first release. Default
+   * false.
+   */
   readonly nameless?: boolean
 }
 
@@ -55,13 +58,7 @@ export interface ElectionRun {
 export const nodesMax = 26
 
 /** Runs a scenario and says what it showed. */
-export const runElection = ({
-  nodes,
-  scenario,
-  seed,
-  strategy,
-  ...changed
-}: ElectionRun): ElectionMeasure => {
+export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: ElectionRun): ElectionMeasure => {
   const common = {
     seed,
     members: "abcdefghijklmnopqrstuvwxyz".slice(0, nodes).split(""),

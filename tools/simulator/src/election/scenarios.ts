@@ -50,7 +50,10 @@ const ofStore = (name: string, fault: <M, N extends Contender<M>>(world: World<M
 const cloneCutMillis = 60_000
 const leaseMillis = 4000
 
-/** The leader's clone and as many nodes as make a majority with it are cut off from the rest. The clone stays when the cut ends. */
+/**
+ * The leader's clone and as many nodes as make a majority with it are cut off from the rest. The clone stays when the
+ * cut ends.
+ */
 const cloneBehindCut = <M, N extends Contender<M>>(world: World<M, N>): void => {
   const others = world.members.filter((id) => id !== "a")
   const beside = others.slice(0, Math.floor(world.members.length / 2))
@@ -84,9 +87,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   scripted("b restarts, a healthy", (world) => restart(world, "b", world.random.between(200, 3000))),
   rollingRestart(5000),
   rollingRestart(10_000),
-  scripted("a,b split 30 s", (world) =>
-    cutBetween(world, bothWays(["a", "b"], allBut(world, "a", "b")), 30_000)
-  ),
+  scripted("a,b split 30 s", (world) => cutBetween(world, bothWays(["a", "b"], allBut(world, "a", "b")), 30_000)),
   scripted("wall clocks jump 1 h", (world) => {
     for (const id of world.members) world.jumpWallClock(id, id === "a" ? -3_600_000 : 3_600_000)
   }),
@@ -127,7 +128,10 @@ export const scenarios: ReadonlyArray<Scenario> = [
   }
 ]
 
-/** Random faults every few seconds, several at once: cuts, pauses, crashes, clones, handovers, slow disks, and bursts of loss, delay and duplicates. */
+/**
+ * Random faults every few seconds, several at once: cuts, pauses, crashes, clones, handovers, slow disks, and bursts of
+ * loss, delay and duplicates.
+ */
 const chaos = <M, N extends Contender<M>>(world: World<M, N>): void => {
   startAll(world, 2000)
   // Without those of clones, which therefore reach every voter.

@@ -1,8 +1,5 @@
 /** `LeaseElection`'s core in a simulated world, and the store that its nodes call over the links of that world. */
-import {
-  startContender,
-  stepContender
-} from "@coterie/election/-/src/strategies/lease/core/leaseContender.ts"
+import { startContender, stepContender } from "@coterie/election/-/src/strategies/lease/core/leaseContender.ts"
 import {
   type ContenderEffect,
   type ContenderEvent,
@@ -122,8 +119,7 @@ export class StoreContender implements Contender<StoreMessage> {
     const due = dueAtMillis(state, event.nowMillis)
     this.#alarm++
     // In whole milliseconds, as timers are: an alarm that rounding makes early would ring for ever.
-    if (due !== undefined)
-      this.#context.after(Math.max(0, Math.ceil(due - event.nowMillis)), `alarm ${this.#alarm}`)
+    if (due !== undefined) this.#context.after(Math.max(0, Math.ceil(due - event.nowMillis)), `alarm ${this.#alarm}`)
   }
 
   #do(effect: ContenderEffect): void {
@@ -154,8 +150,8 @@ export class StoreContender implements Contender<StoreMessage> {
 }
 
 /**
- * The store: linearizable, durable, and a place like any other, so that all faults can hit it. While it is paused it hangs, and does late what it
- * was asked meanwhile; cut off in one direction it loses calls or only its answers.
+ * The store: linearizable, durable, and a place like any other, so that all faults can hit it. While it is paused it
+ * hangs, and does late what it was asked meanwhile; cut off in one direction it loses calls or only its answers.
  */
 export class StoreSeat implements Contender<StoreMessage> {
   readonly #context: NodeContext<StoreMessage>

@@ -1,6 +1,6 @@
 /**
- * Agents beside the nodes of a healthy group, whose engine answers at once and whose reports arrive at once: cheap enough for hundreds of
- * thousands of groups. Every change of leadership is one that the agents wanted.
+ * Agents beside the nodes of a healthy group, whose engine answers at once and whose reports arrive at once: cheap
+ * enough for hundreds of thousands of groups. Every change of leadership is one that the agents wanted.
  */
 import type { RowReport } from "@coterie/locality"
 import { stepPlacement } from "@coterie/locality/-/src/placement/core/placement.ts"
@@ -58,9 +58,7 @@ export class CalmFleet {
   }
 
   #wake(id: string): void {
-    const heard = [...this.#reports].flatMap(([agent, report]) =>
-      agent === id ? [] : [{ agent, ...report }]
-    )
+    const heard = [...this.#reports].flatMap(([agent, report]) => (agent === id ? [] : [{ agent, ...report }]))
     this.#tell(id, { _tag: "Woke", nowMillis: this.nowMillis, asked: true, random: 0.5, heard })
   }
 

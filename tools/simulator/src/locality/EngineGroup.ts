@@ -28,11 +28,7 @@ export class EngineGroup {
   leader: string | undefined
   term = 1
 
-  constructor(
-    voters: ReadonlyArray<string>,
-    leader: string,
-    onHandOver: (handOver: HandOver) => void = () => {}
-  ) {
+  constructor(voters: ReadonlyArray<string>, leader: string, onHandOver: (handOver: HandOver) => void = () => {}) {
     this.#onHandOver = onHandOver
     this.voters = voters
     this.leader = leader
@@ -74,11 +70,7 @@ export class EngineGroup {
 
   /** As engines do it: only the leader of this very term can hand over, and a dead target leaves the old leader. */
   handOver(
-    {
-      from,
-      target,
-      term
-    }: { readonly from: string; readonly target: string; readonly term: number | undefined },
+    { from, target, term }: { readonly from: string; readonly target: string; readonly term: number | undefined },
     nowMillis: number
   ): HandOverOutcome {
     if (this.down.has(from) || this.leader !== from || this.term !== term)

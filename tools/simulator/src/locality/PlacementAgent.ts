@@ -82,8 +82,7 @@ export class PlacementAgent implements SimulatedNode<SentReport> {
       this.#context.after(beatMillis, "beat")
       const { members, id } = this.#context
       if (this.#report === undefined) return
-      for (const to of members)
-        if (to !== id) this.#context.send(to, { atMillis: nowMillis, report: this.#report })
+      for (const to of members) if (to !== id) this.#context.send(to, { atMillis: nowMillis, report: this.#report })
     } else if (name === this.#wake.name) {
       // Rounding may have the clock show a little less than was set: then the same alarm is set again.
       this.#wake = { name: "", atMillis: Number.POSITIVE_INFINITY }

@@ -8,7 +8,10 @@ const newsMillis = 60_000
 /** A target may die, or begin to drain, between the last look at it and the call. */
 const callMillis = 30_000
 
-/** The engine hands over some time after the attempt began, from which the rest is counted; this time may be shorter than the last one, in ms. */
+/**
+ * The engine hands over some time after the attempt began, from which the rest is counted; this time may be shorter
+ * than the last one, in ms.
+ */
 const engineMillis = 3000
 
 /** Watches the handovers of one group. */

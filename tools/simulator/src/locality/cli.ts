@@ -25,8 +25,7 @@ export const readCommand = (args: ReadonlyArray<string>): LocalityCommand | stri
       json: values.json,
       runs: whole("runs", values.runs, { minimum: 1, maximum: 1_000_000 }),
       firstSeed: whole("seed", values.seed, { minimum: 0, maximum: 2 ** 31 }),
-      nodes:
-        values.nodes === undefined ? undefined : whole("nodes", values.nodes, { minimum: 2, maximum: 26 })
+      nodes: values.nodes === undefined ? undefined : whole("nodes", values.nodes, { minimum: 2, maximum: 26 })
     }
   } catch (cause) {
     return cause instanceof Error ? cause.message : String(cause)
@@ -46,7 +45,10 @@ export interface LocalityRow {
   readonly runs: number
   /** Of all runs. */
   readonly handOvers: number
-  /** Runs in which the group had been moved as often as it may be in a day, so that it stayed where the last fault left it. */
+  /**
+   * Runs in which the group had been moved as often as it may be in a day, so that it stayed where the last fault left
+   * it.
+   */
   readonly frozen: number
   /** Mean cost of a write above the optimum in all other runs, an hour after the last fault, in ms. */
   readonly regretMillis: number
@@ -69,10 +71,7 @@ export function* localityReport({ firstSeed, nodes, runs }: LocalityCommand): Ge
   }
 }
 
-const header = [
-  "| nodes | runs | handovers | frozen | above the optimum |",
-  "| --- | --- | --- | --- | --- |"
-]
+const header = ["| nodes | runs | handovers | frozen | above the optimum |", "| --- | --- | --- | --- | --- |"]
 
 /** The table of all rows, in Markdown. */
 export const table = (rows: ReadonlyArray<LocalityRow>): string =>

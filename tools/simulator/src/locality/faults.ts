@@ -1,4 +1,7 @@
-/** What goes wrong around agents: they die, also in the middle of a handover, cannot hear each other, and their engine elects whom it likes. */
+/**
+ * What goes wrong around agents: they die, also in the middle of a handover, cannot hear each other, and their engine
+ * elects whom it likes.
+ */
 import type { World } from "../World.ts"
 import type { EngineGroup } from "./EngineGroup.ts"
 import type { PlacementAgent, SentReport } from "./PlacementAgent.ts"
@@ -40,9 +43,7 @@ export const injectFaults = (grounds: FaultyGrounds): void => {
   const next = (): void => {
     if (world.now >= untilMillis) return
     random.pick(faults)()
-    const pauseMillis = random.chance(0.5)
-      ? random.between(0, 5 * minute)
-      : random.between(minute, 40 * minute)
+    const pauseMillis = random.chance(0.5) ? random.between(0, 5 * minute) : random.between(minute, 40 * minute)
     world.at(world.now + pauseMillis, next)
   }
   world.at(5 * minute, next)

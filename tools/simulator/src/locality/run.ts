@@ -88,8 +88,7 @@ export const runPlacement = ({ limits: changed, nodes, seed }: PlacementRun): Pl
   const newest = world.seats.find(({ id }) => id === leader)?.node?.newest
   return {
     handOvers: group.handOvers,
-    regretMillis:
-      writeMillis(members, rtt, leader) - Math.min(...members.map((id) => writeMillis(members, rtt, id))),
+    regretMillis: writeMillis(members, rtt, leader) - Math.min(...members.map((id) => writeMillis(members, rtt, id))),
     isFrozen: newest?.rule === "frozen",
     broken: watch.broken ?? whyRestless(newest, world.now, limits)
   }

@@ -1,8 +1,10 @@
 /**
- * The links between up to 10,000 members: delay, loss, duplication, reordering (by random delays), cuts per direction and partitions.
+ * The links between up to 10,000 members: delay, loss, duplication, reordering (by random delays), cuts per direction
+ * and partitions.
  *
- * Not the `Network` of the elections: that one names pairs of nodes in text and draws from one generator, while here a partition is a group per
- * member and every sender draws from its own generator, so that one more member changes nothing for the others.
+ * Not the `Network` of the elections: that one names pairs of nodes in text and draws from one generator, while here a
+ * partition is a group per member and every sender draws from its own generator, so that one more member changes
+ * nothing for the others.
  */
 import type { Random } from "../Random.ts"
 

@@ -1,4 +1,7 @@
-/** Streams between members: pings and push/pulls. Nothing on them is lost, but they end without an answer when one side is gone or cut off. */
+/**
+ * Streams between members: pings and push/pulls. Nothing on them is lost, but they end without an answer when one side
+ * is gone or cut off.
+ */
 import type { SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
 import { isMe } from "@coterie/membership/-/src/swim/core/probe.ts"
 import type { SwimEffect, SwimEvent } from "@coterie/membership/-/src/swim/core/swimState.ts"
@@ -135,7 +138,10 @@ export class Streams {
     )
   }
 
-  /** Two packets there and one back, then the request; refused at once where nobody listens, silence where the way is cut. */
+  /**
+   * Two packets there and one back, then the request; refused at once where nobody listens, silence where the way is
+   * cut.
+   */
   #connect(
     from: End,
     address: string,
@@ -164,9 +170,7 @@ export class Streams {
 
   #isOpen(from: End, to: End): boolean {
     const { links } = this.#world
-    return (
-      links.passes(from.member.index, to.member.index) && links.passes(to.member.index, from.member.index)
-    )
+    return links.passes(from.member.index, to.member.index) && links.passes(to.member.index, from.member.index)
   }
 }
 

@@ -1,8 +1,9 @@
 /**
  * A seeded world of SWIM members, from a handful to 10,000, on one virtual clock.
  *
- * Not the `World` of the elections, whose nodes are few and set named timers: here each member has one wake-up that moves with its core's next
- * deadline, a generator of its own split from the seed by its name, streams beside packets, and an inbox that its core asks for.
+ * Not the `World` of the elections, whose nodes are few and set named timers: here each member has one wake-up that
+ * moves with its core's next deadline, a generator of its own split from the seed by its name, streams beside packets,
+ * and an inbox that its core asks for.
  */
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
 import type { MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
@@ -19,7 +20,10 @@ import { Links } from "./Links.ts"
 import type { Member } from "./Member.ts"
 import { Streams } from "./Streams.ts"
 
-/** Packets that wait for a process that stands still; a socket buffer of 208 KiB holds about as many small ones, more are lost. */
+/**
+ * Packets that wait for a process that stands still; a socket buffer of 208 KiB holds about as many small ones, more
+ * are lost.
+ */
 const inboxMax = 256
 
 /** Looks on. */
@@ -180,7 +184,10 @@ export class SwimWorld {
     this.#queue.push(millis, action)
   }
 
-  /** Lets something reach a member after a time, if its process is still the same: later while it is blocked or stands still. */
+  /**
+   * Lets something reach a member after a time, if its process is still the same: later while it is blocked or stands
+   * still.
+   */
   reach(member: Member, life: number, millis: number, action: () => void): void {
     this.#queue.push(Math.max(this.#now + millis, member.blockedUntil), () => {
       if (member.life !== life || member.state === undefined) return

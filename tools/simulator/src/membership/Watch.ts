@@ -1,8 +1,8 @@
 /**
  * Checks every step of the watched members against the invariants.
  *
- * A view that did not change is the same object as before, so a step costs a comparison of pointers per view. Beyond `watchedMax` members
- * a sample is watched, evenly spread: the copies alone would be as large as the world.
+ * A view that did not change is the same object as before, so a step costs a comparison of pointers per view. Beyond
+ * `watchedMax` members a sample is watched, evenly spread: the copies alone would be as large as the world.
  */
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
 import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
@@ -130,10 +130,7 @@ export class Watch implements Observer {
     const shown = shownAs(table, slot)
     const told = shadow.paths.standing(fact.id)
     if (shown !== told) {
-      this.#complain(
-        member,
-        `shows ${fact.id} as ${shown ?? "nothing"}, has told of it as ${told ?? "nothing"}`
-      )
+      this.#complain(member, `shows ${fact.id} as ${shown ?? "nothing"}, has told of it as ${told ?? "nothing"}`)
     }
   }
 

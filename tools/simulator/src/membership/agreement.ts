@@ -8,7 +8,10 @@ import type { Member } from "./Member.ts"
 /** Observers that are asked in large worlds. */
 const askedMax = 200
 
-/** Who disagrees about whom, or undefined: the living are alive at one key in every view, and nobody else is shown alive or suspect. */
+/**
+ * Who disagrees about whom, or undefined: the living are alive at one key in every view, and nobody else is shown alive
+ * or suspect.
+ */
 export const disagreement = (members: ReadonlyArray<Member>): Complaint => {
   const live = members.filter(({ state }) => state?.phase === "member")
   const every = Math.max(1, Math.floor(live.length / askedMax))
@@ -32,9 +35,7 @@ const disagreementOf = ({ state }: Member, subject: Member): Complaint => {
   const key: MemberKey | undefined = slot === undefined ? undefined : keyAt(state.table, slot)
   const { self } = subject.state
   if (shown !== "alive" || key === undefined) return `${subject.id} lives and is shown ${shown ?? "nowhere"}`
-  return key.generation === self.generation &&
-    key.instance === self.instance &&
-    key.incarnation === self.incarnation
+  return key.generation === self.generation && key.instance === self.instance && key.incarnation === self.incarnation
     ? undefined
     : `${subject.id} is ${keyText(self)} and held at ${keyText(key)}`
 }

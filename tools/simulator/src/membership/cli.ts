@@ -52,8 +52,7 @@ const flags = {
 
 const scenarioNamed = (text: string): Scenario => {
   const found = scenarios.find(({ name }) => name === text)
-  if (found === undefined)
-    throw new RangeError(`--scenario is one of ${scenarioNames.join(", ")}, not "${text}"`)
+  if (found === undefined) throw new RangeError(`--scenario is one of ${scenarioNames.join(", ")}, not "${text}"`)
   return found
 }
 
@@ -77,9 +76,7 @@ const columns: ReadonlyArray<readonly [title: string, of: (row: MembershipRow) =
 ]
 
 const seconds = (quantiles: Quantiles): string =>
-  quantiles === undefined
-    ? "-"
-    : `${(quantiles.p50 / 1000).toFixed(2)} / ${(quantiles.p99 / 1000).toFixed(2)} s`
+  quantiles === undefined ? "-" : `${(quantiles.p50 / 1000).toFixed(2)} / ${(quantiles.p99 / 1000).toFixed(2)} s`
 
 /** The table of all rows, in Markdown. */
 export const table = (rows: ReadonlyArray<MembershipRow>): string =>

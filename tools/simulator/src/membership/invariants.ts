@@ -77,14 +77,11 @@ const to: Readonly<Record<ChangeName, MemberStanding | undefined>> = {
 }
 
 /**
- * The changes that one process tells of its members are paths in the state machine: each starts where the last one ended, the dead and
- * left come back at a greater key only, and each process leaves once.
+ * The changes that one process tells of its members are paths in the state machine: each starts where the last one
+ * ended, the dead and left come back at a greater key only, and each process leaves once.
  */
 export class EventPaths {
-  readonly #last = new Map<
-    string,
-    { readonly standing: MemberStanding | undefined; readonly fact?: MemberFact }
-  >()
+  readonly #last = new Map<string, { readonly standing: MemberStanding | undefined; readonly fact?: MemberFact }>()
   readonly #left = new Set<string>()
   readonly #first: MemberStanding | undefined
 
@@ -102,12 +99,9 @@ export class EventPaths {
   /** Takes a change in. */
   complaint(change: MemberChanged): Complaint {
     const last = this.standing(change.id)
-    const wrong =
-      this.#wrongPath(change, last) ?? this.#resurrection(change, last) ?? this.#secondLeave(change)
+    const wrong = this.#wrongPath(change, last) ?? this.#resurrection(change, last) ?? this.#secondLeave(change)
     this.#last.set(change.id, { standing: change.current, fact: change.fact })
-    return wrong === undefined
-      ? undefined
-      : `${change.id} ${change.change} at ${keyText(change.fact)}: ${wrong}`
+    return wrong === undefined ? undefined : `${change.id} ${change.change} at ${keyText(change.fact)}: ${wrong}`
   }
 
   #wrongPath({ change, current, previous }: MemberChanged, last: MemberStanding | undefined): Complaint {
@@ -153,8 +147,6 @@ export const countsAreRight = (table: MemberTable): Complaint => {
     if (record !== undefined && !table.troubles.has(slot)) counts.alive += 1
   }
   const held = [table.present, table.suspects, table.dead, table.left, table.ghosts].join(" ")
-  const right = [counts.alive + counts.suspect, counts.suspect, counts.dead, counts.left, counts.hidden].join(
-    " "
-  )
+  const right = [counts.alive + counts.suspect, counts.suspect, counts.dead, counts.left, counts.hidden].join(" ")
   return held === right ? undefined : `counts ${held}, holds ${right}`
 }

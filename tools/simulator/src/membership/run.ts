@@ -10,10 +10,7 @@ import { type Observer, SwimWorld } from "./SwimWorld.ts"
 import { Watch } from "./Watch.ts"
 
 /** Settings by name; `parity` is `lan` with as many confirmations as memberlist expects. */
-const profiles = { ...swimProfiles, parity: withParity(swimProfiles.lan) } satisfies Record<
-  string,
-  SwimOptions
->
+const profiles = { ...swimProfiles, parity: withParity(swimProfiles.lan) } satisfies Record<string, SwimOptions>
 
 /** Name of a profile. */
 export type Profile = keyof typeof profiles

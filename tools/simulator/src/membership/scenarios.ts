@@ -37,8 +37,9 @@ const noneSuspected = (seen: Detections): Complaint =>
   seen.suspected > 0 ? `${seen.suspected} suspicions without a fault` : noneGivenUp(seen)
 
 /**
- * A suspicion that was taken up just before the others went on may outlast the gossip that ends it: of N * N refutations some are missed by
- * chance (e^-8 of them with eight transmits each), and anti-entropy comes later. memberlist told of 66 such leaves among 16 members.
+ * A suspicion that was taken up just before the others went on may outlast the gossip that ends it: of N * N
+ * refutations some are missed by chance (e^-8 of them with eight transmits each), and anti-entropy comes later.
+ * memberlist told of 66 such leaves among 16 members.
  */
 const fewResponsive = ({ givenUpResponsive }: Detections, nodes: number): Complaint =>
   givenUpResponsive > Math.max(1, nodes / 16)
@@ -48,9 +49,7 @@ const fewResponsive = ({ givenUpResponsive }: Detections, nodes: number): Compla
 /** Different members, at random. */
 const some = ({ world }: Stage, count: number): ReadonlyArray<Member> => {
   const rest = [...world.members]
-  return Array.from({ length: count }, () =>
-    rest.splice(Math.floor(world.random.next() * rest.length), 1)
-  ).flat()
+  return Array.from({ length: count }, () => rest.splice(Math.floor(world.random.next() * rest.length), 1)).flat()
 }
 
 const tenth = ({ nodes }: Stage): number => Math.max(1, Math.round(nodes / 10))
@@ -159,8 +158,8 @@ const noneGivenUpAtHealthy = ({ falseAtHealthy }: Detections): Complaint =>
 const firewallMillis = 180_000
 
 /**
- * A firewall separates some members from the rest, and leaves the first of them one or two links. The seed picks their direction: the member may
- * also send to all, or hear all, or hear nobody, or hear others than it sends to.
+ * A firewall separates some members from the rest, and leaves the first of them one or two links. The seed picks their
+ * direction: the member may also send to all, or hear all, or hear nobody, or hear others than it sends to.
  */
 const fewLinks =
   (count: (stage: Stage) => number) =>
@@ -196,7 +195,10 @@ const half = ({ nodes }: Stage): number => Math.floor(nodes / 2)
 /** From 13 members on, these are enough to confirm each other's suspicions in full. */
 const third = ({ nodes }: Stage): number => Math.ceil(nodes / 3)
 
-/** Half of the members are down until the others hold them dead, then all start within a second, each with its old generation. */
+/**
+ * Half of the members are down until the others hold them dead, then all start within a second, each with its old
+ * generation.
+ */
 const massRestart = (stage: Stage): number => {
   converged(stage)
   const { nodes, world } = stage
@@ -225,7 +227,10 @@ const chaos = (stage: Stage): number => {
   return planChaos(stage.world, stage.nodes * 50 + warmMillis)
 }
 
-/** All scenarios. The bounds of `settleMillis` are targets of the project where it has one, else what several periods of repair take. */
+/**
+ * All scenarios. The bounds of `settleMillis` are targets of the project where it has one, else what several periods of
+ * repair take.
+ */
 export const scenarios: ReadonlyArray<Scenario> = [
   { name: "idle", plan: idle, settleMillis: 1000, expect: noneSuspected },
   { name: "join", plan: burstJoin, settleMillis: 15_000, expect: noneSuspected },

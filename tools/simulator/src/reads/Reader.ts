@@ -1,4 +1,7 @@
-/** A program that reads through the gate and a cache: the real core and gate, driven as `trackReplica`, `gatedRead` and rqlite's driver drive them. */
+/**
+ * A program that reads through the gate and a cache: the real core and gate, driven as `trackReplica`, `gatedRead` and
+ * rqlite's driver drive them.
+ */
 import { readRoute } from "@coterie/locality"
 import {
   awaitsObservation,
@@ -118,9 +121,7 @@ export class Reader implements SimulatedNode<Message> {
   }
 
   #believed(observation: Observation): Observation {
-    return this.#options.without === "G3"
-      ? { ...observation, position: observation.position ?? Infinity }
-      : observation
+    return this.#options.without === "G3" ? { ...observation, position: observation.position ?? Infinity } : observation
   }
 
   #observe(nowMillis: number): void {
@@ -148,8 +149,7 @@ export class Reader implements SimulatedNode<Message> {
     this.#reads.set(++this.#lastId, (position, nowMillis) => {
       const accept = () => {
         serve(position)
-        if (!isCached)
-          this.#entry = { closedMillis: before.closedMillis, dataVersion: before.dataVersion, position }
+        if (!isCached) this.#entry = { closedMillis: before.closedMillis, dataVersion: before.dataVersion, position }
       }
       if (without === "G2") return accept()
       this.#checks.push(() => {

@@ -21,9 +21,7 @@ export interface ReadsRuns {
 }
 
 /** The command, or a sentence on what is wrong with it. */
-export const readCommand = (
-  args: ReadonlyArray<string>
-): (ReadsRuns & { readonly json: boolean }) | string => {
+export const readCommand = (args: ReadonlyArray<string>): (ReadsRuns & { readonly json: boolean }) | string => {
   try {
     const { values } = parseArgs({ args: args.slice(1), options: flags })
     return {

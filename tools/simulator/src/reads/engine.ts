@@ -1,4 +1,7 @@
-/** An engine that behaves as badly as rqlite does: a majority that commits, and a replica that lags, blocks, and goes back when it restarts. */
+/**
+ * An engine that behaves as badly as rqlite does: a majority that commits, and a replica that lags, blocks, and goes
+ * back when it restarts.
+ */
 import type { NodeContext, SimulatedNode } from "../World.ts"
 import type { Message, SendLocally } from "./messages.ts"
 
@@ -25,7 +28,10 @@ export const startMajority = (context: NodeContext<Message>, log: Log): Simulate
   }
 }
 
-/** The replica. It starts from an old snapshot, answers reads at once, and reports no position until its store is open or during a long write. */
+/**
+ * The replica. It starts from an old snapshot, answers reads at once, and reports no position until its store is open
+ * or during a long write.
+ */
 export const startReplica = (
   context: NodeContext<Message>,
   { log, run, sendLocally }: { readonly log: Log; readonly run: string; readonly sendLocally: SendLocally }
@@ -43,8 +49,7 @@ export const startReplica = (
       const isBusy = nowMillis < busyUntilMillis
       if (message._tag === "Append" && isOpen && !isBusy)
         applied = Math.max(applied, Math.min(message.position, applied + pace))
-      if (message._tag === "Read")
-        sendLocally("reader", { _tag: "Answer", id: message.id, position: applied })
+      if (message._tag === "Read") sendLocally("reader", { _tag: "Answer", id: message.id, position: applied })
       if (message._tag === "Identify") sendLocally("reader", { _tag: "Identified", id: message.id, run })
       if (message._tag !== "Observe" || isBusy) return
       const lastChange = String(log.writes.findLast(({ position }) => position <= applied)?.position)

@@ -1,4 +1,7 @@
-/** One simulated run of bounded reads: cuts, slow links, long writes, pauses and restarts, on clocks that drift, with a judge that knows the real time. */
+/**
+ * One simulated run of bounded reads: cuts, slow links, long writes, pauses and restarts, on clocks that drift, with a
+ * judge that knows the real time.
+ */
 import { bothWays, cutBetween, restart } from "../faults.ts"
 import type { Link } from "../Network.ts"
 import { type SimulatedNode, World } from "../World.ts"
@@ -53,8 +56,7 @@ export const runReads = (seed: number, without?: Rule): ReadsOutcome => {
     clockSkew,
     start: (context): SimulatedNode<Message> => {
       if (context.id === "majority") return startMajority(context, log)
-      if (context.id === "replica")
-        return startReplica(context, { log, run: String((runs += 1)), sendLocally })
+      if (context.id === "replica") return startReplica(context, { log, run: String((runs += 1)), sendLocally })
       return new Reader(context, { stalenessMillis, without, sendLocally, beginRead })
     }
   })
@@ -96,14 +98,10 @@ const injectFault = (world: ReadsWorld): void => {
     () => cutBetween(world, bothWays(["majority"], ["replica", "reader"]), millis),
     // The replica's log is stuck behind a large write, while confirmations pass.
     () => cutBetween(world, [["majority", "replica"]], millis),
-    () =>
-      world.seats.some(({ id, node }) => id === local && node !== undefined) && world.pause(local, millis),
+    () => world.seats.some(({ id, node }) => id === local && node !== undefined) && world.pause(local, millis),
     () => restart(world, local, random.pick([1, random.between(1, 3000)])),
     () => restart(world, "replica", random.between(1, 50)),
-    () =>
-      world.tell("replica", (node, nowMillis) =>
-        node.receive(nowMillis, "local", { _tag: "LongWrite", millis })
-      ),
+    () => world.tell("replica", (node, nowMillis) => node.receive(nowMillis, "local", { _tag: "LongWrite", millis })),
     () => {
       world.network.link = {
         ...linkOf(random.between(1, 600)),

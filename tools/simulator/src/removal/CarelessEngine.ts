@@ -1,6 +1,7 @@
 /**
- * An engine with the faults of the real ones. It removes any member, quorum or not; it promotes a dead learner; a move drops the old copy without
- * waiting for the new one; and a removal destroys what only that member held. Time is in whole seconds.
+ * An engine with the faults of the real ones. It removes any member, quorum or not; it promotes a dead learner; a move
+ * drops the old copy without waiting for the new one; and a removal destroys what only that member held. Time is in
+ * whole seconds.
  */
 import type { GroupMember, MemberChange, MembersReading, Newcomer, ReplicaSet } from "@coterie/election"
 
@@ -64,17 +65,14 @@ export class CarelessEngine {
     for (const stream of this.streams) {
       if (stream.move !== undefined && stream.move.endsAt <= this.now) this.#endMove(stream, stream.move)
       const [spare] = this.#candidates(stream)
-      if (stream.copies.size < stream.copiesWanted && spare !== undefined)
-        stream.copies.set(spare, this.#soon())
+      if (stream.copies.size < stream.copiesWanted && spare !== undefined) stream.copies.set(spare, this.#soon())
     }
   }
 
   /** A client creates a stream, with a copy on this member if it is listed. */
   createStream(on: string, copiesWanted: number): void {
     const ids = this.#voters().map(({ id }) => id)
-    const holders = ids
-      .toSorted((one, other) => Number(other === on) - Number(one === on))
-      .slice(0, copiesWanted)
+    const holders = ids.toSorted((one, other) => Number(other === on) - Number(one === on)).slice(0, copiesWanted)
     this.streams.push({
       name: `S${this.streams.length}`,
       copiesWanted,
@@ -84,11 +82,8 @@ export class CarelessEngine {
 
   /** The operator starts a new node. One that etcd has not admitted exits. */
   start(newcomer: Newcomer): void {
-    const known = this.nodes.findLast(
-      ({ isListed, peerAddress }) => isListed && peerAddress === newcomer.peerAddress
-    )
-    const node =
-      known ?? (this.#kind === "etcd" ? undefined : Object.assign(this.#add(newcomer), { isVoter: true }))
+    const known = this.nodes.findLast(({ isListed, peerAddress }) => isListed && peerAddress === newcomer.peerAddress)
+    const node = known ?? (this.#kind === "etcd" ? undefined : Object.assign(this.#add(newcomer), { isVoter: true }))
     if (node?.upAt === Infinity) Object.assign(node, { upAt: this.now, caughtUpAt: this.#soon() })
   }
 
@@ -122,8 +117,7 @@ export class CarelessEngine {
     const reading = { group: "default", self: this.leader, leader: this.leader, members, joinsAs } as const
     if (this.#kind !== "nats") return reading
     const sets = this.streams.map((stream) => this.#describe(stream))
-    const isSeen = ({ holders }: ReplicaSet) =>
-      members.some(({ answers, id }) => answers && holders.includes(id))
+    const isSeen = ({ holders }: ReplicaSet) => members.some(({ answers, id }) => answers && holders.includes(id))
     return {
       ...reading,
       replicaSets: sets.filter(isSeen),
@@ -133,9 +127,7 @@ export class CarelessEngine {
 
   #describe(stream: Stream): ReplicaSet {
     const { copies, copiesWanted, move, name } = stream
-    const good = this.nodes.filter(
-      (node) => this.#isUp(node) && (copies.get(node.id) ?? Infinity) <= this.now
-    )
+    const good = this.nodes.filter((node) => this.#isUp(node) && (copies.get(node.id) ?? Infinity) <= this.now)
     const goodHolders = good.map(({ id }) => id)
     const candidates = this.#candidates(stream)
     return {
@@ -150,8 +142,7 @@ export class CarelessEngine {
 
   #admit(newcomer: Newcomer): void {
     const listed = this.nodes.filter(({ isListed }) => isListed)
-    if (listed.every(({ isVoter, peerAddress }) => isVoter && peerAddress !== newcomer.peerAddress))
-      this.#add(newcomer)
+    if (listed.every(({ isVoter, peerAddress }) => isVoter && peerAddress !== newcomer.peerAddress)) this.#add(newcomer)
   }
 
   #steer(stream: Stream, change: MemberChange): void {

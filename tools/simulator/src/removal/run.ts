@@ -109,9 +109,7 @@ class World {
     engine.apply(change)
     if (!this.#isPrompt) return undefined
     if (!engine.hasQuorum) return "the group has a quorum"
-    return engine.destroyed.length > 0 && this.removal.acceptsLoss !== true
-      ? "no stream is destroyed"
-      : undefined
+    return engine.destroyed.length > 0 && this.removal.acceptsLoss !== true ? "no stream is destroyed" : undefined
   }
 
   /** The operator starts the new node, and adds the flags that remedies name; not at once. */
@@ -133,8 +131,7 @@ class World {
       const isOut = !this.#isPrompt || voters.every(({ id }) => id !== old.id)
       return { broken: isWhole && isOut ? undefined : "done too early", end: "done" }
     }
-    if (last?._tag === "Start" && this.#neverStarts)
-      return { broken: undefined, end: "the new node to start" }
+    if (last?._tag === "Start" && this.#neverStarts) return { broken: undefined, end: "the new node to start" }
     const hasNoRoom =
       replacement === undefined && this.engine.streams.some(({ copies }) => copies.size === voters.length)
     if (last?._tag === "Blocked" && hasNoRoom) return { broken: undefined, end: "room for a copy" }

@@ -24,9 +24,7 @@ const cancelRules = (
 ): Rules => ({
   "a cancel only undoes a move, or removes its own learner":
     change._tag === "CancelMove" ||
-    (change._tag === "Remove" &&
-      subject?.isVoter === false &&
-      subject.peerAddress === replacement?.peerAddress)
+    (change._tag === "Remove" && subject?.isVoter === false && subject.peerAddress === replacement?.peerAddress)
 })
 
 const changeRules = (
@@ -46,8 +44,7 @@ const changeRules = (
       !(isRemoval || change._tag === "Promote") || 2 * fit.length > voters.length,
     "no voter is down, unless a dead member is removed":
       voters.every(({ answers }) => answers) || (isRemoval && subject?.answers === false),
-    "only a healthy member is promoted or made leader":
-      subject === undefined || isRemoval || fit.includes(subject),
+    "only a healthy member is promoted or made leader": subject === undefined || isRemoval || fit.includes(subject),
     "a move starts from good copies, one at a time":
       set === undefined || (set.goodHolders.length === set.holders.length && !set.isMoving),
     ...(isRemoval ? removalRules(subject, voters, removal, reading) : {})
@@ -67,10 +64,8 @@ const removalRules = (
     "only the old member is removed, and not as the leader": subject?.id === id && leader !== id,
     "a silent member is removed only on the operator's word, and after a while":
       isLiving || (removal.isDead === true && silentMillis >= 5000),
-    "a living member goes last":
-      !isLiving || removal.replacement === undefined || newcomer?.isCaughtUp === true,
-    "three voters are left":
-      voters.length >= 3 || removal.replacement !== undefined || removal.allowsFewer === true,
+    "a living member goes last": !isLiving || removal.replacement === undefined || newcomer?.isCaughtUp === true,
+    "three voters are left": voters.length >= 3 || removal.replacement !== undefined || removal.allowsFewer === true,
     ...dataRules(isLiving, removal, replicaSets)
   }
 }
@@ -80,8 +75,6 @@ const dataRules = (
   { acceptsLoss, old }: MemberRemoval,
   replicaSets: MembersReading["replicaSets"]
 ): Rules => ({
-  "a living member holds nothing":
-    !isLiving || replicaSets?.some(({ holders }) => holders.includes(old.id)) !== true,
-  "the loss of a dead member's data is accepted":
-    isLiving || replicaSets === undefined || acceptsLoss === true
+  "a living member holds nothing": !isLiving || replicaSets?.some(({ holders }) => holders.includes(old.id)) !== true,
+  "the loss of a dead member's data is accepted": isLiving || replicaSets === undefined || acceptsLoss === true
 })

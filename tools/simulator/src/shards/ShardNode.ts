@@ -1,4 +1,7 @@
-/** A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a simulated world. */
+/**
+ * A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a
+ * simulated world.
+ */
 import { planShards } from "@coterie/rebalancer/-/src/planner/core/planShards.ts"
 import {
   coordinatorDeadlineMillis,
@@ -28,13 +31,7 @@ import { type BrokenRule, misread } from "./brokenRules.ts"
 import { NodeCopies } from "./copies/NodeCopies.ts"
 import type { StateWorld } from "./copies/StateWorld.ts"
 import type { Database } from "./Database.ts"
-import {
-  electAt,
-  electByVotes,
-  type ElectionMessage,
-  type ElectionOwner,
-  type ShardElection
-} from "./elections.ts"
+import { electAt, electByVotes, type ElectionMessage, type ElectionOwner, type ShardElection } from "./elections.ts"
 
 /** What the nodes send each other. */
 export type ShardMessage =
@@ -297,7 +294,10 @@ export class ShardNode implements Contender<ShardMessage> {
     }
   }
 
-  /** As the shell does: what is decided is sent only if this process leads after the decision. It may stand still before and after it looks. */
+  /**
+   * As the shell does: what is decided is sent only if this process leads after the decision. It may stand still before
+   * and after it looks.
+   */
   #whileLeading(token: number, nowMillis: number, send: (nowMillis: number) => void): void {
     const { broken, stallMillis } = this.#options
     this.#afterStall(stallMillis(), nowMillis, (now) => {
@@ -349,8 +349,7 @@ export class ShardNode implements Contender<ShardMessage> {
       case "Start": {
         const { report, work } = this.#options
         report(this.run, { ...effect, _tag: "Started" })
-        if (work !== undefined)
-          this.#after(20, (now) => this.#stepHost({ ...effect, _tag: "WorkChanged", work }, now))
+        if (work !== undefined) this.#after(20, (now) => this.#stepHost({ ...effect, _tag: "WorkChanged", work }, now))
         return this.copies?.own(effect.shard, effect.token, nowMillis)
       }
       case "Stop": {
@@ -368,7 +367,10 @@ export class ShardNode implements Contender<ShardMessage> {
   }
 }
 
-/** A coordinator of the last release drops the fields that it does not know. Without them the core does what it did then. */
+/**
+ * A coordinator of the last release drops the fields that it does not know. Without them the core does what it did
+ * then.
+ */
 const withoutCopies = (event: CoordinatorEvent): CoordinatorEvent => {
   if (event._tag !== "Renewed") return event
   const { copies: _copies, zone: _zone, ...renewal } = event.renewal

@@ -35,7 +35,10 @@ export interface ShardScenario {
   readonly isRedis?: boolean
   /** The option `storeOutage`. */
   readonly outageMillis?: number
-  /** Whether some processes are of the last release, which knows no `storeOutage`, and some of a release whose work fails. */
+  /**
+   * Whether some processes are of the last release, which knows no `storeOutage`, and some of a release whose work
+   * fails.
+   */
   readonly hasOtherReleases?: boolean
   /** Whether some processes are of a release that has `storeOutage`, but knows no covers. */
   readonly hasCoverless?: boolean

@@ -1,4 +1,7 @@
-/** Watches a simulated cluster: which process owns which shard, whether that breaks an invariant, and for how long shards had no owner. */
+/**
+ * Watches a simulated cluster: which process owns which shard, whether that breaks an invariant, and for how long
+ * shards had no owner.
+ */
 import { ownedUntilMillis } from "@coterie/rebalancer/-/src/shards/host/core/leaseShards.ts"
 
 import { realTimeOf, type World } from "../World.ts"
@@ -71,8 +74,7 @@ export class Watch {
     const unowned = this.#unownedMillis
     if (unowned > unownedMillisMax)
       this.fail(`a shard had no owner for ${unowned.toFixed(0)} ms, not ${unownedMillisMax} ms at most`)
-    if (this.#stops > stopsMax)
-      this.fail(`shards were interrupted ${this.#stops} times, not ${stopsMax} at most`)
+    if (this.#stops > stopsMax) this.fail(`shards were interrupted ${this.#stops} times, not ${stopsMax} at most`)
     if (this.#starts > startsMax) this.fail(`shards started ${this.#starts} times, not ${startsMax} at most`)
   }
 

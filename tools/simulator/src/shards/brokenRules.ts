@@ -22,8 +22,7 @@ export const rules = {
   overlap: "a coordinator waits until one that the store has forgotten leads no more",
   confirmed: "a process follows only a leader that it sees renewing in its own store",
   onlyLeader: "a process obeys no other node than that leader",
-  vacancy:
-    "after an outage, old leases count from when the last leader's lease ended, not from its last renewal",
+  vacancy: "after an outage, old leases count from when the last leader's lease ended, not from its last renewal",
   confirm: "without the store, a leader leads only while every listed follower confirms it",
   outage: "without the store, a leader leads for storeOutage at most",
   listed: "only a follower that the leader has listed takes the lease over before storeOutage",
@@ -31,8 +30,7 @@ export const rules = {
   covered: "a listing covers only the states of the lease that were read soon after it",
   drop: "a leader drops a follower only once the store has confirmed a later renewal",
   followerRun: "followers are listed by their run, not by their name",
-  cover:
-    "a process that has just heard the leader waits only one lease for a leader that the store has forgotten",
+  cover: "a process that has just heard the leader waits only one lease for a leader that the store has forgotten",
   coverEnds: "any other process waits for storeOutage, also one that has led before",
   settle: "a new leader leads without the store only after the covers of the term before have ended",
   coverless: "nobody has a cover while a process of an earlier release follows",
@@ -54,11 +52,7 @@ export const misread = (answer: Answer, host: HostState, rule: BrokenRule | unde
 }
 
 /** Has a contender forget what a rule of failsafe mode rests on. */
-export const forget = (
-  state: ContenderState,
-  rule: BrokenRule | undefined,
-  nowMillis: number
-): ContenderState => {
+export const forget = (state: ContenderState, rule: BrokenRule | undefined, nowMillis: number): ContenderState => {
   const { role, timing } = state
   if (rule === undefined) return state
   if (rule === "cover") return { ...state, coveredUntilMillis: -Infinity }
@@ -68,9 +62,7 @@ export const forget = (
   if (role.failsafe === undefined) return state
   if (rule === "settle") return { ...state, role: { ...role, settlesAtMillis: -Infinity } }
   const followers = [...role.failsafe.followers]
-    .filter(
-      ([, { repliedAtMillis }]) => rule !== "drop" || nowMillis - repliedAtMillis < timing.ttlMillis / 2
-    )
+    .filter(([, { repliedAtMillis }]) => rule !== "drop" || nowMillis - repliedAtMillis < timing.ttlMillis / 2)
     .map(([run, one]) => [run, rule === "confirm" ? { ...one, confirmedAtMillis: nowMillis } : one] as const)
   const renewedAtMillis = rule === "outage" ? nowMillis : role.failsafe.renewedAtMillis
   return { ...state, role: { ...role, failsafe: { followers: new Map(followers), renewedAtMillis } } }

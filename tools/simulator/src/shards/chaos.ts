@@ -12,8 +12,7 @@ export const chaos = ({ failOverMillis, leaseMillis, world }: Stage): ReturnType
   startAll(world, 2000)
   const next = (): void => {
     if (world.now >= calmFromMillis) return
-    const lasts = (from: number, to: number) =>
-      Math.min(world.random.between(from, to), calmFromMillis - world.now)
+    const lasts = (from: number, to: number) => Math.min(world.random.between(from, to), calmFromMillis - world.now)
     world.random.pick(faults)(world, lasts)
     world.at(world.now + world.random.between(100, 4000) / wildness, next)
   }
@@ -50,9 +49,7 @@ const faults: ReadonlyArray<Fault> = [
   (world, lasts) => {
     const drained = somewhere(world)
     world.tell(drained, (node, now) => node.drain(now, true))
-    world.at(world.now + lasts(1000, 12_000), () =>
-      world.tell(drained, (node, now) => node.drain(now, false))
-    )
+    world.at(world.now + lasts(1000, 12_000), () => world.tell(drained, (node, now) => node.drain(now, false)))
   },
   (world, lasts) => {
     const { random } = world

@@ -34,8 +34,7 @@ export const readCommand = (args: ReadonlyArray<string>): ShardCommand | string 
       trace: values.trace,
       runs,
       firstSeed: whole("seed", values.seed, { minimum: 0, maximum: 2 ** 31 }),
-      nodes:
-        values.nodes === undefined ? undefined : whole("nodes", values.nodes, { minimum: 3, maximum: 5 }),
+      nodes: values.nodes === undefined ? undefined : whole("nodes", values.nodes, { minimum: 3, maximum: 5 }),
       scenarios: scenarios.filter(({ name }) => scenario === "all" || name === scenario),
       broken: values.without === undefined ? undefined : oneOf("without", ruleNames, values.without)
     }

@@ -49,10 +49,7 @@ export interface ElectionOwner {
 }
 
 /** `LeasedQuorumElection`. */
-export const electByVotes = (
-  { changed, context, timing }: ElectionOwner,
-  nowMillis: number
-): ShardElection => {
+export const electByVotes = ({ changed, context, timing }: ElectionOwner, nowMillis: number): ShardElection => {
   const contender = new LeasedContender(context, nowMillis, {
     timing,
     stopMillisMax: 50,
@@ -63,8 +60,7 @@ export const electByVotes = (
   })
   return {
     contender,
-    receive: (now, from, message) =>
-      "failsafe" in message ? undefined : contender.receive(now, from, message),
+    receive: (now, from, message) => ("failsafe" in message ? undefined : contender.receive(now, from, message)),
     // An unknown leader is no news: the last one known may still answer.
     leader: (now, followed) => contender.leader(now) ?? followed,
     drawTerm: (floor) => Math.max(contender.token, floor + 1),
@@ -84,7 +80,10 @@ interface Meeting {
 const isRefused = ({ readOnly, refused }: Database, id: string, isWrite: boolean): boolean =>
   refused.has(id) || (isWrite && readOnly.has(id))
 
-/** How a process calls its database. With Redis, a takeover waits out a forgotten holder, and counts only at the server that was read. */
+/**
+ * How a process calls its database. With Redis, a takeover waits out a forgotten holder, and counts only at the server
+ * that was read.
+ */
 const connect = (
   { after, context: { id, random } }: ElectionOwner,
   { database, isRedis }: Meeting,
@@ -153,9 +152,7 @@ export const electAt = (owner: ElectionOwner, nowMillis: number, meeting: Meetin
     overlapMillis: (now) => overlapLeftMillis(contender.state, now),
     vacancyMillis: () => {
       const { role } = contender.state
-      return role._tag === "Holding"
-        ? (role.vacancyMillis ?? 0) + (broken === "vacancy" ? timing.ttlMillis : 0)
-        : 0
+      return role._tag === "Holding" ? (role.vacancyMillis ?? 0) + (broken === "vacancy" ? timing.ttlMillis : 0) : 0
     }
   }
 }

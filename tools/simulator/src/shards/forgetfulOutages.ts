@@ -1,4 +1,7 @@
-/** Processes with `storeOutage` at a database that forgets. None starts meanwhile: at an empty store it could not know of a leader. */
+/**
+ * Processes with `storeOutage` at a database that forgets. None starts meanwhile: at an empty store it could not know
+ * of a leader.
+ */
 import { timing } from "../election/run.ts"
 import { allBut, bothWays, cutBetween, startAll } from "../faults.ts"
 import { type Backup, emptyBackup } from "./Database.ts"
@@ -42,7 +45,10 @@ const scripted = (name: string, happens: (stage: Stage, old: Backup) => void): S
   }
 })
 
-/** The store returns with its data, with older data or empty. A process may die with it, or the coordinator may not reach it again. */
+/**
+ * The store returns with its data, with older data or empty. A process may die with it, or the coordinator may not
+ * reach it again.
+ */
 const restartStore = (stage: Stage, old: Backup): void => {
   const { database, intervalMillis, leaseMillis, watch, world } = stage
   const { random } = world
@@ -109,9 +115,7 @@ const succeedAfterGap = (stage: Stage): void => {
     for (const id of allBut(world, late)) world.crash(id)
   })
   const unownedMillisMax = failOverMillis + leaseMillis + 2 * intervalMillis
-  world.at(world.now + 60_000, () =>
-    watch.expect({ unownedMillisMax, startsMax: Infinity, stopsMax: Infinity })
-  )
+  world.at(world.now + 60_000, () => watch.expect({ unownedMillisMax, startsMax: Infinity, stopsMax: Infinity }))
 }
 
 /** Pauses, cuts and handovers, while Redis restarts with any of its earlier states. */

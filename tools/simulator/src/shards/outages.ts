@@ -29,12 +29,7 @@ export const outageChaos: ShardScenario = {
 }
 
 /** Puts nodes into one of the database's sets for a while. */
-export const afflict = (
-  { world }: Stage,
-  set: Set<string>,
-  nodes: ReadonlyArray<string>,
-  millis: number
-): void => {
+export const afflict = ({ world }: Stage, set: Set<string>, nodes: ReadonlyArray<string>, millis: number): void => {
   for (const node of nodes) set.add(node)
   world.at(world.now + millis, () => {
     for (const node of nodes) set.delete(node)
@@ -43,11 +38,7 @@ export const afflict = (
 
 /** The coordinator, everybody, or some. */
 const victims = ({ world }: Stage): ReadonlyArray<string> =>
-  world.random.pick([
-    [coordinatorOf(world)],
-    world.members,
-    world.members.filter(() => world.random.chance(0.5))
-  ])
+  world.random.pick([[coordinatorOf(world)], world.members, world.members.filter(() => world.random.chance(0.5))])
 
 const faults: ReadonlyArray<(stage: Stage, millis: number) => void> = [
   (stage, millis) => afflict(stage, stage.database.cutOff, victims(stage), millis),
@@ -70,8 +61,6 @@ const faults: ReadonlyArray<(stage: Stage, millis: number) => void> = [
     if (world.random.chance(0.5)) restart(world, lone, 10)
     cutBetween(world, bothWays([lone], allBut(world, lone)), millis)
     const delayMillis = world.random.between(0, millis / 2)
-    world.at(world.now + delayMillis, () =>
-      afflict(stage, database.cutOff, allBut(world, lone), millis - delayMillis)
-    )
+    world.at(world.now + delayMillis, () => afflict(stage, database.cutOff, allBut(world, lone), millis - delayMillis))
   }
 ]

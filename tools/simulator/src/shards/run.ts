@@ -59,8 +59,7 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
         handOverMillis,
         drift: broken === "guard" ? 0 : election.drift,
         finalizerMillis: () => finalizerMillis(world, scenario),
-        stallMillis: () =>
-          scenario.isWild && world.random.chance(0.01) ? world.random.between(0, 11_000) : 0,
+        stallMillis: () => (scenario.isWild && world.random.chance(0.01) ? world.random.between(0, 11_000) : 0),
         noticeMillis: () => world.random.between(0, scenario.isWild ? 300 : 5),
         broken,
         data: scenario.state && data,
@@ -98,9 +97,7 @@ const runUntilSettled = (
   const unsettled = (): string | undefined => {
     const unowned = watch.unowned()
     const nodes = world.seats.flatMap(({ node }) =>
-      node?.copies
-        ? { copies: node.copies, coordinates: node.coordinates, isDraining: node.host.draining }
-        : []
+      node?.copies ? { copies: node.copies, coordinates: node.coordinates, isDraining: node.host.draining } : []
     )
     return unowned.length > 0 ? `nobody owns ${unowned.join(", ")}` : unsettledCopies(data, nodes)
   }

@@ -76,12 +76,7 @@ const outages: ReadonlyArray<ShardScenario> = [
   {
     ...scripted("store is down for 60 s, with storeOutage", (stage) => {
       const { database, world } = stage
-      afflict(
-        stage,
-        world.random.pick([database.cutOff, database.refused, database.readOnly]),
-        world.members,
-        60_000
-      )
+      afflict(stage, world.random.pick([database.cutOff, database.refused, database.readOnly]), world.members, 60_000)
       return { unownedMillisMax: 0, startsMax: 0, stopsMax: 0 }
     }),
     ...withOutage

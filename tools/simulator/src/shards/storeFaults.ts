@@ -1,4 +1,7 @@
-/** What can happen to the database at which processes meet: it is emptied, restored from a backup, or copied for another cluster. */
+/**
+ * What can happen to the database at which processes meet: it is emptied, restored from a backup, or copied for another
+ * cluster.
+ */
 import { allBut, bothWays, cutBetween, startAll } from "../faults.ts"
 import { type Backup, emptyBackup, staging } from "./Database.ts"
 import { coordinatorOf, type ShardScenario, type Stage } from "./Stage.ts"
@@ -6,7 +9,10 @@ import { coordinatorOf, type ShardScenario, type Stage } from "./Stage.ts"
 /** When a cluster has settled after its start. */
 const settledMillis = 20_000
 
-/** The database loses data after a few changes of coordinator. At that moment a process may start, and the coordinator may be cut off. */
+/**
+ * The database loses data after a few changes of coordinator. At that moment a process may start, and the coordinator
+ * may be cut off.
+ */
 const forgets = (name: string, left: (backup: Backup, now: Backup) => Backup): ShardScenario => ({
   name,
   isWild: false,
@@ -38,7 +44,10 @@ const cutOffCoordinator = ({ database, world }: Stage): void => {
   world.at(world.now + 15_000, () => database.cutOff.delete(lone))
 }
 
-/** Staging starts on a copy of the database, gets a newer copy while it runs, and stops. No shard of the cluster may notice. */
+/**
+ * Staging starts on a copy of the database, gets a newer copy while it runs, and stops. No shard of the cluster may
+ * notice.
+ */
 const copied: ShardScenario = {
   name: "database is copied",
   isWild: false,

@@ -13,7 +13,10 @@ export interface Entry {
 export interface Workload<Api extends Entry> {
   /** The module in `entries/` that each process loads. `Api` is its type. */
   readonly entry: URL
-  /** Draws the settings of one run from `world.random`, and adds its machines. `load` is for processes that the workload starts itself. */
+  /**
+   * Draws the settings of one run from `world.random`, and adds its machines. `load` is for processes that the workload
+   * starts itself.
+   */
   readonly setUp: (world: World, load: (process: Process) => Api) => Scenario<Api>
 }
 

@@ -1,8 +1,8 @@
 /**
  * The product as a function of Node's globals and built-in modules.
  *
- * Each simulated process evaluates the bundle anew, Effect included, with its own timers, sockets and disk. So the product needs no seam for
- * the simulator, and no state of a module is shared between processes or seeds.
+ * Each simulated process evaluates the bundle anew, Effect included, with its own timers, sockets and disk. So the
+ * product needs no seam for the simulator, and no state of a module is shared between processes or seeds.
  */
 import { fileURLToPath } from "node:url"
 import { compileFunction } from "node:vm"
@@ -48,10 +48,7 @@ const plant = ({ file, right, wrong }: Mistake): Plugin => {
 }
 
 /** Bundles a module of `entries/`. The result evaluates it in a process, and returns its exports. */
-export const bundle = async (
-  entry: URL,
-  mistake?: Mistake
-): Promise<(process: Process, world: World) => unknown> => {
+export const bundle = async (entry: URL, mistake?: Mistake): Promise<(process: Process, world: World) => unknown> => {
   const { output } = await build({
     input: fileURLToPath(entry),
     platform: "node",

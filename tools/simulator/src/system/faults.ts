@@ -7,8 +7,7 @@ import type { World } from "./world/World.ts"
 /** Strikes a process, or its surroundings, for so many ms. */
 type Fault = (victim: Process, millis: number, world: World) => void
 
-const neighboursOf = ({ host }: Process, world: World) =>
-  world.alive.filter((process) => process.host === host)
+const neighboursOf = ({ host }: Process, world: World) => world.alive.filter((process) => process.host === host)
 
 const faults: Readonly<Record<string, Fault>> = {
   stop: (victim) => victim.terminate(),
@@ -50,7 +49,10 @@ const faults: Readonly<Record<string, Fault>> = {
   )
 }
 
-/** Injects faults while the world is stormy. Each run has only some of the kinds, so that rare combinations come up more often. */
+/**
+ * Injects faults while the world is stormy. Each run has only some of the kinds, so that rare combinations come up more
+ * often.
+ */
 export const injectFaults = async (
   world: World,
   { leader, leaseMillis }: { readonly leader: () => Process | undefined; readonly leaseMillis: number }

@@ -1,4 +1,7 @@
-/** Fills the agents' list of groups, and then restarts all agents. Most groups come from the nodes' records, since a creation takes a second to simulate. */
+/**
+ * Fills the agents' list of groups, and then restarts all agents. Most groups come from the nodes' records, since a
+ * creation takes a second to simulate.
+ */
 import { bundle } from "./bundle.ts"
 import type * as Api from "./entries/platform.ts"
 import { ledgerOf, unsettledGroup } from "./promises/replicas.ts"
@@ -14,12 +17,7 @@ const waitMillisMax = 600_000
 /** How many of the groups `create` makes. */
 const createdCount = 10
 
-const inheritAll = (
-  names: ReadonlyArray<string>,
-  all: Tenants,
-  hosts: ReadonlyArray<Host>,
-  world: World
-): void => {
+const inheritAll = (names: ReadonlyArray<string>, all: Tenants, hosts: ReadonlyArray<Host>, world: World): void => {
   const held = names.flatMap((name, index) => {
     const homes = [0, 1, 2].flatMap((copy) => hosts[(index + copy) % hosts.length] ?? [])
     return all.inherit(
@@ -79,8 +77,7 @@ export const listAtSize = async (size: { readonly groups: number; readonly nodes
   // A name of the greatest length takes the most room in the list.
   const names = Array.from({ length: size.groups }, (_, index) => `t${index}-`.padEnd(63, "x"))
   const goal = { living: hosts, open: hosts, foreign: new Set<never>() }
-  const unsettled = () =>
-    [...platform.groups.values()].map((one) => unsettledGroup(one, 3, goal)).find(Boolean)
+  const unsettled = () => [...platform.groups.values()].map((one) => unsettledGroup(one, 3, goal)).find(Boolean)
 
   inheritAll(names.slice(createdCount), all, hosts, world)
   await startAgents()

@@ -165,8 +165,7 @@ const close = async (stage: Stage): Promise<void> => {
   await scenario.whenRecovered?.()
   stage.isClosing = true
   const spreadMillis = random.pick([0, 20, scenario.leaseMillis])
-  for (const process of world.alive)
-    timeline.after(random.between(0, spreadMillis), () => process.terminate())
+  for (const process of world.alive) timeline.after(random.between(0, spreadMillis), () => process.terminate())
   await Promise.all(world.alive.map(({ ended }) => ended))
   await timeline.sleep(100)
 }

@@ -37,10 +37,7 @@ const searchWorkload = async (workload: WorkloadName, search: Search): Promise<S
   const row: SearchRow = { workload, firstSeed, lastSeed: firstSeed, runs: 0, simulatedHours: 0 }
   /** True if the search of this seed goes on. */
   const attempt = async (seed: number, stopAt?: number): Promise<boolean> => {
-    const { isPastStart, simulatedMillis, violations } = await runSystem(
-      { workload, seed, stopAt, mistake },
-      trace
-    )
+    const { isPastStart, simulatedMillis, violations } = await runSystem({ workload, seed, stopAt, mistake }, trace)
     row.lastSeed = seed
     row.runs++
     row.simulatedHours += simulatedMillis / 3_600_000
@@ -66,9 +63,7 @@ export const replay = ({ failure }: Pick<SearchRow, "failure">): string | undefi
   const stop = stopAt === undefined ? "" : ` --stop-at ${stopAt}`
   const planted = mistake === undefined ? "" : ` --mistake ${mistake}`
   return [
-    ...violations
-      .slice(0, 3)
-      .map(({ at, detail, rule }) => `${rule} at ${(at / 1000).toFixed(3)} s: ${detail}`),
+    ...violations.slice(0, 3).map(({ at, detail, rule }) => `${rule} at ${(at / 1000).toFixed(3)} s: ${detail}`),
     `npm run sim -- system --workload ${workload} --seed ${seed}${stop}${planted} --runs 1 --trace`
   ].join("\n")
 }

@@ -1,10 +1,8 @@
-/** An agent whose list of voters changes: it votes and keeps the note while its list says so. As the leader it writes overrides and lists. */
-import {
-  hearVoter,
-  type NoteLeader,
-  startNoteLeader,
-  writeNote
-} from "@coterie/election/-/src/note/core/noteLeader.ts"
+/**
+ * An agent whose list of voters changes: it votes and keeps the note while its list says so. As the leader it writes
+ * overrides and lists.
+ */
+import { hearVoter, type NoteLeader, startNoteLeader, writeNote } from "@coterie/election/-/src/note/core/noteLeader.ts"
 import {
   answerLeader,
   neverAsked,
@@ -98,16 +96,14 @@ export class ListingNode implements Contender<ListingMessage> {
     const { id } = this.#context
     const folder = `${id}${this.#stage.without === "voteOfFolder" ? "" : this.#folder}`
     const { founders, keepsOldFile, without } = this.#stage
-    const isFounder =
-      without === "onlyFounder" || (without !== "founderVotes" && founders.has(`${id}${this.#folder}`))
+    const isFounder = without === "onlyFounder" || (without !== "founderVotes" && founders.has(`${id}${this.#folder}`))
     const isConfigured = (this.#folder === 0 || keepsOldFile) && idsOf(this.#list).includes(id)
     const votes = this.#list.version === 0 ? isConfigured : holdsVote(this.#list, id, folder, isFounder)
     return { folder, votes, isFounder }
   }
 
   #read = (key: string) => this.#context.disk.get(`${this.#folder} ${key}`)
-  #sync = (key: string, value: number, done: () => void) =>
-    this.#context.sync(`${this.#folder} ${key}`, value, done)
+  #sync = (key: string, value: number, done: () => void) => this.#context.sync(`${this.#folder} ${key}`, value, done)
 
   #adopt(list: VoterList): void {
     if (list.version <= this.#list.version) return
@@ -155,8 +151,7 @@ export class ListingNode implements Contender<ListingMessage> {
       this.#stage.founders.add(`${context.id}${this.#folder}`)
     if (this.#list.version > 0 && random.chance(this.#stage.gossip))
       context.send(random.pick(members), { _tag: "Listed", list: this.#list })
-    if (random.chance(0.25))
-      for (const to of members) context.send(to, { _tag: "Reported", report: this.#report })
+    if (random.chance(0.25)) for (const to of members) context.send(to, { _tag: "Reported", report: this.#report })
     const won = this.#won
     if (won?.note.term !== this.token || nowMillis >= (this.leadsUntil() ?? -Infinity)) return
     if (won.note.question === undefined) won.note = this.#use(won.note, won.list, nowMillis)
@@ -174,10 +169,7 @@ export class ListingNode implements Contender<ListingMessage> {
     else if (next !== undefined || this.#context.random.chance(0.3)) {
       if (next !== undefined) onChange(this.#context.id)
       if (next !== undefined && without === "confirmedFirst") this.#announce(next)
-      return writeNote(
-        leader,
-        JSON.stringify({ name: history.proposed(name, leader.term), list: next ?? stored })
-      )
+      return writeNote(leader, JSON.stringify({ name: history.proposed(name, leader.term), list: next ?? stored }))
     }
     return leader
   }
@@ -189,9 +181,7 @@ export class ListingNode implements Contender<ListingMessage> {
   }
 
   #next(list: VoterList, nowMillis: number): VoterList | undefined {
-    const reports = new Map(
-      [...this.#reports].filter(([, { atMillis }]) => nowMillis - atMillis < reportLastsMillis)
-    )
+    const reports = new Map([...this.#reports].filter(([, { atMillis }]) => nowMillis - atMillis < reportLastsMillis))
     const changes = { leader: this.#context.id, reports, leaving: this.#stage.leaving, votersMax: 9 }
     const voters = nextVoters(list, changes)
     if (voters === undefined) return undefined
@@ -214,15 +204,11 @@ export class ListingNode implements Contender<ListingMessage> {
     const before = won.note
     won.note = hearVoter(before, from, answered)
     if (won.note.question === before.question) return
-    if (won.note.question === undefined)
-      this.#stage.history.answered(noteIn(won.note.text).name, won.note.term)
+    if (won.note.question === undefined) this.#stage.history.answered(noteIn(won.note.text).name, won.note.term)
     else this.#ask()
   }
 
-  #answer(
-    from: string,
-    { question, version }: { readonly question: NoteQuestion; readonly version: number }
-  ): void {
+  #answer(from: string, { question, version }: { readonly question: NoteQuestion; readonly version: number }): void {
     const { notes, without } = this.#stage
     if (without !== "sameListForNote" && (version !== this.#list.version || !this.#report.votes)) return
     const before = notes[this.#read("note") ?? -1] ?? neverAsked

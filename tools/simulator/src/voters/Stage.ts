@@ -1,4 +1,7 @@
-/** What the nodes of a run with changing voters share: the operator's wishes, the contents of their disks, and what must never happen. */
+/**
+ * What the nodes of a run with changing voters share: the operator's wishes, the contents of their disks, and what must
+ * never happen.
+ */
 import type { KeptNote } from "@coterie/election/-/src/note/core/noteVoter.ts"
 import type { VoterChanges, VoterList } from "@coterie/election/core/voterList"
 
@@ -54,8 +57,7 @@ export class Stage {
   /** Keeps a list that a node is about to use, and returns its place. */
   keep(list: VoterList): number {
     const known = this.lists[list.version] ?? list
-    if (JSON.stringify(known) !== JSON.stringify(list))
-      this.#forked ??= `two lists have version ${list.version}`
+    if (JSON.stringify(known) !== JSON.stringify(list)) this.#forked ??= `two lists have version ${list.version}`
     this.lists[list.version] = list
     return list.version
   }

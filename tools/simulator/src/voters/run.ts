@@ -1,4 +1,7 @@
-/** Runs the leased election and its note while an operator keeps replacing voters, and faults strike in the middle of the changes. */
+/**
+ * Runs the leased election and its note while an operator keeps replacing voters, and faults strike in the middle of
+ * the changes.
+ */
 import { quorumSize } from "@coterie/election/-/src/leadership/core/quorumSize.ts"
 
 import { type ElectionMeasure, measureElection } from "../election/measure.ts"
@@ -63,7 +66,10 @@ export const runVoters = ({
   return { ...result(), gapMillis, broken: result().broken ?? leaderless, lists: stage.newest.version }
 }
 
-/** A voter stops, and the others store their first list. It may return, vote, and lose its folder. Returns when the run ends. */
+/**
+ * A voter stops, and the others store their first list. It may return, vote, and lose its folder. Returns when the run
+ * ends.
+ */
 const missFirstList = (world: Cluster, stage: Stage): number => {
   const { members, random } = world
   const voters = stage.configured.voters.map(({ id }) => id)
@@ -86,7 +92,10 @@ const missFirstList = (world: Cluster, stage: Stage): number => {
   return 70_000
 }
 
-/** Ends all faults, and keeps only a bare majority of the listed voters connected, all with intact folders. They must elect a leader. */
+/**
+ * Ends all faults, and keeps only a bare majority of the listed voters connected, all with intact folders. They must
+ * elect a leader.
+ */
 const checkLiveness = (world: Cluster, stage: Stage): string | undefined => {
   const { members, random, seats } = world
   stage.isFrozen = true
@@ -110,8 +119,7 @@ const checkLiveness = (world: Cluster, stage: Stage): string | undefined => {
   world.run(world.now + timing.leaseMillis)
   while (world.now < endMillis) {
     world.run(world.now + 250)
-    if (seats.some((seat) => realTimeOf(seat, seat.node?.leadsUntil() ?? -Infinity) > world.now))
-      return undefined
+    if (seats.some((seat) => realTimeOf(seat, seat.node?.leadsUntil() ?? -Infinity) > world.now)) return undefined
   }
   // A list that was stored before may have come into use, in which they are no majority.
   return stage.newest === newest

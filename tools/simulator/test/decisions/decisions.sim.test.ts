@@ -1,4 +1,7 @@
-/** What operators decide, as the voters of the real election keep it under faults. `COTERIE_LONG=1` runs twenty times the seeds. */
+/**
+ * What operators decide, as the voters of the real election keep it under faults. `COTERIE_LONG=1` runs twenty times
+ * the seeds.
+ */
 import { assert, describe, it } from "@effect/vitest"
 
 import type { LeftOutRule } from "../../src/decisions/NotingNode.ts"

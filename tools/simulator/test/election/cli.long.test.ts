@@ -37,10 +37,7 @@ describe("the command line", () => {
       ["again", /expected the command/]
     ]
     for (const [args, message] of wrong)
-      assert.match(
-        JSON.stringify(readCommand(["election", ...args.split(" ")])).replaceAll("\\", ""),
-        message
-      )
+      assert.match(JSON.stringify(readCommand(["election", ...args.split(" ")])).replaceAll("\\", ""), message)
   })
 
   it("says which scenarios need a store", () => {

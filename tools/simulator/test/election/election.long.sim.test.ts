@@ -1,6 +1,6 @@
 /**
- * The elections under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the seeds, and
- * `npm run sim -- election --runs 10000` as many as you like.
+ * The elections under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
+ * seeds, and `npm run sim -- election --runs 10000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 
@@ -114,8 +114,7 @@ const changing = (nodes: number) => ({
   strategy: "leased" as const,
   scenario: named("chaos"),
   nodes,
-  voters: (id: string, starts: number) =>
-    "abcde".split("").slice(0, starts > 1 || !"abc".includes(id) ? nodes : 3)
+  voters: (id: string, starts: number) => "abcde".split("").slice(0, starts > 1 || !"abc".includes(id) ? nodes : 3)
 })
 
 describe("voters change while nodes restart at random", () => {

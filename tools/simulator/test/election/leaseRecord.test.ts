@@ -52,14 +52,8 @@ describe("LeaseRecord", () => {
   it("notices who leads without the lease, or after it", () => {
     const leads = heldByA().leadsByTheLease()
     assert.isUndefined(leads([{ id: "a", nodeId: "a", token: 1, untilMillis: 5000 }]))
-    assert.match(
-      leads([{ id: "a", nodeId: "a", token: 1, untilMillis: 5001 }]) ?? "",
-      /a would lead for 1\.0 ms after/
-    )
-    assert.match(
-      leads([{ id: "a", nodeId: "a", token: 2, untilMillis: 2000 }]) ?? "",
-      /a leads with token 2, but/
-    )
+    assert.match(leads([{ id: "a", nodeId: "a", token: 1, untilMillis: 5001 }]) ?? "", /a would lead for 1\.0 ms after/)
+    assert.match(leads([{ id: "a", nodeId: "a", token: 2, untilMillis: 2000 }]) ?? "", /a leads with token 2, but/)
     assert.match(
       leads([{ id: "b", nodeId: "b", token: 1, untilMillis: 2000 }]) ?? "",
       /the lease is a#1's with epoch 1/

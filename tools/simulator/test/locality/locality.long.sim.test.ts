@@ -1,6 +1,6 @@
 /**
- * Locality's core under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the seeds, and
- * `npm run sim -- locality --runs 1000` as many as you like.
+ * Locality's core under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
+ * seeds, and `npm run sim -- locality --runs 1000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 
@@ -21,16 +21,12 @@ describe("agents that place leaders, whatever happens around them", () => {
   })
 
   it("a run notices agents that move a group again too soon", () => {
-    const broken = [2, 6].map(
-      (seed) => runPlacement({ nodes: 5, seed, limits: { cooldownMillis: 0 } }).broken
-    )
+    const broken = [2, 6].map((seed) => runPlacement({ nodes: 5, seed, limits: { cooldownMillis: 0 } }).broken)
     assert.match(broken.join(), /handed over \d+ s after the last time/)
   })
 
   it("a run notices agents that leave the leader where it is bad", () => {
-    const broken = [1, 2, 3].map(
-      (seed) => runPlacement({ nodes: 5, seed, limits: { mode: "advise" } }).broken
-    )
+    const broken = [1, 2, 3].map((seed) => runPlacement({ nodes: 5, seed, limits: { mode: "advise" } }).broken)
     assert.match(broken.join(), /is not content: advised/)
   })
 })

@@ -43,10 +43,7 @@ describe("the command line", () => {
       ["again", /expected the command/]
     ]
     for (const [args, message] of wrong)
-      assert.match(
-        JSON.stringify(readCommand(["membership", ...args.split(" ")])).replaceAll("\\", ""),
-        message
-      )
+      assert.match(JSON.stringify(readCommand(["membership", ...args.split(" ")])).replaceAll("\\", ""), message)
   })
 
   it("exits 2 with the usage on a bad command, and 0 with a table on a good one", { timeout: 60_000 }, () => {
@@ -56,9 +53,7 @@ describe("the command line", () => {
     const good = sim("membership", "--scenario", "leave", "--nodes", "10,20")
     assert.strictEqual(good.status, 0, good.stderr)
     assert.match(good.stdout, /^\| scenario \|[^]*\| leave \| 10 \|[^]*\| leave \| 20 \|/)
-    const json: unknown = JSON.parse(
-      sim("membership", "--scenario", "leave", "--nodes", "10", "--json").stdout
-    )
+    const json: unknown = JSON.parse(sim("membership", "--scenario", "leave", "--nodes", "10", "--json").stdout)
     assert(Array.isArray(json))
     assert.containsSubset(json, [{ scenario: "leave", nodes: 10, failures: 0 }])
   })

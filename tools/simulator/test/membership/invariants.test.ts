@@ -128,10 +128,7 @@ describe("what a member tells", () => {
     )
     const skips = change("Recovered", ["suspect", "alive"], alive(1))
     assert.match(told(joined, skips)[1] ?? "", /starts from suspect, it was alive/)
-    assert.match(
-      told(change("Failed", [undefined, "dead"], accused("dead")))[0] ?? "",
-      /cannot start from unseen/
-    )
+    assert.match(told(change("Failed", [undefined, "dead"], accused("dead")))[0] ?? "", /cannot start from unseen/)
     assert.match(told(change("Joined", [undefined, "dead"], alive()))[0] ?? "", /ends at dead, not alive/)
   })
 
@@ -267,9 +264,6 @@ describe("a scenario", () => {
       },
       settleMillis: 100_000
     }
-    assert.match(
-      runMembership({ scenario: cut, nodes: 4, seed: 1 }).broken ?? "",
-      /suspicions without a fault/
-    )
+    assert.match(runMembership({ scenario: cut, nodes: 4, seed: 1 }).broken ?? "", /suspicions without a fault/)
   })
 })

@@ -1,15 +1,11 @@
 /**
- * The membership core under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the seeds, and
- * `npm run sim -- membership --runs 1000` as many as you like.
+ * The membership core under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times
+ * the seeds, and `npm run sim -- membership --runs 1000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 
 import { replay } from "../../src/membership/cli.ts"
-import {
-  membershipReport,
-  type MembershipReportOptions,
-  type MembershipRow
-} from "../../src/membership/report.ts"
+import { membershipReport, type MembershipReportOptions, type MembershipRow } from "../../src/membership/report.ts"
 import { type MembershipMeasure, runMembership } from "../../src/membership/run.ts"
 import { type Scenario, scenarios } from "../../src/membership/scenarios.ts"
 import { seedCount } from "../seedCount.ts"
@@ -37,8 +33,7 @@ describe("the membership core", () => {
   })
 
   it("the smallest clusters through chaos", () => {
-    for (const nodes of [4, 5, 8])
-      assert.strictEqual(row("chaos", nodes, { runs: seedCount(10) }).failures, 0)
+    for (const nodes of [4, 5, 8]) assert.strictEqual(row("chaos", nodes, { runs: seedCount(10) }).failures, 0)
   })
 
   it("suspects nobody at rest, and sends two packets per member and second", () => {
@@ -71,10 +66,10 @@ describe("the membership core", () => {
 })
 
 /**
- * memberlist v0.5.0 in real time on loopback noticed the death of one of 100 members after 9.4, 10.35 and 10.6 s (first), and all knew within
- * 0.6 s of that. Its rule and the parity profile's: some prober picks the victim (on average once a second), its round ends
- * after 1 s, and two confirmations bring the suspicion down to 4 * log10(99) = 7.98 s. So no run may be below 8.98 s, and the middle of the runs
- * must lie in the range from 9.4 to 10.8 s.
+ * memberlist v0.5.0 in real time on loopback noticed the death of one of 100 members after 9.4, 10.35 and 10.6 s
+ * (first), and all knew within 0.6 s of that. Its rule and the parity profile's: some prober picks the victim (on
+ * average once a second), its round ends after 1 s, and two confirmations bring the suspicion down to 4 * log10(99) =
+ * 7.98 s. So no run may be below 8.98 s, and the middle of the runs must lie in the range from 9.4 to 10.8 s.
  */
 describe("detection of one death among 100 members with memberlist's settings", () => {
   it("takes as long as memberlist takes in real time", () => {

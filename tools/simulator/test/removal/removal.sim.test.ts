@@ -42,10 +42,7 @@ describe("the simulation notices a step function that", () => {
   })
 
   it("undoes nothing at a cancel", () => {
-    assert.include(
-      brokenIn(runs(500, { engine: "etcd", step: neverUndoes })).join(),
-      "a cancel leaves its learner"
-    )
+    assert.include(brokenIn(runs(500, { engine: "etcd", step: neverUndoes })).join(), "a cancel leaves its learner")
   })
 
   it("overlooks the streams of a server", () => {

@@ -1,6 +1,6 @@
 /**
- * Shards under faults, with the real election under them; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
- * seeds, and `npm run sim -- shards --runs 10000` as many as you like.
+ * Shards under faults, with the real election under them; a failure prints the command that replays it.
+ * `COTERIE_LONG=1` runs twenty times the seeds, and `npm run sim -- shards --runs 10000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 
@@ -26,8 +26,7 @@ describe("every shard runs in exactly one process", () => {
     const runs = seedCount(Math.ceil((scenario.isWild ? 150 : 15) / cost))
     it(`${scenario.name}, ${runs} seeds`, () => {
       const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
-      for (const row of shardReport({ ...options, scenarios: [scenario] }))
-        assert.isUndefined(row.failure, replay(row))
+      for (const row of shardReport({ ...options, scenarios: [scenario] })) assert.isUndefined(row.failure, replay(row))
     })
   }
 

@@ -11,7 +11,10 @@ const isLong = process.env["COTERIE_LONG"] === "1"
 const slow = new Set(["replicas", "tenants", "votes"])
 const names = workloadNames.filter((name) => hasAllSeeds || !slow.has(name))
 
-/** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
+/**
+ * Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each
+ * fix.
+ */
 const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a listener that never settles": { workload: "lead", seed: 5 },
   "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 },

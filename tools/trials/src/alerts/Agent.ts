@@ -23,9 +23,7 @@ export const startAgents = Effect.fnUntraced(function* (bin: string, places: Rea
   const launcher = yield* makeLauncher(bin, yield* logDirectory("alerts"))
   const configOf = clusterOf(places)
   const api = { allowPlaintext: true, allowRemoteChanges: true }
-  const agents = places.map((place) =>
-    makeAgent(place, configOf(place, { api, ...place.settings }), launcher)
-  )
+  const agents = places.map((place) => makeAgent(place, configOf(place, { api, ...place.settings }), launcher))
   yield* Effect.forEach(agents, ({ start }) => start(), { concurrency: "unbounded" })
   return agents
 })

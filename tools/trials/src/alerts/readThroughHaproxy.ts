@@ -27,9 +27,7 @@ const manualsConfiguration = (nodes: ReadonlyArray<EngineNode>) => (address: str
 
 /** Connections that a server refused. HAProxy hides them from its clients by trying again. */
 const countRetries = async (proxy: string): Promise<number> => {
-  const [names = [], ...rows] = (await httpAnswer(`${proxy}/stats;csv`)).body
-    .split("\n")
-    .map((line) => line.split(","))
+  const [names = [], ...rows] = (await httpAnswer(`${proxy}/stats;csv`)).body.split("\n").map((line) => line.split(","))
   const sums = rows.find(([, server]) => server === "BACKEND") ?? []
   return Number(sums[names.indexOf("wretr")]) + Number(sums[names.indexOf("wredis")])
 }
@@ -43,7 +41,10 @@ const query = (proxy: string, millis: number) =>
     setTimeout(() => sent.end("]"), millis)
   })
 
-/** Reads while `work` runs, and gives the promises that were broken: every read is answered at the first attempt, within the bound. */
+/**
+ * Reads while `work` runs, and gives the promises that were broken: every read is answered at the first attempt, within
+ * the bound.
+ */
 export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effect.Effect<unknown>) =>
   Effect.gen(function* () {
     const { writes: acknowledged } = yield* startWriter(nodes)

@@ -8,12 +8,11 @@ import { startShards } from "./shards.ts"
 import { startSlots } from "./slots.ts"
 
 /** The clusters, by the job that Coterie does in them. `bin` is the program `coterie`. */
-export const clusters: Readonly<Record<string, (bin: string) => Effect.Effect<Cluster, Error, Scope.Scope>>> =
-  {
-    leaders: startLeaders,
-    slots: startSlots,
-    shards: () => startShards
-  }
+export const clusters: Readonly<Record<string, (bin: string) => Effect.Effect<Cluster, Error, Scope.Scope>>> = {
+  leaders: startLeaders,
+  slots: startSlots,
+  shards: () => startShards
+}
 
 /** A minute of the rules takes 6 s, and nothing takes more than a minute. */
 const scale = { divisor: 10, secondsMax: 60 }
@@ -26,13 +25,9 @@ export const awaitQuiet = ({ alerts, scrapesAll }: Monitor): Effect.Effect<void>
 
 /** Waits until the fault's alerts fire. */
 export const awaitAlerts = ({ alerts }: Monitor, fault: Fault): Effect.Effect<void> =>
-  Effect.forEach(
-    fault.alerts,
-    (name) => until(`${name} fires`, async () => (await alerts(firing)).includes(name)),
-    {
-      discard: true
-    }
-  )
+  Effect.forEach(fault.alerts, (name) => until(`${name} fires`, async () => (await alerts(firing)).includes(name)), {
+    discard: true
+  })
 
 /** Runs the steps whose names match `only`. An alert that does not fire, or does not end, is a defect. */
 export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, only: RegExp) {
@@ -61,9 +56,7 @@ export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, onl
     fired.push(...fault.alerts)
     const allowed = new Set([...fault.alerts, ...(fault.mayFire ?? [])])
     const critical = yield* Effect.promise(() => monitor.alerts(`${firing},severity="critical"`, sinceMillis))
-    broken.push(
-      ...critical.filter((one) => !allowed.has(one)).map((one) => `${one} fired when ${fault.name}`)
-    )
+    broken.push(...critical.filter((one) => !allowed.has(one)).map((one) => `${one} fired when ${fault.name}`))
     const alerts = yield* Effect.promise(() => monitor.alerts(firing, sinceMillis))
     yield* say(`${fault.name}: ${alerts.join(", ")} fired and ended`)
   }

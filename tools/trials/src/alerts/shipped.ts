@@ -1,8 +1,7 @@
 /** The rules and the dashboard of `deploy/`, as the trial uses them. */
 import { readFileSync } from "node:fs"
 
-const read = (path: string): string =>
-  readFileSync(new URL(`../../../../deploy/${path}`, import.meta.url), "utf8")
+const read = (path: string): string => readFileSync(new URL(`../../../../deploy/${path}`, import.meta.url), "utf8")
 
 const rules = read("prometheus/alerts.yml")
 

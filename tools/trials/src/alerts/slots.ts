@@ -47,9 +47,7 @@ const faultsOf = (cluster: ValkeyCluster, agents: ReadonlyArray<Agent>): Readonl
   if (!agent || !first || !second || !replica) throw new Error("the trial needs three shards")
 
   const setRights = (rule: string) =>
-    Effect.forEach([...primaries, ...replicas], (server) =>
-      command(server, "ACL", "SETUSER", "coterie", rule)
-    )
+    Effect.forEach([...primaries, ...replicas], (server) => command(server, "ACL", "SETUSER", "coterie", rule))
   const openSlot = Effect.flatMap(command(second, "CLUSTER", "MYID"), (id) =>
     command(first, "CLUSTER", "SETSLOT", "0", "MIGRATING", String(id))
   )

@@ -90,7 +90,10 @@ export class Coterie {
     ).listen(managerPort, "127.0.0.1")
   }
 
-  /** The end of a command line of `coterie restart`. Like `systemctl restart`, it returns when the new processes have been started. */
+  /**
+   * The end of a command line of `coterie restart`. Like `systemctl restart`, it returns when the new processes have
+   * been started.
+   */
   get restartCommand(): ReadonlyArray<string> {
     return ["--", "bash", "restart.sh", `{${this.by}}`]
   }
@@ -156,8 +159,7 @@ export class Coterie {
     if (hasLed && this.#site.has("slow-command", "acting-agents")) await pause(slowCommandMillis)
     for (const { leads, members, name, onlyCopy } of this.#deployment.groups)
       for (const node of nodes.filter((one) => onlyCopy === undefined && members.includes(one)))
-        if (await leads(node).catch(() => false))
-          this.#ledAtStop.push(`${node.name} led ${name} when it stopped`)
+        if (await leads(node).catch(() => false)) this.#ledAtStop.push(`${node.name} led ${name} when it stopped`)
     await Promise.all(nodes.map((node) => node.stop()))
     await pause(hasLed && this.#site.has("long-downtime", "spare-replica") ? longDowntimeMillis : 1000)
     this.whileDown?.(nodes)

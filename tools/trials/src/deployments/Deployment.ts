@@ -52,7 +52,10 @@ export interface Deployment {
   readonly restore?: () => Promise<unknown>
   /** Runs before each command. With it, clients write only when the judge needs a write. */
   readonly beIdle?: (() => Promise<unknown>) | undefined
-  /** The node's command with a setting that does harm, although the node starts and catches up. Undefined for a node without data. */
+  /**
+   * The node's command with a setting that does harm, although the node starts and catches up. Undefined for a node
+   * without data.
+   */
   readonly harmful: (node: Node) => Node["command"] | undefined
   /** Undoes what that setting has left behind. It is tried again until it resolves. */
   readonly afterHarm?: () => Promise<unknown>
@@ -68,18 +71,14 @@ export interface Deployment {
 export const requestMillis = 5000
 
 /** Tries until the attempt resolves. Gives the last error if it does not in this time. */
-export const failureOf = (
-  attempt: () => Promise<unknown>,
-  timeoutMillis: number
-): Promise<string | undefined> =>
+export const failureOf = (attempt: () => Promise<unknown>, timeoutMillis: number): Promise<string | undefined> =>
   pollUntil(() => attempt().then(() => undefined), { timeoutMillis, intervalMillis: 250 }).then(
     () => undefined,
     (error: unknown) => (error as Error).message
   )
 
 /** The group's members, without one that was decommissioned. */
-export const membersOf = ({ members }: Group): ReadonlyArray<Node> =>
-  members.filter(({ isRemoved }) => !isRemoved)
+export const membersOf = ({ members }: Group): ReadonlyArray<Node> => members.filter(({ isRemoved }) => !isRemoved)
 
 /** Rejects unless exactly one member says that it leads. */
 export const leaderOf = async (group: Group): Promise<Node> => {

@@ -12,8 +12,7 @@ export interface Host {
 }
 
 /** HOST:PORT, with brackets around an IPv6 address. */
-const addressOf = (host: string, port: number): string =>
-  host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`
+const addressOf = (host: string, port: number): string => (host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`)
 
 /** It has no command at first. */
 export class Node {

@@ -1,4 +1,7 @@
-/** Takes the steps of a seed, and reads from the servers what each command has done. It only records; `brokenDemands` judges. */
+/**
+ * Takes the steps of a seed, and reads from the servers what each command has done. It only records; `brokenDemands`
+ * judges.
+ */
 import { setTimeout as pause } from "node:timers/promises"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
@@ -101,12 +104,7 @@ export class Operator {
       if (named.length > 0) continue
       const { nodes } = this.#deployment
       const pids = new Set(nodes.map(({ pid }) => pid))
-      const outcome = await this.#change([
-        "restart",
-        `--wait=${isClean ? 90 : 10}s`,
-        ...flags,
-        ...restartCommand
-      ])
+      const outcome = await this.#change(["restart", `--wait=${isClean ? 90 : 10}s`, ...flags, ...restartCommand])
       const skipped = nodes.filter(({ pid }) => pids.has(pid)).map(({ name }) => name)
       return yield {
         ...outcome,
@@ -149,12 +147,7 @@ export class Operator {
       }
       if (nodes.some((node) => originals.has(node))) harmedTurns++
     }
-    const ending = await this.#coterie.run([
-      "restart",
-      "--wait=60s",
-      ...consents,
-      ...this.#coterie.restartCommand
-    ])
+    const ending = await this.#coterie.run(["restart", "--wait=60s", ...consents, ...this.#coterie.restartCommand])
     this.#coterie.whileDown = undefined
     const changed = await this.#changedSince(before)
     for (const [node, command] of originals) {
@@ -184,7 +177,10 @@ export class Operator {
     yield { ...(await this.#change(words, { interruption, removed })), followsCleanDryRun: dryRun.code === 0 }
   }
 
-  /** A replica may still be catching up after the last step, so a no is asked again: once, or longer if it would break a demand. */
+  /**
+   * A replica may still be catching up after the last step, so a no is asked again: once, or longer if it would break a
+   * demand.
+   */
   async #ask(words: ReadonlyArray<string>): Promise<Outcome> {
     const before = await this.#state()
     let ending = await this.#coterie.run(words)

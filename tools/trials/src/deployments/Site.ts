@@ -1,4 +1,7 @@
-/** The hosts of one seed, with their names and certificates. It changes addresses and mounts, so it belongs in the seed's namespaces. */
+/**
+ * The hosts of one seed, with their names and certificates. It changes addresses and mounts, so it belongs in the
+ * seed's namespaces.
+ */
 import { execFileSync } from "node:child_process"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -73,12 +76,13 @@ export class Site {
   /** The program of the chosen version. Default: the newest. */
   get server(): string {
     const { servers } = this.job
-    return (
-      servers.at(this.has("oldest", "redis-7", "compacted") ? 0 : this.has("redis-8") ? -2 : -1) ?? "false"
-    )
+    return servers.at(this.has("oldest", "redis-7", "compacted") ? 0 : this.has("redis-8") ? -2 : -1) ?? "false"
   }
 
-  /** Adds a node on each of these hosts, a digit each. Hosts 1, 4 and 7 share a zone, and so on. With shared hosts, a zone is one host. */
+  /**
+   * Adds a node on each of these hosts, a digit each. Hosts 1, 4 and 7 share a zone, and so on. With shared hosts, a
+   * zone is one host.
+   */
   addNodes(hosts: string): ReadonlyArray<Node> {
     return Array.from(hosts, (digit) => {
       const index = this.#nodeCount++
@@ -116,13 +120,7 @@ export class Site {
     const names = this.#hosts.map(({ ip, name }) => `IP:${ip},DNS:${name}`)
     const client = this.has("kubeadm") ? "/O=system:masters/CN=kube-etcd-healthcheck-client" : "/CN=coterie"
     return {
-      server: issue(
-        "server",
-        "/CN=server",
-        ...signed,
-        "-addext",
-        `subjectAltName=IP:127.0.0.1,${names.join()}`
-      ),
+      server: issue("server", "/CN=server", ...signed, "-addext", `subjectAltName=IP:127.0.0.1,${names.join()}`),
       coterie: issue("coterie", client, ...signed, "-addext", "extendedKeyUsage=clientAuth"),
       // With authentication on, etcd's gateway refuses a CommonName.
       judge: issue("judge", "/O=judge", ...signed)

@@ -11,7 +11,10 @@ const proxyMillis = 3000
 /** A shorter time between two writes is no pause. */
 const gapMillis = 1000
 
-/** One writer looks for the leader after each error, as the engine's usual client does. The other is behind a proxy. Both run until the process ends. */
+/**
+ * One writer looks for the leader after each error, as the engine's usual client does. The other is behind a proxy.
+ * Both run until the process ends.
+ */
 export class Writers {
   readonly group: Group
   readonly #acknowledged = new Set<string>()
@@ -49,10 +52,7 @@ export class Writers {
     const value = await this.#write(await leaderOf(this.group))
     for (const node of membersOf(this.group)) {
       const has = async () => (await this.group.read(node)).includes(value)
-      demand(
-        (await has()) || (await pause(500).then(has)),
-        `${node.name} receives no writes of ${this.group.name}`
-      )
+      demand((await has()) || (await pause(500).then(has)), `${node.name} receives no writes of ${this.group.name}`)
     }
   }
 

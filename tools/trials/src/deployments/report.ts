@@ -25,9 +25,7 @@ const describeFailures = (outcomes: ReadonlyArray<Outcome>): ReadonlyArray<strin
   return outcomes.flatMap((outcome) => {
     const { code, command, isInterrupted, lost, said, unserved } = outcome
     if (code === 0 || (isInterrupted === true && (lost ?? unserved) === undefined)) return []
-    const lines = linesOf(`${said}\n${lost ?? ""}`).filter(
-      (line) => !printed.has(line) && Boolean(printed.add(line))
-    )
+    const lines = linesOf(`${said}\n${lost ?? ""}`).filter((line) => !printed.has(line) && Boolean(printed.add(line)))
     return [`  ${isRefusal(outcome) ? "refused" : "ended"} with ${code}: ${command}`, ...indented(lines)]
   })
 }
@@ -59,14 +57,9 @@ export const tableOf = (results: ReadonlyArray<SeedResult>): string =>
         const outcomes = seeds.flatMap((seed) => seed.outcomes)
         const failed = seeds.filter((seed) => !hasPassed(seed))
         const writes = seeds.reduce((sum, seed) => sum + seed.writes, 0)
-        return [
-          engine,
-          seeds.length,
-          failed.length,
-          outcomes.length,
-          outcomes.filter(isRefusal).length,
-          writes
-        ].map(String)
+        return [engine, seeds.length, failed.length, outcomes.length, outcomes.filter(isRefusal).length, writes].map(
+          String
+        )
       }
     )
   )

@@ -92,8 +92,7 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
         ? { ...run, outcomes: [], writes: 0, broken: [], unfinished: failures[0] }
         : { ...run, ...history, broken: violations(history, plan), unfinished: undefined }
     const [violation] = options.reduces ? first.broken : []
-    const result: SeedResult =
-      violation === undefined ? first : { ...first, reduced: yield* reduce(plan, violation) }
+    const result: SeedResult = violation === undefined ? first : { ...first, reduced: yield* reduce(plan, violation) }
     options.onResult?.(result)
     return result
   })

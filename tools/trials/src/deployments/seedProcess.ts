@@ -1,4 +1,7 @@
-/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+/**
+ * The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into
+ * the job's folder.
+ */
 import { join } from "node:path"
 
 import { recordHistory } from "../harness/recordHistory.ts"

@@ -82,10 +82,7 @@ export class Coterie {
   }
 
   check(entry: Server, without: ReadonlyArray<Server>): Promise<Verdict> {
-    return this.#run([
-      ...this.#checkAt(entry, {}),
-      ...without.flatMap((server) => ["--without", this.nameOf(server)])
-    ])
+    return this.#run([...this.#checkAt(entry, {}), ...without.flatMap((server) => ["--without", this.nameOf(server)])])
   }
 
   save(entry: Server, file: string, way: Way): Promise<Verdict> {
@@ -105,9 +102,7 @@ export class Coterie {
     const { login } = this.#engine
     const usual = [
       ...(login === "none" ? [] : ["--username", "coterie", "--password-file", this.#passwordFile]),
-      ...(login === "system"
-        ? ["--system-username", "sys", "--system-password-file", this.#passwordFile]
-        : [])
+      ...(login === "system" ? ["--system-username", "sys", "--system-password-file", this.#passwordFile] : [])
     ]
     return [
       "check",
@@ -122,12 +117,7 @@ export class Coterie {
   }
 
   async #run(words: ReadonlyArray<string>, within: ReadonlyArray<string> = []): Promise<Verdict> {
-    const { code, stderr, stdout } = await runCommand([
-      ...within,
-      ...this.#launcher.words,
-      ...words,
-      "--json"
-    ])
+    const { code, stderr, stdout } = await runCommand([...within, ...this.#launcher.words, ...words, "--json"])
     const isReport = stdout.startsWith("{") && !stdout.includes('"error/v1"')
     return this.#read(isReport ? stdout : `exit code ${code}: ${stderr.trim()}`)
   }
@@ -139,9 +129,7 @@ export class Coterie {
     const { isOk, members = [], reasons } = report.okToStop ?? report
     return {
       isOk: report.status === "ok",
-      findings: (report.findings ?? []).map((finding) =>
-        Object.assign(finding, { members: ours(finding.members) })
-      ),
+      findings: (report.findings ?? []).map((finding) => Object.assign(finding, { members: ours(finding.members) })),
       unchecked: report.unchecked,
       said: report.problems?.join(" | ") ?? text,
       stop: {

@@ -56,11 +56,7 @@ export interface Engine extends Catalogue<Fault> {
   /** Whether Coterie calls a member by its address. */
   readonly isNamedByAddress?: boolean
   /** The arguments of a server. May write its configuration file. */
-  readonly serverArguments: (
-    server: Server,
-    setup: Setup,
-    all: ReadonlyArray<Server>
-  ) => ReadonlyArray<string>
+  readonly serverArguments: (server: Server, setup: Setup, all: ReadonlyArray<Server>) => ReadonlyArray<string>
   /** Forms the cluster and creates the data. It is tried again until it resolves. */
   readonly prepare: (servers: Servers) => Promise<unknown>
   /** Resolves if the cluster is whole by the engine's own account. It may take a step towards that, and is tried again. */

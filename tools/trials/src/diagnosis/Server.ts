@@ -1,6 +1,6 @@
 /**
- * One member of the cluster, with its own user id, ports and disk, so that each can fail alone. It changes routing rules and mounts, so it
- * belongs in the namespaces that `runSeeds` makes.
+ * One member of the cluster, with its own user id, ports and disk, so that each can fail alone. It changes routing
+ * rules and mounts, so it belongs in the namespaces that `runSeeds` makes.
  */
 import { execFileSync } from "node:child_process"
 import { mkdirSync, statfsSync } from "node:fs"

@@ -99,8 +99,7 @@ export const commonFaults: ReadonlyArray<Fault> = [
   {
     name: "moved, and announces its old address",
     pairs: "first",
-    inject: ({ follower }) =>
-      restart(follower, { port: follower.port + 5 }, { causes: ["staleAddress", "refused"] })
+    inject: ({ follower }) => restart(follower, { port: follower.port + 5 }, { causes: ["staleAddress", "refused"] })
   }
 ]
 

@@ -10,16 +10,11 @@ export interface Outcome {
 }
 
 /** Kills the program after the timeout. Never rejects. */
-export const runCommand = (
-  [program = "", ...words]: ReadonlyArray<string>,
-  timeout = 60_000
-): Promise<Outcome> =>
+export const runCommand = ([program = "", ...words]: ReadonlyArray<string>, timeout = 60_000): Promise<Outcome> =>
   new Promise((resolve) => {
     const child = execFile(program, words, { timeout, killSignal: "SIGKILL" }, (error, stdout, stderr) => {
-      if (error === null || typeof error.code === "number")
-        resolve({ code: Number(error?.code ?? 0), stdout, stderr })
-      else
-        resolve({ code: -1, stdout, stderr: `${stderr}\n${error.killed === true ? "it hangs" : error.code}` })
+      if (error === null || typeof error.code === "number") resolve({ code: Number(error?.code ?? 0), stdout, stderr })
+      else resolve({ code: -1, stdout, stderr: `${stderr}\n${error.killed === true ? "it hangs" : error.code}` })
     })
     child.stdin?.end()
   })

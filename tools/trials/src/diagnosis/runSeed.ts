@@ -45,9 +45,7 @@ export const runSeed = async (parts: RunParts): Promise<History> => {
 }
 
 const lacks = ({ findings }: Look, { code, members }: Finding) =>
-  !findings.some(
-    (found) => found.level !== "note" && found.code === code && found.members.join() === members.join()
-  )
+  !findings.some((found) => found.level !== "note" && found.code === code && found.members.join() === members.join())
 
 /** A copy may still be catching up after the last kill, so a no for such a reason is asked again, as `--wait` would. */
 const settled = async (ask: () => Promise<Verdict>, tries = 6): Promise<Verdict["stop"]> => {
@@ -124,7 +122,10 @@ class Run {
     return repairs
   }
 
-  /** Waits until the agent names the faults, and the client works or has failed for 10 s. Then `check` and the engine's own tools look. */
+  /**
+   * Waits until the agent names the faults, and the client works or has failed for 10 s. Then `check` and the engine's
+   * own tools look.
+   */
   async #diagnose() {
     const { engine, plan, servers, timeline } = this.#parts
     const namesAll = (look: Look) => this.#faults.every((fault) => names(look, fault))
@@ -150,9 +151,7 @@ class Run {
   /** An operator often asks the very member that seems to be sick. */
   async #checkAtHurt(without: ReadonlyArray<Server>): Promise<ReadonlyArray<LookAtHurt & Verdict>> {
     const { coterie, servers, timeline } = this.#parts
-    const hurt = servers.filter(
-      (server) => server.isRunning && this.#isHurt(server) && server !== this.#entry()
-    )
+    const hurt = servers.filter((server) => server.isRunning && this.#isHurt(server) && server !== this.#entry())
     const looks: Array<LookAtHurt & Verdict> = []
     for (const server of hurt.slice(0, 2)) {
       const from = timeline.now()
@@ -202,10 +201,7 @@ class Run {
   async #watchRecovery(repairedAt: number): Promise<void> {
     this.#enter("repaired")
     const isDecided = ({ from, isOk }: Look) => isOk || from >= repairedAt + recoveryMillis
-    const [works] = await Promise.all([
-      this.#client.worksWithin(60_000),
-      this.#statusUntil(isDecided, Infinity)
-    ])
+    const [works] = await Promise.all([this.#client.worksWithin(60_000), this.#statusUntil(isDecided, Infinity)])
     demand(works, `the trial's repair did not work: ${this.#client.rounds.at(-1)?.error}`)
     while (!isDecided(await this.#check())) await pause(3000)
     this.#enter("changing")
@@ -231,9 +227,7 @@ class Run {
   async #prove(question: string, victims: ReadonlyArray<Server>, stop: Verdict["stop"]): Promise<boolean> {
     this.#parts.timeline.note(`${question}: ${stop.answer?.isOk === true ? "yes" : `no: ${stop.said}`}`)
     await Promise.all(victims.map((server) => server.kill()))
-    const isServed = await this.#client.worksWithin(
-      expectsService(stop) ? failOverMillis : outageMillis + 500
-    )
+    const isServed = await this.#client.worksWithin(expectsService(stop) ? failOverMillis : outageMillis + 500)
     // This is an outage too, so "ok" would be wrong.
     if (!isServed) await this.#status().then(() => this.#client.worksWithin(0))
     this.#stops.push({ question, killed: victims.map(({ name }) => name), ...stop, isServed })

@@ -43,7 +43,10 @@ export interface TrialOptions {
   readonly onResult?: (result: Result) => void
 }
 
-/** The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after a kill. */
+/**
+ * The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after
+ * a kill.
+ */
 export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
   (engine === "sentinel"
     ? (["redis", "redis8", "valkey"] as const)
@@ -88,9 +91,7 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     process.env["PATH"],
     ...clients.flatMap((client) => (client === undefined ? [] : dirname(client)))
   ].join(":")
-  const plans = options.engines
-    .flatMap((engine) => plansOf(engine, options))
-    .toSorted((a, b) => a.seed - b.seed)
+  const plans = options.engines.flatMap((engine) => plansOf(engine, options)).toSorted((a, b) => a.seed - b.seed)
   return yield* runPlans<Plan, History | null>(
     { ...options, plans },
     {

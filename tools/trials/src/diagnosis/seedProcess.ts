@@ -1,4 +1,7 @@
-/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+/**
+ * The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into
+ * the job's folder.
+ */
 import { join } from "node:path"
 
 import { recordHistory } from "../harness/recordHistory.ts"
@@ -37,8 +40,7 @@ const servers = Array.from(
 
 // Agents are what costs most, so only some seeds have one beside each server.
 const needsZones =
-  plan.faults.some((fault) => fault.needsZones === true) ||
-  (plan.firstStop === "zone" && servers.length === 3)
+  plan.faults.some((fault) => fault.needsZones === true) || (plan.firstStop === "zone" && servers.length === 3)
 const withAgent = needsZones && !engine.hasZones ? servers : [servers[0]]
 
 const timeline = new Timeline(join(folder, "timeline.log"))

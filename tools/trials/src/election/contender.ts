@@ -1,7 +1,7 @@
 /**
- * A process with one node of an election. It prints one JSON line per change of leadership; the input line `resign` makes it hand leadership
- * over, `calls` makes it print how many calls to a lease store it has made; the end of input ends it. Its argument is one JSON object, see
- * `ContenderSettings`.
+ * A process with one node of an election. It prints one JSON line per change of leadership; the input line `resign`
+ * makes it hand leadership over, `calls` makes it print how many calls to a lease store it has made; the end of input
+ * ends it. Its argument is one JSON object, see `ContenderSettings`.
  */
 import { createInterface } from "node:readline"
 
@@ -20,8 +20,7 @@ const tell = (value: unknown) => Effect.sync(() => process.stdout.write(`${JSON.
 const storeCalls = Effect.map(Metric.snapshot, (metrics) => {
   let calls = 0
   for (const { id, state } of metrics) {
-    if (/^lease_election_(iterations|errors)_total$/.test(id) && "count" in state)
-      calls += Number(state.count)
+    if (/^lease_election_(iterations|errors)_total$/.test(id) && "count" in state) calls += Number(state.count)
   }
   return { calls }
 })

@@ -10,13 +10,7 @@ import { freePorts, pollUntil, PollTimeout } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
 import { boundToUs } from "../harness/boundToUs.ts"
-import type {
-  ContenderPlace,
-  ContenderSettings,
-  FailoverTiming,
-  FencedResources,
-  LeaseStorePlace
-} from "./settings.ts"
+import type { ContenderPlace, ContenderSettings, FailoverTiming, FencedResources, LeaseStorePlace } from "./settings.ts"
 
 const script = fileURLToPath(new URL("contender.ts", import.meta.url))
 
@@ -49,7 +43,10 @@ export interface ContenderClusterOptions {
 const loopback = async (): Promise<ReadonlyArray<ContenderPlace>> =>
   (await freePorts(3)).map((port, index) => ({ id: `n${index + 1}`, host: "127.0.0.1", port }))
 
-/** Starts three contenders and waits until they agree; they end with the scope. Without agreement in half a minute it is a defect. */
+/**
+ * Starts three contenders and waits until they agree; they end with the scope. Without agreement in half a minute it is
+ * a defect.
+ */
 export const startContenders = (
   options: ContenderClusterOptions
 ): Effect.Effect<ContenderCluster, never, Scope.Scope> =>
@@ -111,8 +108,8 @@ export class ContenderCluster {
   }
 
   /**
-   * Makes the leader go, measures in ms until another contender says that it leads, and brings the old one back; undefined when nobody else
-   * leads within ten seconds.
+   * Makes the leader go, measures in ms until another contender says that it leads, and brings the old one back;
+   * undefined when nobody else leads within ten seconds.
    */
   async failover(exit: Exit): Promise<number | undefined> {
     const old = await this.agreed()
@@ -130,8 +127,7 @@ export class ContenderCluster {
 
   /** Waits until a contender other than the given one says that it leads. */
   async otherLeads(old: string, timeoutMillis = 30_000): Promise<void> {
-    const found = () =>
-      this.#contenders.some(({ leader, settings: { self } }) => leader === self && self !== old)
+    const found = () => this.#contenders.some(({ leader, settings: { self } }) => leader === self && self !== old)
     await pollUntil(async () => (found() ? undefined : "nobody else leads"), {
       timeoutMillis,
       intervalMillis: 1
@@ -168,10 +164,10 @@ export class ContenderCluster {
       contender.calls = undefined
       contender.process?.stdin?.write("calls\n")
     }
-    await pollUntil(
-      async () => (this.#contenders.some(({ calls }) => calls === undefined) ? "no answer" : undefined),
-      { timeoutMillis: 10_000, intervalMillis: 5 }
-    )
+    await pollUntil(async () => (this.#contenders.some(({ calls }) => calls === undefined) ? "no answer" : undefined), {
+      timeoutMillis: 10_000,
+      intervalMillis: 5
+    })
     return this.#contenders.reduce((sum, { calls = 0 }) => sum + calls, 0)
   }
 
@@ -181,8 +177,7 @@ export class ContenderCluster {
       this.#contenders.map(
         ({ process }) =>
           new Promise<void>((resolve) => {
-            if (process === undefined || process.exitCode !== null || process.signalCode !== null)
-              return resolve()
+            if (process === undefined || process.exitCode !== null || process.signalCode !== null) return resolve()
             process.once("exit", () => resolve())
             process.kill("SIGKILL")
           })

@@ -48,9 +48,7 @@ const leasedQuorum = (
         deadAfter: Duration.millis(leaseMillis)
       })
     ),
-    Layer.provide(
-      HttpTransport.layerListening({ listen: { host: own?.host ?? "127.0.0.1", port: own?.port ?? 0 } })
-    )
+    Layer.provide(HttpTransport.layerListening({ listen: { host: own?.host ?? "127.0.0.1", port: own?.port ?? 0 } }))
   )
 }
 

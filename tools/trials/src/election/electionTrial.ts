@@ -1,6 +1,7 @@
 /**
- * Real processes elect a leader that keeps writing two fenced resources, a SQLite row and a key of etcd, while it is stopped, killed, cut off
- * from its peers, or restarted. What comes of it is read from what the resources themselves recorded.
+ * Real processes elect a leader that keeps writing two fenced resources, a SQLite row and a key of etcd, while it is
+ * stopped, killed, cut off from its peers, or restarted. What comes of it is read from what the resources themselves
+ * recorded.
  */
 import { join } from "node:path"
 import { setTimeout as delay } from "node:timers/promises"
@@ -123,7 +124,10 @@ const startTrial = Effect.fnUntraced(function* (stopSeconds: number) {
   return { agreed: Effect.promise(() => cluster.agreed()), inject, reports: resources.reports }
 })
 
-/** Runs the trial. Fails when the WAN or etcd cannot be started; a cluster that agrees on no leader for half a minute is a defect. */
+/**
+ * Runs the trial. Fails when the WAN or etcd cannot be started; a cluster that agrees on no leader for half a minute is
+ * a defect.
+ */
 export const electionTrial = ({ rounds, say, stopSeconds }: ElectionTrialOptions) =>
   Effect.gen(function* () {
     const { agreed, inject, reports } = yield* startTrial(stopSeconds)

@@ -1,6 +1,6 @@
 /**
- * A key of etcd that only the newest leader may write: each write is a transaction that compares the stored token with its own. Every attempt is
- * kept, so that a trial can be judged afterwards.
+ * A key of etcd that only the newest leader may write: each write is a transaction that compares the stored token with
+ * its own. Every attempt is kept, so that a trial can be judged afterwards.
  */
 import { randomUUID } from "node:crypto"
 

@@ -1,6 +1,6 @@
 /**
- * A row that only the newest leader may write: the database refuses a token smaller than the largest it has seen, in the same statement as
- * the write. Every attempt is kept, so that a trial can be judged afterwards.
+ * A row that only the newest leader may write: the database refuses a token smaller than the largest it has seen, in
+ * the same statement as the write. Every attempt is kept, so that a trial can be judged afterwards.
  */
 import { DatabaseSync } from "node:sqlite"
 
@@ -50,8 +50,7 @@ export class FencedRow {
       return true
     } catch (cause) {
       // The primary result code is the low byte.
-      if (cause instanceof Error && "errcode" in cause && (Number(cause.errcode) & 0xff) === busy)
-        return false
+      if (cause instanceof Error && "errcode" in cause && (Number(cause.errcode) & 0xff) === busy) return false
       throw cause
     }
   }
@@ -83,8 +82,7 @@ export const fencingViolations = (attempts: ReadonlyArray<Attempt>): ReadonlyArr
     const owner = owners.get(token) ?? holder
     owners.set(token, owner)
     if (owner !== holder) violations.push(`token ${token} was used by ${owner} and ${holder}`)
-    if (accepted && token < highest)
-      violations.push(`token ${token} of ${holder} was accepted after ${highest}`)
+    if (accepted && token < highest) violations.push(`token ${token} of ${holder} was accepted after ${highest}`)
     if (accepted) highest = Math.max(highest, token)
   }
   return violations

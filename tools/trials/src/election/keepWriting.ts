@@ -20,9 +20,7 @@ export const keepWriting = ({ etcdUrl, rowFile }: FencedResources) => {
   )
 }
 
-const writing = Effect.fnUntraced(function* (
-  write: (holder: string, token: number) => Effect.Effect<unknown>
-) {
+const writing = Effect.fnUntraced(function* (write: (holder: string, token: number) => Effect.Effect<unknown>) {
   const { isLeader, leadership, self } = yield* Election
   const once = Effect.gen(function* () {
     const { term } = yield* leadership

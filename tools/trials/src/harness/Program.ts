@@ -19,7 +19,6 @@ export class Program extends EngineProcess {
     const failure = `${this.spec.id} did not start`
     const look = async () => (this.exit === undefined && (await probe()) === false ? failure : undefined)
     await pollUntil(look, { timeoutMillis, intervalMillis: 200 })
-    if (this.exit !== undefined)
-      throw new Error(`${failure}, and ended with ${this.exit}:\n${this.logTail(5)}`)
+    if (this.exit !== undefined) throw new Error(`${failure}, and ended with ${this.exit}:\n${this.logTail(5)}`)
   }
 }

@@ -13,7 +13,10 @@ const nodeAgent = fileURLToPath(new URL("../../../../packages/node-agent", impor
 /** The program as its sources. */
 export const agentSources: string = join(nodeAgent, "src/bin.ts")
 
-/** Bundles the sources into a folder that goes with the scope, and returns the program's path. Tests share the bundle of their run. */
+/**
+ * Bundles the sources into a folder that goes with the scope, and returns the program's path. Tests share the bundle of
+ * their run.
+ */
 export const bundleAgent: Effect.Effect<string, never, Scope.Scope> = Effect.gen(function* () {
   const shared = process.env["COTERIE_PROGRAMS"]
   if (shared !== undefined) return join(shared, "coterie.js")

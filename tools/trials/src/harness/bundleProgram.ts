@@ -1,4 +1,7 @@
-/** A program as a bundle. It starts several times as fast as its sources, and a long run keeps the code that it began with. */
+/**
+ * A program as a bundle. It starts several times as fast as its sources, and a long run keeps the code that it began
+ * with.
+ */
 import { basename, join } from "node:path"
 import { fileURLToPath } from "node:url"
 
@@ -7,7 +10,10 @@ import { build, type Plugin } from "rolldown"
 
 import { tempDirectory } from "./directories.ts"
 
-/** Bundles a module, with Coterie's packages from this checkout or from another. Gives the program's path; it is removed when the scope closes. */
+/**
+ * Bundles a module, with Coterie's packages from this checkout or from another. Gives the program's path; it is removed
+ * when the scope closes.
+ */
 export const bundleProgram = Effect.fnUntraced(function* (
   module: URL,
   checkout?: string

@@ -4,8 +4,7 @@ import { join } from "node:path"
 
 import { Effect, Exit, type Scope } from "effect"
 
-const create = (name: string, parent: string) =>
-  Effect.sync(() => mkdtempSync(join(parent, `coterie-${name}-`)))
+const create = (name: string, parent: string) => Effect.sync(() => mkdtempSync(join(parent, `coterie-${name}-`)))
 const remove = (path: string) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
 
 /** It is removed when the scope closes. */

@@ -11,11 +11,8 @@ export interface Acknowledged {
 export const keepRaising = Effect.fnUntraced(function* (raise: () => Promise<number>, pause: Duration.Input) {
   const writes: Array<Acknowledged> = []
   const isWriting = Latch.makeUnsafe(true)
-  const write = Effect.tryPromise(() =>
-    raise().then((value) => writes.push({ value, atMillis: performance.now() }))
-  )
+  const write = Effect.tryPromise(() => raise().then((value) => writes.push({ value, atMillis: performance.now() })))
   yield* isWriting.whenOpen(Effect.ignore(write)).pipe(Effect.delay(pause), Effect.forever, Effect.forkScoped)
-  const withoutWrites = (effect: Effect.Effect<unknown>) =>
-    Effect.all([isWriting.close, effect, isWriting.open])
+  const withoutWrites = (effect: Effect.Effect<unknown>) => Effect.all([isWriting.close, effect, isWriting.open])
   return { writes, withoutWrites }
 })

@@ -32,7 +32,10 @@ export const restartPrimary = Effect.fnUntraced(function* (setup: RedisSetup, do
   yield* Effect.all([node.kill, Effect.sleep(downMillis), node.restart])
 })
 
-/** Stops replication, and returns the failover that loses all writes since: the primary dies, and comes back once a replica has its place. */
+/**
+ * Stops replication, and returns the failover that loses all writes since: the primary dies, and comes back once a
+ * replica has its place.
+ */
 export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
   const { primary, replicas } = yield* setup.settled(tag)
   const logIn = (password: string) =>
@@ -54,7 +57,10 @@ export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
   return { failOver }
 })
 
-/** The replicas leave and come back as new ones. The primary loses nothing, but gets a new replication id, as it does by a backup. */
+/**
+ * The replicas leave and come back as new ones. The primary loses nothing, but gets a new replication id, as it does by
+ * a backup.
+ */
 export const renewReplicas = Effect.fnUntraced(function* (setup: RedisSetup) {
   const { primary, replicas } = yield* setup.settled(tag)
   const logIn = (password: string) =>

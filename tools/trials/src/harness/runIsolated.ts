@@ -1,4 +1,7 @@
-/** Runs a seed in namespaces of its own for network, mounts and processes, so it reaches nothing else and leaves nothing behind. */
+/**
+ * Runs a seed in namespaces of its own for network, mounts and processes, so it reaches nothing else and leaves nothing
+ * behind.
+ */
 import { join } from "node:path"
 
 import { EngineProcess } from "@coterie/tools-engines"
@@ -8,7 +11,10 @@ import { Duration, Effect } from "effect"
 const setUpNetwork = "ip link set lo up && ip rule add pref 100 lookup local && ip rule del pref 0"
 const unshare = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"] as const
 
-/** `words` are the arguments of `env`. Kills the program after `minutes`. Its output goes to `seed.log` in the folder; gives the last lines. */
+/**
+ * `words` are the arguments of `env`. Kills the program after `minutes`. Its output goes to `seed.log` in the folder;
+ * gives the last lines.
+ */
 export const runIsolated = Effect.fnUntraced(function* (
   words: ReadonlyArray<string>,
   folder: string,

@@ -61,9 +61,7 @@ export const makeRunner = Effect.fnUntraced(function* <P extends Plan, H>(runner
     const file = join(folder, "history.json")
     const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as H) : undefined
     const failures =
-      history === undefined
-        ? [`the trial did not finish: ${log || "it timed out"}`]
-        : runner.judge(history, plan)
+      history === undefined ? [`the trial did not finish: ${log || "it timed out"}`] : runner.judge(history, plan)
     if (failures.length === 0 && !keeps) rmSync(folder, { recursive: true })
     return { plan, history, failures, folder, seconds: (performance.now() - start) / 1000 }
   })

@@ -5,7 +5,6 @@ export const seedsOf = (range: string, lowest: 0 | 1 = 1): ReadonlyArray<number>
   const [first = 1, last = first, ...more] = range
     .split("-")
     .map((text) => (text === String(lowest) ? lowest : wholeNumber("seed", text)))
-  if (last < first || more.length > 0)
-    throw new Error(`--seed is a number or a range such as 1-20, not "${range}"`)
+  if (last < first || more.length > 0) throw new Error(`--seed is a number or a range such as 1-20, not "${range}"`)
   return Array.from({ length: last - first + 1 }, (_, index) => first + index)
 }

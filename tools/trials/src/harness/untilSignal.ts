@@ -1,7 +1,10 @@
 /** Runs a trial from the command line. */
 import { Cause, Effect, Exit, Fiber } from "effect"
 
-/** Gives the trial's result. SIGINT and SIGTERM interrupt it; after that, or a failure, it cleans up and the process ends with 1. */
+/**
+ * Gives the trial's result. SIGINT and SIGTERM interrupt it; after that, or a failure, it cleans up and the process
+ * ends with 1.
+ */
 export const untilSignal = async <A>(trial: Effect.Effect<A, unknown>): Promise<A> => {
   const fiber = Effect.runFork(trial)
   for (const signal of ["SIGINT", "SIGTERM"] as const)

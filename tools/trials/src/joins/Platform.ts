@@ -1,4 +1,7 @@
-/** `examples/platform.ts` on the nodes of a WAN. Its etcd groups begin on the first three nodes, and the other nodes join later. */
+/**
+ * `examples/platform.ts` on the nodes of a WAN. Its etcd groups begin on the first three nodes, and the other nodes
+ * join later.
+ */
 import { execFile } from "node:child_process"
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -72,10 +75,7 @@ export class Platform {
     })
     mkdirSync(join(directory, id), { recursive: true })
     const within = wrapper.length === 0 ? [] : [...wrapper, id]
-    this.#agents.set(
-      node,
-      this.#launcher.agent(id, config, { directory, namespace: place.namespace, within })
-    )
+    this.#agents.set(node, this.#launcher.agent(id, config, { directory, namespace: place.namespace, within }))
   }
 
   /** The node's directory as its running agent sees it, mounts included. */
@@ -137,7 +137,10 @@ export class Platform {
   }
 }
 
-/** Runs a trial that returns its broken demands, and ends the process. `--program` names the platform example of another checkout. */
+/**
+ * Runs a trial that returns its broken demands, and ends the process. `--program` names the platform example of another
+ * checkout.
+ */
 export const runTrial = async (
   rttMillis: ReadonlyArray<ReadonlyArray<number>>,
   trial: (platform: Platform) => Promise<ReadonlyArray<string>>

@@ -20,10 +20,7 @@ const pauseMillis = 250
 const pauseMillisPerGroup = 10
 
 /** Watches by way of one node, until the scope closes; a look without an answer is no look. */
-export const watchCluster = (
-  cluster: TrialCluster,
-  through: number
-): Effect.Effect<ClusterWatch, never, Scope.Scope> =>
+export const watchCluster = (cluster: TrialCluster, through: number): Effect.Effect<ClusterWatch, never, Scope.Scope> =>
   Effect.gen(function* () {
     const histories = new Map<string, ReadonlyArray<number>>()
     const take = (look: Look): Look => {
@@ -50,8 +47,6 @@ export const watchCluster = (
       latest: Effect.sync(() => latest),
       now,
       leaders: Effect.sync(() => [...histories.values()][0] ?? []),
-      changes: Effect.sync(() =>
-        [...histories.values()].reduce((sum, history) => sum + history.length - 1, 0)
-      )
+      changes: Effect.sync(() => [...histories.values()].reduce((sum, history) => sum + history.length - 1, 0))
     }
   })

@@ -33,7 +33,10 @@ export interface TrialReport {
   readonly handOvers: ReadonlyArray<HandOver>
   /** Leaders of the client's group, in order. */
   readonly leaders: ReadonlyArray<number>
-  /** Who led each group in the end, undefined where nobody did; only those that somebody should not lead are of interest. */
+  /**
+   * Who led each group in the end, undefined where nobody did; only those that somebody should not lead are of
+   * interest.
+   */
   readonly finalLeaders: Readonly<Record<string, number | null>>
   /** Changes of leaders, over all groups, less the handovers that succeeded. */
   readonly ownElections: number

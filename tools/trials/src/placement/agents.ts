@@ -36,8 +36,9 @@ export interface TrialAgents {
 }
 
 /**
- * Starts one agent per node, all of one cluster, with what differs between trials in `settings`; they end with the scope. One after the other, as
- * that many programs that start at once would starve the engines of a small machine. One that does not start is a defect.
+ * Starts one agent per node, all of one cluster, with what differs between trials in `settings`; they end with the
+ * scope. One after the other, as that many programs that start at once would starve the engines of a small machine. One
+ * that does not start is a defect.
  */
 export const startAgents = (
   nodes: ReadonlyArray<WanNode>,

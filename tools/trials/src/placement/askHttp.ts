@@ -4,11 +4,7 @@
 const timeoutMillis = 15_000
 
 /** Posts `json` where it is given, else gets; true for a 200 whose body is a success. Rejects without an answer in time. */
-export const askHttp = async (
-  url: string,
-  succeeded: (body: string) => boolean,
-  json?: unknown
-): Promise<boolean> => {
+export const askHttp = async (url: string, succeeded: (body: string) => boolean, json?: unknown): Promise<boolean> => {
   const response = await fetch(url, {
     signal: AbortSignal.timeout(timeoutMillis),
     ...(json === undefined

@@ -27,9 +27,7 @@ const handOverProblems = ({ handOvers, ownElections }: TrialReport, expected: Ex
   return [
     ...(count < least ? [`${count} handovers, at least ${least} expected`] : []),
     ...(count > most + ownElections
-      ? [
-          `${count} handovers, at most ${most} expected and ${ownElections} after elections: ${describe(handOvers)}`
-        ]
+      ? [`${count} handovers, at most ${most} expected and ${ownElections} after elections: ${describe(handOvers)}`]
       : []),
     ...toSpared
   ]

@@ -43,10 +43,7 @@ const look = async (url: string, ids: ReadonlyArray<string>): Promise<Look> => {
     leaders: new Map([["default", leader === "0" ? undefined : ids.indexOf(leader)]]),
     term: Number(raftTerm),
     configuration: members
-      .map(
-        ({ ID, isLearner, peerURLs }) =>
-          `${ID} ${peerURLs.join(" ")} ${isLearner === true ? "learner" : "voter"}`
-      )
+      .map(({ ID, isLearner, peerURLs }) => `${ID} ${peerURLs.join(" ")} ${isLearner === true ? "learner" : "voter"}`)
       .toSorted()
       .join(", ")
   }
@@ -73,7 +70,10 @@ const clientOf = (url: string): TrialClient => ({
   read: () => askHttp(`${url}/v3/kv/range`, () => true, { key })
 })
 
-/** etcd, with the timing for links of 256 ms (specification 5.4); with pre-vote, which newer versions have on, a healed partition deposes nobody. */
+/**
+ * etcd, with the timing for links of 256 ms (specification 5.4); with pre-vote, which newer versions have on, a healed
+ * partition deposes nobody.
+ */
 export const etcdEngine: TrialEngine = {
   name: "etcd",
   groupsMax: 1,

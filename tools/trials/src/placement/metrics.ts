@@ -11,10 +11,7 @@ export const counterSamples = (text: string, name: string): ReadonlyArray<Counte
   text.split("\n").flatMap((line) => {
     const match = /^(\w+)(?:\{(.*)\})? (\S+)/.exec(line)
     if (match?.[1] !== name) return []
-    const labels = [...(match[2] ?? "").matchAll(/(\w+)="([^"]*)"/g)].map((label) => [
-      label[1] ?? "",
-      label[2] ?? ""
-    ])
+    const labels = [...(match[2] ?? "").matchAll(/(\w+)="([^"]*)"/g)].map((label) => [label[1] ?? "", label[2] ?? ""])
     return [{ labels: Object.fromEntries(labels) as Record<string, string>, value: Number(match[3]) }]
   })
 

@@ -1,13 +1,10 @@
-/** NATS JetStream in a trial: file streams of five and three replicas, and a client that publishes to the first and waits for the acknowledgement. */
+/**
+ * NATS JetStream in a trial: file streams of five and three replicas, and a client that publishes to the first and
+ * waits for the acknowledgement.
+ */
 import { readFileSync } from "node:fs"
 
-import {
-  type EngineNode,
-  httpAnswer,
-  type NatsCluster,
-  pollUntil,
-  startNatsCluster
-} from "@coterie/tools-engines"
+import { type EngineNode, httpAnswer, type NatsCluster, pollUntil, startNatsCluster } from "@coterie/tools-engines"
 import { connect, type NatsConnection } from "@nats-io/transport-node"
 import { Effect, Schema } from "effect"
 
@@ -71,18 +68,12 @@ accounts {
 }`
 
 /** The text of the reply; rejects when there is none in time, or at once when nobody listens to the subject. */
-const request = async (
-  client: NatsConnection,
-  subject: string,
-  body: string,
-  timeout: number
-): Promise<string> => (await client.request(subject, body, { timeout })).string()
+const request = async (client: NatsConnection, subject: string, body: string, timeout: number): Promise<string> =>
+  (await client.request(subject, body, { timeout })).string()
 
 /** Every stream; rejects while one is missing. */
 const list = async (client: NatsConnection): Promise<ReadonlyArray<Stream>> => {
-  const { missing = [], streams } = Schema.decodeSync(Streams)(
-    await request(client, "$JS.API.STREAM.LIST", "", 10_000)
-  )
+  const { missing = [], streams } = Schema.decodeSync(Streams)(await request(client, "$JS.API.STREAM.LIST", "", 10_000))
   if (missing.length > 0) throw new Error(`no answer from ${missing.length} streams`)
   return streams
 }
@@ -112,7 +103,10 @@ const look = async (client: NatsConnection, monitor: string, ids: ReadonlyArray<
 const replicasOf = ({ cluster: { leader = "", replicas } }: Stream): ReadonlyArray<string> =>
   [leader, ...replicas.map(({ name }) => name)].filter((name) => name !== "").toSorted()
 
-/** Creates a stream, on all servers or, every second one, on three; again while there is no answer, as a young cluster still elects its leaders. */
+/**
+ * Creates a stream, on all servers or, every second one, on three; again while there is no answer, as a young cluster
+ * still elects its leaders.
+ */
 const create = (client: NatsConnection, index: number, servers: number): Promise<void> => {
   const name = streamName(index)
   const stream = {
@@ -133,7 +127,10 @@ const ask = async (client: NatsConnection, subject: string, body: object): Promi
   if (error !== undefined) throw new Error(`${subject}: ${error.description}`)
 }
 
-/** Looks in a row, 2 s apart, that must find every stream where it should start: a young cluster holds elections of its own. */
+/**
+ * Looks in a row, 2 s apart, that must find every stream where it should start: a young cluster holds elections of its
+ * own.
+ */
 const steadyLooks = 5
 
 /** Puts the first `misplaced` streams of all servers under the one leader, and takes the others from it. */
@@ -181,10 +178,7 @@ const connectTo = (node: EngineNode | undefined) =>
     (client) => Effect.promise(() => client.close())
   )
 
-const clusterOf = (
-  { monitorUrls, nodes }: NatsCluster,
-  clients: ReadonlyArray<NatsConnection>
-): TrialCluster => {
+const clusterOf = ({ monitorUrls, nodes }: NatsCluster, clients: ReadonlyArray<NatsConnection>): TrialCluster => {
   const ids = nodes.map(({ id }) => id)
   const clientAt = (node: number): NatsConnection => {
     const client = clients[node]
@@ -200,12 +194,7 @@ const clusterOf = (
         // The last message, which the leader answers.
         read: async () =>
           !(
-            await request(
-              client,
-              `$JS.API.STREAM.MSG.GET.${mainStream}`,
-              '{"last_by_subj":"trial"}',
-              replyMillis
-            )
+            await request(client, `$JS.API.STREAM.MSG.GET.${mainStream}`, '{"last_by_subj":"trial"}', replyMillis)
           ).includes('"error"')
       })),
     look: (node) => look(clientAt(node), monitorUrls[node] ?? "", ids),

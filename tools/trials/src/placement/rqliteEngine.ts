@@ -36,8 +36,7 @@ const execute = (url: string, statement: string): Promise<boolean> =>
 const clientOf = (url: string): TrialClient => ({
   write: () => execute(url, "INSERT INTO trial(at) VALUES(CURRENT_TIMESTAMP)"),
   // Weak, which the leader answers.
-  read: () =>
-    askHttp(`${url}/db/query?level=weak&q=${encodeURIComponent("SELECT COUNT(*) FROM trial")}`, succeeded)
+  read: () => askHttp(`${url}/db/query?level=weak&q=${encodeURIComponent("SELECT COUNT(*) FROM trial")}`, succeeded)
 })
 
 /** rqlite, with the timing for links of 256 ms (specification 5.3). */
@@ -68,9 +67,7 @@ export const rqliteEngine: TrialEngine = {
       })
       const ids = nodes.map(({ id }) => id)
       const urlOf = (node: number) => nodes[node]?.url ?? ""
-      yield* Effect.promise(() =>
-        execute(urlOf(leader), "CREATE TABLE trial (id INTEGER PRIMARY KEY, at TEXT)")
-      )
+      yield* Effect.promise(() => execute(urlOf(leader), "CREATE TABLE trial (id INTEGER PRIMARY KEY, at TEXT)"))
       return {
         nodes,
         ids,

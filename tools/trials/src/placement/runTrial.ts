@@ -1,6 +1,6 @@
 /**
- * One scenario on real servers: a cluster over a WAN, an agent beside each node, and a client that writes and reads through one of them all the
- * while.
+ * One scenario on real servers: a cluster over a WAN, an agent beside each node, and a client that writes and reads
+ * through one of them all the while.
  */
 import { setPriority } from "node:os"
 
@@ -45,11 +45,7 @@ const handOverOf = (ids: ReadonlyArray<string>, { action, group }: Decision): Re
     : []
 
 /** What the agents did to the engine. */
-const deedsOf = Effect.fnUntraced(function* (
-  engine: TrialEngine,
-  cluster: TrialCluster,
-  agents: TrialAgents
-) {
+const deedsOf = Effect.fnUntraced(function* (engine: TrialEngine, cluster: TrialCluster, agents: TrialAgents) {
   const text = yield* agents.metrics
   const refused = Object.fromEntries(cluster.refusals().map((request) => [request, 1]))
   return {
@@ -82,12 +78,18 @@ const untilTrue =
       Effect.asVoid
     )
 
-/** Gives the engine's processes precedence over the agents' and our own, as on a small machine they would miss their heartbeats. */
+/**
+ * Gives the engine's processes precedence over the agents' and our own, as on a small machine they would miss their
+ * heartbeats.
+ */
 const preferEngine = ({ nodes }: TrialCluster): void => {
   for (const { pid } of nodes) if (pid !== undefined) setPriority(pid, -5)
 }
 
-/** Runs the scenario. Fails when the WAN, the engine or the agents cannot be started; whatever else goes wrong shows in the report. */
+/**
+ * Runs the scenario. Fails when the WAN, the engine or the agents cannot be started; whatever else goes wrong shows in
+ * the report.
+ */
 export const runTrial = (engine: TrialEngine, scenario: Scenario, options: TrialOptions, say: Stage["say"]) =>
   Effect.gen(function* () {
     const { client, leader, rttMillis } = scenario

@@ -7,20 +7,18 @@ import type { Scenario, Stage } from "./Scenario.ts"
 import type { Look } from "./TrialEngine.ts"
 
 /** Round trips of all pairs, from those of the pairs where the first node is the smaller. */
-const links = (
-  nodes: number,
-  millis: (low: number, high: number) => number
-): ReadonlyArray<ReadonlyArray<number>> =>
+const links = (nodes: number, millis: (low: number, high: number) => number): ReadonlyArray<ReadonlyArray<number>> =>
   Array.from({ length: nodes }, (_, from) =>
-    Array.from({ length: nodes }, (__, to) =>
-      from === to ? 0 : millis(Math.min(from, to), Math.max(from, to))
-    )
+    Array.from({ length: nodes }, (__, to) => (from === to ? 0 : millis(Math.min(from, to), Math.max(from, to))))
   )
 
 const far = 4
 const near = [0, 1, 2, 3]
 
-/** Four nodes near each other and one far away; n1 is in the middle of the near ones, so that noise does not choose the target. */
+/**
+ * Four nodes near each other and one far away; n1 is in the middle of the near ones, so that noise does not choose the
+ * target.
+ */
 const farAway = links(5, (low, high) => {
   if (high !== far) return low === 0 ? 12 : 20
   return low === 0 ? 250 : 256
@@ -60,8 +58,7 @@ const untilContent = (stage: Stage) =>
   untilReason(stage, "the leader's agent to be content", ({ _tag }) => _tag === "gainTooSmall")
 
 /** Whether three nodes lead as many groups each. */
-const isEven = ({ leaders }: Look): boolean =>
-  [0, 1, 2].every((node) => ledBy(leaders, node) === leaders.size / 3)
+const isEven = ({ leaders }: Look): boolean => [0, 1, 2].every((node) => ledBy(leaders, node) === leaders.size / 3)
 
 const ledBy = (leaders: Look["leaders"], node: number): number =>
   [...leaders.values()].filter((leader) => leader === node).length
@@ -69,9 +66,7 @@ const ledBy = (leaders: Look["leaders"], node: number): number =>
 /** The most that a write costs above the best place of its group, in ms, by the newest decision about each. */
 const dearestDetour = (stage: Stage) =>
   Effect.map(stage.agents.latest, (decisions) => {
-    const newest = new Map(
-      decisions.toSorted((a, b) => (a.at < b.at ? -1 : 1)).map((one) => [one.group, one])
-    )
+    const newest = new Map(decisions.toSorted((a, b) => (a.at < b.at ? -1 : 1)).map((one) => [one.group, one]))
     const detours = [...newest.values()].map(({ leader = "", scores = {} }) =>
       Math.max(0, (scores[leader] ?? 0) - Math.min(...Object.values(scores)))
     )
@@ -148,8 +143,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   },
   {
     name: "partition-heal",
-    shows:
-      "a voter is cut off for a minute, which makes another leader look better: nothing moves, then or later",
+    shows: "a voter is cut off for a minute, which makes another leader look better: nothing moves, then or later",
     // Without n3 the leader n1 has n2 near and nobody else; n2 has n1 and n4. With it, n1 is the best.
     rttMillis: links(5, (low, high) => {
       if (low === 0 && high < 3) return 20
@@ -218,16 +212,13 @@ export const scenarios: ReadonlyArray<Scenario> = [
     run: (stage) =>
       stage.until(
         "all groups to be led from near",
-        stage.sees(({ leaders }) =>
-          [...leaders.values()].every((leader) => leader !== undefined && leader !== far)
-        ),
+        stage.sees(({ leaders }) => [...leaders.values()].every((leader) => leader !== undefined && leader !== far)),
         "15 minutes"
       )
   },
   {
     name: "leaders",
-    shows:
-      "90 groups on three nodes, one of which comes back and leads nothing: a third of them moves there, once",
+    shows: "90 groups on three nodes, one of which comes back and leads nothing: a third of them moves there, once",
     rttMillis: links(3, (_, high) => (high === 1 ? 10 : 14)),
     leader: 0,
     client: 0,

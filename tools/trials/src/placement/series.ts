@@ -1,6 +1,6 @@
 /**
- * A client that starts an operation on every beat, whether or not the last one has ended, and times each. So a request that the engine lost shows
- * as one failed operation, not as a time in which nobody could write.
+ * A client that starts an operation on every beat, whether or not the last one has ended, and times each. So a request
+ * that the engine lost shows as one failed operation, not as a time in which nobody could write.
  */
 import { Effect, Schedule, type Scope } from "effect"
 
@@ -18,7 +18,10 @@ export const now = (): number => performance.now()
 /** Ms between two starts: what a gap between two successes is exact to. */
 const beatMillis = 100
 
-/** Starts the operation on every beat until the scope closes; it should have a deadline of its own. One that rejects is a failed one. */
+/**
+ * Starts the operation on every beat until the scope closes; it should have a deadline of its own. One that rejects is
+ * a failed one.
+ */
 export const series = (operate: () => Promise<boolean>): Effect.Effect<Series, never, Scope.Scope> =>
   Effect.gen(function* () {
     const samples: Array<Sample> = []
@@ -27,9 +30,6 @@ export const series = (operate: () => Promise<boolean>): Effect.Effect<Series, n
       const ok = await operate().catch(() => false)
       samples.push({ startMillis, latencyMillis: now() - startMillis, ok })
     }
-    yield* Effect.sync(() => void operateOnce()).pipe(
-      Effect.repeat(Schedule.fixed(beatMillis)),
-      Effect.forkScoped
-    )
+    yield* Effect.sync(() => void operateOnce()).pipe(Effect.repeat(Schedule.fixed(beatMillis)), Effect.forkScoped)
     return { since: (startMillis) => samples.filter((taken) => taken.startMillis >= startMillis) }
   })

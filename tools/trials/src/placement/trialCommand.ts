@@ -20,7 +20,10 @@ const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", 
 /** A report with the promises that it breaks. */
 type Result = TrialReport & { readonly broken: ReadonlyArray<string> }
 
-/** Runs the scenarios that the command line names on an engine; the exit code is 1 when a promise is broken or a trial cannot be run. */
+/**
+ * Runs the scenarios that the command line names on an engine; the exit code is 1 when a promise is broken or a trial
+ * cannot be run.
+ */
 export const trialCommand = async (engine: TrialEngine): Promise<void> => {
   const { values } = parseArgs({
     options: {
@@ -68,11 +71,9 @@ const chooseScenarios = (
   const known = possible.map(({ name }) => name)
   const unknown = names.find((name) => !known.includes(name))
   if (unknown !== undefined) return `no scenario "${unknown}" of ${engine}; there are ${known.join(", ")}`
-  if (!all)
-    return possible.filter(({ name }, index) => (names.length > 0 ? names.includes(name) : index === 0))
+  if (!all) return possible.filter(({ name }, index) => (names.length > 0 ? names.includes(name) : index === 0))
   for (const { groups, name } of scenarios) {
-    if (groups > groupsMax)
-      console.error(`${name} is not run: a cluster of ${engine} is one group, not ${groups}`)
+    if (groups > groupsMax) console.error(`${name} is not run: a cluster of ${engine} is one group, not ${groups}`)
   }
   return possible
 }

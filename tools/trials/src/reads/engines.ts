@@ -99,8 +99,7 @@ const rqlite: ReadsEngine = {
     await execute(url, "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v)", [raise, value])
     return value
   },
-  writeLarge: (url) =>
-    execute(url, "CREATE TABLE IF NOT EXISTS large (v)", ["INSERT INTO large VALUES (?)", large()]),
+  writeLarge: (url) => execute(url, "CREATE TABLE IF NOT EXISTS large (v)", ["INSERT INTO large VALUES (?)", large()]),
   writeLong: (url) =>
     post(`${url}/db/execute?db_timeout=6s`, [
       "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"

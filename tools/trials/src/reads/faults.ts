@@ -20,7 +20,10 @@ export interface Stage {
   readonly withoutWrites: (effect: Effect.Effect<unknown>) => Effect.Effect<unknown>
 }
 
-/** Has the nodes' TCP slow down under loss, whatever the machine's default is; BBR would not. Call it before they connect. */
+/**
+ * Has the nodes' TCP slow down under loss, whatever the machine's default is; BBR would not. Call it before they
+ * connect.
+ */
 export const useReno = ({ nodes }: Wan): void => {
   for (const {
     execPrefix: [command, ...words]

@@ -40,8 +40,7 @@ export const judge = (
     asked,
     served: answers.length,
     tooOld: ages.filter((age) => age > boundMillis).length,
-    olderThanClaimed: ages.filter((age, index) => age > (answers[index]?.claimedAgeMillis ?? Infinity))
-      .length,
+    olderThanClaimed: ages.filter((age, index) => age > (answers[index]?.claimedAgeMillis ?? Infinity)).length,
     worstMillis: ages.reduce((worst, age) => Math.max(worst, age), 0)
   }
 }

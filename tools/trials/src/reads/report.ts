@@ -49,10 +49,7 @@ export const brokenPromises = ({
     ...promised.flatMap(({ name, olderThanClaimed, served, tooOld }) => [
       [served > 0, `${name} served no read`] as const,
       [tooOld === 0, `${name} served ${tooOld} reads that were older than its bound`] as const,
-      [
-        olderThanClaimed === 0,
-        `${name} served ${olderThanClaimed} reads that were older than their age`
-      ] as const
+      [olderThanClaimed === 0, `${name} served ${olderThanClaimed} reads that were older than their age`] as const
     ]),
     ...outlasted.map(
       ({ asked, failed, fault, name, slowestMillis }) =>
@@ -64,15 +61,9 @@ export const brokenPromises = ({
     [(ways[0]?.served ?? 0) >= servedMin, `the gate served fewer than ${servedMin} reads`],
     [ways.some(({ isPromised, tooOld }) => !isPromised && tooOld > 0), "the faults made no read too old"],
     [calmLocalShare >= 0.99, "in calm, less than 99 % of the reads were local"],
-    [
-      speed.strongRequest >= speedUpMin * speed.gatedRequest,
-      `three reads were not ${speedUpMin} times as fast`
-    ],
+    [speed.strongRequest >= speedUpMin * speed.gatedRequest, `three reads were not ${speedUpMin} times as fast`],
     [speed.cachedRequest < 0.1, "three reads from the cache took 0.1 ms or more"],
-    [
-      engine !== "etcd" || speed.gatedRead < 1.1 * speed.plainRead,
-      "the gate added a tenth or more to a local read"
-    ]
+    [engine !== "etcd" || speed.gatedRead < 1.1 * speed.plainRead, "the gate added a tenth or more to a local read"]
   ]
   return checks.flatMap(([holds, sentence]) => (holds ? [] : [sentence]))
 }

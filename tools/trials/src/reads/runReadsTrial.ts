@@ -64,8 +64,7 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
       times: 300
     })
     return (
-      gate.answers.filter(({ beganMillis, isLocal }) => beganMillis <= calmUntil && isLocal === true).length /
-      asked
+      gate.answers.filter(({ beganMillis, isLocal }) => beganMillis <= calmUntil && isLocal === true).length / asked
     )
   }).pipe(Effect.scoped)
 

@@ -1,4 +1,7 @@
-/** The agents of the trial, one beside each node, from the files that `coterie init` and `coterie join` write. The trial edits no file. */
+/**
+ * The agents of the trial, one beside each node, from the files that `coterie init` and `coterie join` write. The trial
+ * edits no file.
+ */
 import { execFile } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
@@ -28,7 +31,10 @@ export interface AgentsReport extends LeadersReport {
   readonly chores: number
 }
 
-/** `init` and `join` give the agents of one host ports that are ten apart. These lie below the ports of `freePorts` and of the system. */
+/**
+ * `init` and `join` give the agents of one host ports that are ten apart. These lie below the ports of `freePorts` and
+ * of the system.
+ */
 const firstFreePort = async (): Promise<number> => {
   const first = 10_000 + 100 * Math.floor(Math.random() * 19)
   const ports = Array.from({ length: 20 }, (_, index) => first + 10 * Math.floor(index / 2) + (index % 2))
@@ -65,9 +71,7 @@ export class Agents {
 
   /** Pastes the line that `replace` has printed into a shell, and starts the new agent. */
   async join(id: string, printed: string): Promise<void> {
-    await this.#shell(
-      /^ *coterie join .*$/m.exec(printed)?.[0] ?? "echo no join command was printed >&2; false"
-    )
+    await this.#shell(/^ *coterie join .*$/m.exec(printed)?.[0] ?? "echo no join command was printed >&2; false")
     await this.#startAgent(id)
   }
 
@@ -111,16 +115,12 @@ export class Agents {
   async destroy(id: string): Promise<void> {
     await this.#agents.get(id)?.process.kill()
     this.#agents.delete(id)
-    for (const path of [`coterie-${id}.yaml`, `state/trial/${id}`])
-      rmSync(this.#path(path), { recursive: true })
+    for (const path of [`coterie-${id}.yaml`, `state/trial/${id}`]) rmSync(this.#path(path), { recursive: true })
   }
 
   /** Waits until a decommissioned agent has ended by itself. */
   ended(id: string): Promise<void> {
-    return until(
-      `the agent of ${id} to end with 0`,
-      () => this.#agents.get(id)?.process.exit === "exit code 0"
-    )
+    return until(`the agent of ${id} to end with 0`, () => this.#agents.get(id)?.process.exit === "exit code 0")
   }
 
   /** Starts a command at an agent that the command does not name. */
@@ -171,12 +171,9 @@ export class Agents {
 
   #running = () =>
     new Map(
-      [...this.#agents].flatMap(([id, { process, url }]) =>
-        process.exit === undefined ? [[id, url] as const] : []
-      )
+      [...this.#agents].flatMap(([id, { process, url }]) => (process.exit === undefined ? [[id, url] as const] : []))
     )
-  #endpoint = (avoided: ReadonlyArray<string> = []) =>
-    [...this.#running()].find(([id]) => !avoided.includes(id))?.[1]
+  #endpoint = (avoided: ReadonlyArray<string> = []) => [...this.#running()].find(([id]) => !avoided.includes(id))?.[1]
   #answering = (url: string | undefined) =>
     until(`an agent at ${url}`, async () => (await httpAnswer(`${url}/livez`)).status === 200)
   #path = (name: string) => join(this.#directory, name)

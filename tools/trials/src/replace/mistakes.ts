@@ -1,4 +1,7 @@
-/** The mistakes that engines let an operator make: first through Coterie, then with the engine's own command. Each ruins the cluster. */
+/**
+ * The mistakes that engines let an operator make: first through Coterie, then with the engine's own command. Each ruins
+ * the cluster.
+ */
 import { setTimeout as pause } from "node:timers/promises"
 
 import { type ChangingCluster, type ChangingEngine, httpAnswer, natsRequest } from "@coterie/tools-engines"
@@ -29,8 +32,7 @@ const post = (url: string, body: unknown, method: "DELETE" | "POST" = "POST") =>
     body: ""
   }))
 
-const answered = ({ status }: { readonly status: number }) =>
-  status === 0 ? "gives no answer" : `answers ${status}`
+const answered = ({ status }: { readonly status: number }) => (status === 0 ? "gives no answer" : `answers ${status}`)
 
 /** Tries for longer than an election takes. */
 const afterwards = async (write: () => Promise<{ readonly status: number }>): Promise<string> => {
@@ -71,9 +73,7 @@ const etcdStatus = async (url: string) => {
 }
 
 const etcd: Attempt = async (cluster, agents) => {
-  const [leader, living, hung] = await byRole(cluster, (url) =>
-    etcdStatus(url).then(({ id, leader }) => id === leader)
-  )
+  const [leader, living, hung] = await byRole(cluster, (url) => etcdStatus(url).then(({ id, leader }) => id === leader))
   const change = (verb: string, body: object) => post(`${leader.url}/v3/cluster/member/${verb}`, body)
   const place = await Effect.runPromise(cluster.place)
   const peerUrl = `http://${place.peerAddress}`
@@ -99,9 +99,7 @@ const etcd: Attempt = async (cluster, agents) => {
   const { id: ID } = await etcdStatus(learner.url)
   await Effect.runPromise(learner.kill)
   const replacing = agents.begin(`replace ${living.id} --with ${place.name}`)
-  await until("Coterie to wait for the learner", () =>
-    replacing.printed().includes(`start ${place.name} now`)
-  )
+  await until("Coterie to wait for the learner", () => replacing.printed().includes(`start ${place.name} now`))
   await agents.run(`replace ${living.id} --cancel`)
   const promotion = await change("promote", { ID })
   await until("etcd to remove the dead member", async () => (await change("remove", { ID })).status === 200)

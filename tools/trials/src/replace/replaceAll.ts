@@ -1,4 +1,7 @@
-/** Replaces all three members of a cluster, each with its agent, under a writer, and kills the leading agent in the middle of each replacement. */
+/**
+ * Replaces all three members of a cluster, each with its agent, under a writer, and kills the leading agent in the
+ * middle of each replacement.
+ */
 import { type ChangingCluster, type NewPlace, startWriter, type WriteReport } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
@@ -39,7 +42,10 @@ export const replaceAll = Effect.fnUntraced(function* (
   return { transfers, seconds: (performance.now() - startedMillis) / 1000, replacements: yield* writer.stop }
 })
 
-/** The machine of n6 dies with its disks, and a new one takes its name and addresses. Returns how many acknowledged writes were lost. */
+/**
+ * The machine of n6 dies with its disks, and a new one takes its name and addresses. Returns how many acknowledged
+ * writes were lost.
+ */
 export const replaceUnderItsName = Effect.fnUntraced(function* (cluster: ChangingCluster, agents: Agents) {
   const { id: name, kill, ports } = cluster.node("n6")
   const writer = yield* startWriter(cluster)
@@ -72,7 +78,10 @@ export const replaceUnderItsName = Effect.fnUntraced(function* (cluster: Changin
 const flagsOf = ({ clientAddress, peerAddress }: NewPlace): string =>
   `--host 127.0.0.1 --peer-port ${peerAddress.split(":")[1]} --client-port ${clientAddress.split(":")[1]}`
 
-/** Runs the command, and the two that it prints. While all agents live, the one that leads is killed as the new one joins. */
+/**
+ * Runs the command, and the two that it prints. While all agents live, the one that leads is killed as the new one
+ * joins.
+ */
 const replace = Effect.fnUntraced(function* (
   { agents, cluster }: { readonly cluster: ChangingCluster; readonly agents: Agents },
   words: string,

@@ -1,4 +1,7 @@
-/** Valkey's replacement: each primary has a new replica, and is decommissioned under a writer while the leading agent is killed. */
+/**
+ * Valkey's replacement: each primary has a new replica, and is decommissioned under a writer while the leading agent is
+ * killed.
+ */
 import { type EngineNode, startValkeyCluster, startWriter } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
@@ -7,7 +10,10 @@ import type { ReplaceReport } from "./replaceAll.ts"
 
 const addressOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
 
-/** The plain transfers are a `CLUSTER FAILOVER` in each shard, after which the first replicas are the primaries that leave. */
+/**
+ * The plain transfers are a `CLUSTER FAILOVER` in each shard, after which the first replicas are the primaries that
+ * leave.
+ */
 export const replacePrimaries = Effect.fnUntraced(function* (program: string) {
   const cluster = yield* startValkeyCluster({ replicasPerPrimary: 1, nodeTimeout: "15 seconds" })
   const { primaries: staying, replicas: leaving } = cluster
@@ -23,10 +29,7 @@ export const replacePrimaries = Effect.fnUntraced(function* (program: string) {
   for (const replica of leaving) {
     yield* cluster.command(replica, "CLUSTER", "FAILOVER")
     const role = Effect.delay(cluster.command(replica, "ROLE"), "1 second")
-    yield* Effect.timeout(
-      Effect.repeat(role, { until: (reply) => String(reply).startsWith("master") }),
-      "1 minute"
-    )
+    yield* Effect.timeout(Effect.repeat(role, { until: (reply) => String(reply).startsWith("master") }), "1 minute")
   }
   const transfers = yield* baseline.stop
 

@@ -1,4 +1,7 @@
-/** The files of one node, laid out as the host of `examples/platform.ts` keeps them. The agent's state is in the same directory. */
+/**
+ * The files of one node, laid out as the host of `examples/platform.ts` keeps them. The agent's state is in the same
+ * directory.
+ */
 import { execFile } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
@@ -80,9 +83,7 @@ export class Disk {
   readdress(replica: Replica): Replica {
     const moved = this.reserve(replica.group, replica.name)
     const move = (flag: string) =>
-      flag
-        .replace(new URL(replica.url).host, new URL(moved.url).host)
-        .replace(replica.peerAddress, moved.peerAddress)
+      flag.replace(new URL(replica.url).host, new URL(moved.url).host).replace(replica.peerAddress, moved.peerAddress)
     this.install(moved, this.commandOf(replica).map(move))
     return moved
   }
@@ -114,9 +115,7 @@ export class Disk {
   }
 
   #files(matches: (name: string) => boolean): ReadonlyArray<string> {
-    return fs
-      .readdirSync(this.#directory)
-      .flatMap((name) => (matches(name) ? join(this.#directory, name) : []))
+    return fs.readdirSync(this.#directory).flatMap((name) => (matches(name) ? join(this.#directory, name) : []))
   }
 
   #remove(matches: (name: string) => boolean): void {

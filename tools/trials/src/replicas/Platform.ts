@@ -48,11 +48,7 @@ export class Platform {
       const group = `t${index + 1}`
       const flags = this.engine.flagsOf(index + 1)
       const names = [0, 1, 2].map((place) => `n${((index + place) % 4) + 1}`)
-      return new Tenant(
-        { group, flags, voters: this.install({ group, flags }, names) },
-        this.engine,
-        timeline
-      )
+      return new Tenant({ group, flags, voters: this.install({ group, flags }, names) }, this.engine, timeline)
     })
     const wanted = this.tenants.map(({ group }) => ({ group, replicas: wantedVoters }))
     writeFileSync(join(site.data, "tenants.json"), JSON.stringify(wanted))
@@ -81,10 +77,7 @@ export class Platform {
   }
 
   /** Records the first voters of a group. Each starts with the next start of its node's agent. */
-  install(
-    { flags, group }: Pick<Tenant, "flags" | "group">,
-    names: ReadonlyArray<string>
-  ): ReadonlyArray<Replica> {
+  install({ flags, group }: Pick<Tenant, "flags" | "group">, names: ReadonlyArray<string>): ReadonlyArray<Replica> {
     const voters = names.map((name) => this.nodeOf({ name }).disk.reserve(group, name))
     for (const voter of voters)
       this.nodeOf(voter).disk.install(voter, this.engine.bootstrap(voter, voters, flags).split(/\s+/))
@@ -128,8 +121,7 @@ export class Platform {
       return this.#unrest(kept)
     })
     for (const tenant of this.tenants)
-      for (const replica of kept.filter(({ group }) => group === tenant.group))
-        await this.discard(tenant, replica.name)
+      for (const replica of kept.filter(({ group }) => group === tenant.group)) await this.discard(tenant, replica.name)
   }
 
   /** Makes the change, and waits until it has led to a new replica. */
@@ -166,17 +158,14 @@ export class Platform {
   async settle(): Promise<void> {
     await this.until("the cluster did not come to rest", () => this.#unrest())
     for (const outage of this.outages) outage.toMs = Math.min(outage.toMs, this.timeline.now())
-    this.timeline.note(
-      `at rest: ${this.nodes.map(({ disk, id }) => `${id} ${disk.replicas.length}`).join(", ")}`
-    )
+    this.timeline.note(`at rest: ${this.nodes.map(({ disk, id }) => `${id} ${disk.replicas.length}`).join(", ")}`)
   }
 
   /** Rejects if a replica is prepared within this time. */
   async stayAtRest(millis: number): Promise<void> {
     const before = this.moves
     await pause(millis)
-    if (this.moves > before)
-      throw new Unsettled(`${this.moves - before} moves began after the cluster was at rest`)
+    if (this.moves > before) throw new Unsettled(`${this.moves - before} moves began after the cluster was at rest`)
     await this.settle()
   }
 
@@ -194,12 +183,9 @@ export class Platform {
       .flatMap(({ disk, isOn }) => (isOn ? disk.replicas : []))
       .filter(({ group, name }) => !kept.some((one) => one.group === group && one.name === name))
     for (const { group, members } of this.tenants) {
-      if (members === undefined || this.timeline.now() - members.askedMs > 5000)
-        return `${group} has no majority`
+      if (members === undefined || this.timeline.now() - members.askedMs > 5000) return `${group} has no majority`
       const { learners, voters } = members
-      const serving = new Set(
-        voters.map((name) => this.node(nodeOf(name))).filter((at) => at.isOn && !at.isDrained)
-      )
+      const serving = new Set(voters.map((name) => this.node(nodeOf(name))).filter((at) => at.isOn && !at.isDrained))
       if (serving.size !== wantedVoters || voters.length + learners.length !== wantedVoters)
         return `${group} has the members ${[...voters, ...learners].join(", ")}`
       const stray = replicas.find((replica) => replica.group === group && !voters.includes(replica.name))
@@ -261,8 +247,6 @@ export class Platform {
       ({ group }) => group
     )
     for (const tenant of this.tenants)
-      tenant.observe(byGroup.get(tenant.group) ?? [], (replica) =>
-        this.nodeOf(replica).disk.hasDataOf(replica)
-      )
+      tenant.observe(byGroup.get(tenant.group) ?? [], (replica) => this.nodeOf(replica).disk.hasDataOf(replica))
   }
 }

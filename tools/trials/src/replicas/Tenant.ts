@@ -115,8 +115,8 @@ export class Tenant {
   }
 
   /**
-   * From now on, these replicas are the group. It gives up the writes that they do not hold, and the former voters must keep their data.
-   * Call it while none of the former voters runs.
+   * From now on, these replicas are the group. It gives up the writes that they do not hold, and the former voters must
+   * keep their data. Call it while none of the former voters runs.
    */
   beginAgain(voters: ReadonlyArray<Replica>, held: ReadonlyArray<string>): void {
     const names = voters.map(({ name }) => name)
@@ -133,8 +133,7 @@ export class Tenant {
 
   /** The operator allows the deletion of this replica. */
   discard(name: string): void {
-    for (const copy of this.#lastCopies)
-      if (copy.name === name) copy.toMs = Math.min(copy.toMs, this.#timeline.now())
+    for (const copy of this.#lastCopies) if (copy.name === name) copy.toMs = Math.min(copy.toMs, this.#timeline.now())
   }
 
   /** Compares the data and the flags of its voters. A follower gets some time to catch up. */
@@ -210,7 +209,10 @@ export class Tenant {
     this.acknowledgedMs.push(this.#timeline.now())
   }
 
-  /** The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a client's timeout. */
+  /**
+   * The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a
+   * client's timeout.
+   */
   async #keepWriting(all: () => ReadonlyArray<string>, mayRefuse: boolean): Promise<void> {
     const busy = new Set<string>()
     const writeAt = async ([url, ...others]: ReadonlyArray<string>): Promise<void> => {

@@ -1,6 +1,7 @@
 /**
- * What goes wrong on a real platform, apart from deaths and cuts. Each accident begins at rest, and ends with every node in service. The
- * operator steps in only where the manual asks for it; the cluster must come to rest by itself after all other accidents.
+ * What goes wrong on a real platform, apart from deaths and cuts. Each accident begins at rest, and ends with every
+ * node in service. The operator steps in only where the manual asks for it; the cluster must come to rest by itself
+ * after all other accidents.
  */
 import { randomBytes } from "node:crypto"
 import { mkdirSync, rmSync, writeFileSync } from "node:fs"
@@ -54,8 +55,7 @@ const replaceDisk = (platform: Platform, node: Node, replace: () => void): Promi
   reboot(platform, node, () => {
     const before = node.disk.replicas
     replace()
-    const isGone = ({ name, url }: Replica) =>
-      !node.disk.replicas.some((one) => one.name === name && one.url === url)
+    const isGone = ({ name, url }: Replica) => !node.disk.replicas.some((one) => one.name === name && one.url === url)
     for (const { group, name } of before.filter(isGone))
       platform.tenants.find((tenant) => tenant.group === group)?.lose(name)
   })
@@ -68,7 +68,10 @@ const returnOneByOne = async (platform: Platform, nodes: ReadonlyArray<Node>): P
   }
 }
 
-/** A replica returns with an empty directory. A second voter's node is still booting, so the real group has no majority meanwhile. */
+/**
+ * A replica returns with an empty directory. A second voter's node is still booting, so the real group has no majority
+ * meanwhile.
+ */
 const emptied: Strike = async (platform, choice) => {
   const { node, replica, tenant } = victimOf(platform, choice)
   const late = platform.nodeOf(itemOf(tenant.voters, choice + 1))
@@ -86,8 +89,7 @@ const emptied: Strike = async (platform, choice) => {
 const damaged: Strike = async (platform, choice) => {
   const { node, replica } = victimOf(platform, choice)
   await reboot(platform, node, () => {
-    for (const path of node.disk.find(replica, platform.engine.vitalFile))
-      writeFileSync(path, randomBytes(40_000))
+    for (const path of node.disk.find(replica, platform.engine.vitalFile)) writeFileSync(path, randomBytes(40_000))
   })
 }
 
@@ -126,7 +128,10 @@ const stateLost: Strike = async (platform, choice) => {
   await pause(temptationMs)
 }
 
-/** All nodes of a group are down, and the platform creates it again on others. The operator accepts it once an old node is back. */
+/**
+ * All nodes of a group are down, and the platform creates it again on others. The operator accepts it once an old node
+ * is back.
+ */
 const recreated: Strike = async (platform, choice) => {
   const { tenant, voters } = expendableOf(platform, choice)
   const old = voters.map((voter) => platform.nodeOf(voter))
@@ -252,6 +257,5 @@ export const accidents: Record<AccidentKind, Strike> = {
 
 /** Takes the image that a node is later restored from. */
 export const beforeAnyMove = async (platform: Platform, planned: ReadonlyArray<Accident>): Promise<void> => {
-  for (const { choice, kind } of planned)
-    if (kind === "restored") await imagedNode(platform, choice).takeImage()
+  for (const { choice, kind } of planned) if (kind === "restored") await imagedNode(platform, choice).takeImage()
 }

@@ -1,6 +1,12 @@
-/** The script that the hosts find under the engine's name. It brings troubles into a replica's start, so the example can run unchanged. */
+/**
+ * The script that the hosts find under the engine's name. It brings troubles into a replica's start, so the example can
+ * run unchanged.
+ */
 
-/** The next replica of a group that starts takes the file `GROUP.TROUBLE` from the nodes' working directory into its own. */
+/**
+ * The next replica of a group that starts takes the file `GROUP.TROUBLE` from the nodes' working directory into its
+ * own.
+ */
 export type Trouble = "slow" | "small"
 
 /** A write of this size fits into rqlite's log, which is compressed, but not into a database on a small disk. */

@@ -57,9 +57,7 @@ export const tablesOf = (results: ReadonlyArray<SeedResult<Plan, History>>): str
   const table = (header: ReadonlyArray<string>, cells: typeof joinCells) =>
     markdownTable(
       header,
-      results.flatMap(({ history, plan }) =>
-        history ? [[`${plan.engine} ${plan.seed}`, ...cells(history)]] : []
-      )
+      results.flatMap(({ history, plan }) => (history ? [[`${plan.engine} ${plan.seed}`, ...cells(history)]] : []))
     )
   return [
     table(["fifth node", "first move", "at rest", "replicas", "moves", "longest pause"], joinCells),

@@ -36,11 +36,7 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions<Plan,
       writeFileSync(join(folder, engines[plan.engine].binary), launcher, { mode: 0o755 })
       return {
         job: { plan, program, folder } satisfies SeedJob,
-        variables: [
-          oneThread,
-          `PATH=${folder}:${process.env["PATH"]}`,
-          `NODE_PATH=${join(root, "node_modules")}`
-        ],
+        variables: [oneThread, `PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(root, "node_modules")}`],
         minutes: 10 + 3 * plan.accidents.length
       }
     },

@@ -1,4 +1,7 @@
-/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+/**
+ * The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into
+ * the job's folder.
+ */
 import { execFileSync } from "node:child_process"
 import { chmodSync, cpSync, globSync, mkdirSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
@@ -50,8 +53,7 @@ const runSeed = async (platform: Platform): Promise<History> => {
       await platform.settle()
     }
     // A dead node returns with replicas that have been replaced. They must not rejoin, and must be deleted.
-    for (const { id } of platform.nodes.filter(({ isOn }) => !isOn))
-      await platform.change({ kind: "return", node: id })
+    for (const { id } of platform.nodes.filter(({ isOn }) => !isOn)) await platform.change({ kind: "return", node: id })
     await platform.settle()
     await platform.stayAtRest(5000)
   } catch (error) {
@@ -63,8 +65,7 @@ const runSeed = async (platform: Platform): Promise<History> => {
 }
 
 const keepLogs = (): void => {
-  for (const log of globSync(join(data, "*/*/log")))
-    cpSync(log, join(folder, `${basename(dirname(log))}.log`))
+  for (const log of globSync(join(data, "*/*/log"))) cpSync(log, join(folder, `${basename(dirname(log))}.log`))
 }
 
 process.on("exit", keepLogs)

@@ -51,12 +51,11 @@ const makeRestarter = Effect.map(Effect.scope, (scope) => {
   }
 })
 
-/** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the engine. */
-export const startSite = Effect.fnUntraced(function* (
-  program: string,
-  scenario: Scenario,
-  hasAgents: boolean
-) {
+/**
+ * Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the
+ * engine.
+ */
+export const startSite = Effect.fnUntraced(function* (program: string, scenario: Scenario, hasAgents: boolean) {
   const { by = "port", flags = [], kind } = scenario
   const cluster = yield* startCluster(scenario)
   const { directory, entries = cluster.nodes, nodes } = cluster
@@ -125,12 +124,7 @@ const engineFlags = (kind: Kind, { directory, nodes }: Cluster): ReadonlyArray<s
 }
 
 /** Starts the agents, if any. `begin` starts a command. */
-const startCoterie = Effect.fnUntraced(function* (
-  program: string,
-  kind: Kind,
-  cluster: Cluster,
-  hasAgents: boolean
-) {
+const startCoterie = Effect.fnUntraced(function* (program: string, kind: Kind, cluster: Cluster, hasAgents: boolean) {
   const launcher = yield* makeLauncher(program, cluster.directory)
   const ports = hasAgents ? yield* Effect.promise(() => freePorts(2 * cluster.nodes.length)) : []
   const places = (hasAgents ? cluster.nodes : []).map(({ id, url }, index) => ({

@@ -26,7 +26,6 @@ export const leads: Readonly<Record<Kind, (node: EngineNode) => Promise<boolean>
 /** The version that a server of NATS or Redis runs. */
 export const runningVersion = async (node: EngineNode): Promise<string | undefined> => {
   const { monitor } = node.ports
-  const text =
-    monitor === undefined ? await infoOf(node) : (await httpAnswer(`http://127.0.0.1:${monitor}/varz`)).body
+  const text = monitor === undefined ? await infoOf(node) : (await httpAnswer(`http://127.0.0.1:${monitor}/varz`)).body
   return /(?:redis_version:|"version":\s*")([\d.]+)/.exec(text)?.[1]
 }

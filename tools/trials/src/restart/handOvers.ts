@@ -1,4 +1,7 @@
-/** Handovers under Sentinel while two real clients write: Coterie's, also in bad conditions, and a plain `SENTINEL FAILOVER`. */
+/**
+ * Handovers under Sentinel while two real clients write: Coterie's, also in bad conditions, and a plain `SENTINEL
+ * FAILOVER`.
+ */
 import { readFileSync } from "node:fs"
 
 import { type RedisSetup, type RedisSetupOptions, startRedisSetup, version } from "@coterie/tools-engines"
@@ -57,11 +60,11 @@ export interface HandOverReport {
   }>
 }
 
-/** Starts a primary with two replicas and three Sentinels, and reports each handover. `program` is the bundled `coterie`. */
-export const tryHandOvers = Effect.fnUntraced(function* (
-  program: string,
-  engine: RedisSetupOptions["engine"]
-) {
+/**
+ * Starts a primary with two replicas and three Sentinels, and reports each handover. `program` is the bundled
+ * `coterie`.
+ */
+export const tryHandOvers = Effect.fnUntraced(function* (program: string, engine: RedisSetupOptions["engine"]) {
   const setup = yield* startRedisSetup({ engine, topology: "sentinel", downAfterMillis })
   const launcher = yield* makeLauncher(program, setup.directory)
   const server = `${engine.replace(/\d$/, "")} ${version(engine)}`

@@ -1,4 +1,7 @@
-/** Three rounds under a writer: `coterie restart`, the same until it is killed, and the usual script. The first turn is slow to catch up. */
+/**
+ * Three rounds under a writer: `coterie restart`, the same until it is killed, and the usual script. The first turn is
+ * slow to catch up.
+ */
 import { startWriter, version } from "@coterie/tools-engines"
 import { type Duration, Effect, Fiber, Schedule } from "effect"
 
@@ -73,7 +76,10 @@ const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duratio
   return { said, served, broken }
 })
 
-/** Each agent restarts with its node. Demands that each turn runs the command once, and that the leaders end where they were. */
+/**
+ * Each agent restarts with its node. Demands that each turn runs the command once, and that the leaders end where they
+ * were.
+ */
 export const withCoterie = (site: Site) =>
   underWriter(
     site,
@@ -84,8 +90,7 @@ export const withCoterie = (site: Site) =>
         return [...broken, `coterie restart ended with ${said}`]
       const after = yield* leadersOf(site)
       // The Sentinels choose the primary themselves.
-      const isAsBefore =
-        site.scenario.kind === "sentinel" ? after.length === 1 : String(after) === String(before)
+      const isAsBefore = site.scenario.kind === "sentinel" ? after.length === 1 : String(after) === String(before)
       const isOnceEach = String(served.toSorted()) === String([...site.turns.keys()].toSorted())
       return [
         ...broken,
@@ -101,8 +106,7 @@ const notUpgraded = ({ cluster, scenario }: Site): Effect.Effect<Broken> =>
     ? Effect.succeed([])
     : Effect.map(
         Effect.promise(() => Promise.all(cluster.nodes.map(runningVersion))),
-        (all) =>
-          all.every((one) => one === version(scenario.engine)) ? [] : [`the nodes run ${all.join(", ")}`]
+        (all) => (all.every((one) => one === version(scenario.engine)) ? [] : [`the nodes run ${all.join(", ")}`])
       )
 
 /** Kills the command line with SIGKILL after this time. */

@@ -4,11 +4,7 @@ import { once } from "node:events"
 import { appendFileSync, closeSync, openSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
-import {
-  eventsOf,
-  type HistoryEvent,
-  type TrialReport
-} from "@coterie/tools-simulator/promises/shards/History"
+import { eventsOf, type HistoryEvent, type TrialReport } from "@coterie/tools-simulator/promises/shards/History"
 
 import { type Command, type HostSettings, now } from "./protocol.ts"
 
@@ -100,8 +96,7 @@ export class Hosts {
       isEnding: false
     }
     child.once("exit", (code, signal) => {
-      if (!running.isEnding)
-        this.record({ _tag: "BadExit", process: name, detail: `crashed (${signal ?? code})` })
+      if (!running.isEnding) this.record({ _tag: "BadExit", process: name, detail: `crashed (${signal ?? code})` })
     })
     this.#running.set(host, running)
   }

@@ -1,4 +1,7 @@
-/** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a release whose work throws. */
+/**
+ * The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a
+ * release whose work throws.
+ */
 import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
 import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
 import { Effect } from "effect"
@@ -15,7 +18,10 @@ export const badDayOptions = { lease: 3000, storeOutage } as const
 /** Without the option, every shard would have stopped after 8 s. */
 const outageMillis = 10_000
 
-/** Goes through the faults, in an order that the seed determines. Fails with `Stuck` when the cluster does not do as promised. */
+/**
+ * Goes through the faults, in an order that the seed determines. Fails with `Stuck` when the cluster does not do as
+ * promised.
+ */
 export const goThroughBadDays = Effect.fnUntraced(function* (cluster: Cluster, seed: number) {
   const draw = drawFrom(seed)
   const days = [longOutage, crashInOutage, coordinatorCrash, maintenance, brokenRelease]
@@ -39,8 +45,7 @@ const atRest = (cluster: Cluster) =>
 const isReady = ({ hosts }: Cluster, process: string): boolean =>
   eventsOf(hosts.events(), "Settled").some(({ id }) => id === `${process}-ready`)
 
-const announce = ({ hosts }: Cluster, description: string): number =>
-  hosts.record({ _tag: "Fault", description }).at
+const announce = ({ hosts }: Cluster, description: string): number => hosts.record({ _tag: "Fault", description }).at
 
 /** In half of the outages the server goes down. In the others no packet reaches it, and the data stays available. */
 const takeStoreAway = Effect.fnUntraced(function* ({ relays, store }: Cluster, variant: number) {
@@ -57,17 +62,13 @@ const longOutage = Effect.fnUntraced(function* (cluster: Cluster, variant: numbe
   yield* takeStoreAway(cluster, variant)
   yield* recover(cluster)
   const ended = eventsOf(cluster.hosts.events(), "Ended").filter(({ at }) => at >= from)
-  if (ended.length > 0)
-    return yield* new Stuck({ message: `${ended.length} shards stopped during the outage` })
+  if (ended.length > 0) return yield* new Stuck({ message: `${ended.length} shards stopped during the outage` })
 })
 
 /** Shards stop then. The host's next process has not followed the coordinator, and must not take its lease. */
 const crashInOutage = Effect.fnUntraced(function* (cluster: Cluster, variant: number) {
   const victim = otherHost(cluster, variant)
-  announce(
-    cluster,
-    `no store for ${outageMillis} ms, and kill -9 of ${cluster.hosts.names[victim]} meanwhile`
-  )
+  announce(cluster, `no store for ${outageMillis} ms, and kill -9 of ${cluster.hosts.names[victim]} meanwhile`)
   const crash = Effect.delay(replace(cluster, victim, "kill"), 500 * variant)
   yield* Effect.all([takeStoreAway(cluster, variant), crash], { concurrency: 2 })
 })
@@ -79,8 +80,7 @@ const coordinatorCrash = Effect.fnUntraced(function* (cluster: Cluster) {
   yield* cluster.store?.leaveGuardOpen ?? Effect.void
   yield* replace(cluster, victim, "kill")
   yield* waitFor(() => (hosts.coordinator() === undefined ? "no host coordinates" : undefined))
-  if (now() - from >= storeOutage)
-    return yield* new Stuck({ message: "the next coordinator waited for storeOutage" })
+  if (now() - from >= storeOutage) return yield* new Stuck({ message: "the next coordinator waited for storeOutage" })
 }, Effect.scoped)
 
 const maintenance = Effect.fnUntraced(function* (cluster: Cluster) {

@@ -1,6 +1,6 @@
 /**
- * One process of the trial. It owns shards, and calls and reads them through `runShards` alone, and records what it sees. Each event is written before
- * the process goes on, so `kill -9` loses none.
+ * One process of the trial. It owns shards, and calls and reads them through `runShards` alone, and records what it
+ * sees. Each event is written before the process goes on, so `kill -9` loses none.
  */
 import { openSync, writeSync } from "node:fs"
 import process from "node:process"
@@ -47,10 +47,7 @@ let awakeMillis = 0
 setInterval(() => (awakeMillis += tickMillis), tickMillis).unref()
 
 const record = (report: ProcessReport, at = now()): void =>
-  void writeSync(
-    historyFile,
-    `${JSON.stringify({ ...report, process: settings.process, at, awakeMillis })}\n`
-  )
+  void writeSync(historyFile, `${JSON.stringify({ ...report, process: settings.process, at, awakeMillis })}\n`)
 
 const pool = new Pool({ connectionString: settings.database, max: 3, allowExitOnIdle: true })
 // Idle connections break when the server goes down; the pool opens new ones.
@@ -65,8 +62,7 @@ const valueFor = (id: string) => ({
   map: new Map([[id, new Set([new Uint8Array([1, 2, 3])])]])
 })
 
-const errorFor = (id: string): Error =>
-  Object.assign(new Error(id), { name: "TrialError", data: valueFor(id) })
+const errorFor = (id: string): Error => Object.assign(new Error(id), { name: "TrialError", data: valueFor(id) })
 
 const handle = async ({ id, kind }: Question, write: Write): Promise<Answer> => {
   if (kind === "throw") throw errorFor(id)
@@ -139,8 +135,7 @@ const runWithState = (shard: number, owned: OwnedShardWithState<LedgerCopy, Ques
   })
 }
 
-const log = (fields: object, message: string): void =>
-  console.log(now().toFixed(0), message, JSON.stringify(fields))
+const log = (fields: object, message: string): void => console.log(now().toFixed(0), message, JSON.stringify(fields))
 
 const { standbys } = settings
 const options = {
@@ -172,12 +167,7 @@ const isIntact = (id: string, result: ShardCallResult<Answer>): boolean => {
 let callCount = 0
 const written = new Map<number, number>()
 
-const call = async (
-  prefix: string,
-  kind: CallKind,
-  limitMillis: number,
-  endsBy = "timeout"
-): Promise<void> => {
+const call = async (prefix: string, kind: CallKind, limitMillis: number, endsBy = "timeout"): Promise<void> => {
   const id = `${prefix}-${settings.process}-${++callCount}`
   const shard = callCount % settings.keys.length
   record({ _tag: "Called", id, kind, limitMillis })
@@ -206,10 +196,7 @@ const invoke = async (method: Method, limit: { readonly limitMillis?: number } =
 let readCount = 0
 
 const read = (): Promise<void> =>
-  readAtRandom(
-    { read: shards.read, settings, draw, record, written },
-    `read-${settings.process}-${++readCount}`
-  )
+  readAtRandom({ read: shards.read, settings, draw, record, written }, `read-${settings.process}-${++readCount}`)
 
 const stream = setInterval(() => {
   // Reads take the place of some calls, so that a run with state needs about as much of the processor as one without.
@@ -231,11 +218,9 @@ const watch = setInterval(() => {
 
 process.on("message", (command: Command) => {
   // Blocks the event loop as a long computation does, without loading the machine.
-  if (command._tag === "Block")
-    return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.millis)
+  if (command._tag === "Block") return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.millis)
   const { count, kinds, prefix, timeoutMillis } = command
-  for (let index = 0; index < count; index++)
-    void call(prefix, kinds[index % kinds.length] ?? "read", timeoutMillis)
+  for (let index = 0; index < count; index++) void call(prefix, kinds[index % kinds.length] ?? "read", timeoutMillis)
 })
 process.channel?.unref()
 

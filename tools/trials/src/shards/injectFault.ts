@@ -84,12 +84,7 @@ const changeStore = Effect.fnUntraced(function* (
 })
 
 /** Starts a burst for the fault to strike in, and records the fault. `HOST` in `what` stands for the victim. */
-const announce = Effect.fnUntraced(function* (
-  { hosts }: Cluster,
-  fault: Fault,
-  victim: number,
-  what: string
-) {
+const announce = Effect.fnUntraced(function* ({ hosts }: Cluster, fault: Fault, victim: number, what: string) {
   const kinds = ["read", "read", "write", "read", "lateWrite"] as const
   const caller = fault.variant % allHosts.length
   hosts.send(caller, { _tag: "Burst", prefix: fault.kind, count: 300, kinds, timeoutMillis: 2000 })
@@ -108,11 +103,7 @@ const restart = Effect.fnUntraced(function* ({ hosts }: Cluster, host: number) {
   yield* waitFor(() => (hosts.isUp(host) ? undefined : `${hosts.names[host]} has not started`))
 })
 
-const pause = Effect.fnUntraced(function* (
-  { hosts }: Cluster,
-  victims: ReadonlyArray<number>,
-  millis: number
-) {
+const pause = Effect.fnUntraced(function* ({ hosts }: Cluster, victims: ReadonlyArray<number>, millis: number) {
   for (const host of victims) hosts.signal(host, "SIGSTOP")
   yield* Effect.sleep(millis)
   for (const host of victims) hosts.signal(host, "SIGCONT")
@@ -162,8 +153,8 @@ const beginNewTerm = Effect.fnUntraced(function* (cluster: Cluster) {
 })
 
 /**
- * Only the store forgets; the fenced data stays. No other fault follows until the old leases have run out and the shards run again,
- * because tokens are safe only while a process that remembers them reaches the new coordinator.
+ * Only the store forgets; the fenced data stays. No other fault follows until the old leases have run out and the
+ * shards run again, because tokens are safe only while a process that remembers them reaches the new coordinator.
  */
 const forget = Effect.fnUntraced(function* (cluster: Cluster, loss: Effect.Effect<unknown>) {
   yield* loss

@@ -38,7 +38,10 @@ export interface TrialStore {
   readonly stopReplication?: Effect.Effect<Effect.Effect<void>>
   /** Administration that loses nothing. */
   readonly administer?: Effect.Effect<unknown>
-  /** Leaves a transaction open that the coordinator's `leaseLock` guards, as a machine does that dies without closing its connections. */
+  /**
+   * Leaves a transaction open that the coordinator's `leaseLock` guards, as a machine does that dies without closing
+   * its connections.
+   */
   readonly leaveGuardOpen?: Effect.Effect<void, never, Scope.Scope>
   /** Each host's way to the store, if it is not a TCP relay to `url`. */
   readonly relays?: ReadonlyArray<Relay>
@@ -46,8 +49,7 @@ export interface TrialStore {
 
 const { name } = shardOptions
 
-const termIn = (table: string): string =>
-  `(SELECT coalesce(max(epoch), 0) FROM ${table} WHERE name = '${name}')`
+const termIn = (table: string): string => `(SELECT coalesce(max(epoch), 0) FROM ${table} WHERE name = '${name}')`
 
 /** The lease table in the server that also has the fenced data. */
 export const postgresStore = ({ node, query, url }: Postgres): TrialStore => ({
@@ -57,10 +59,7 @@ export const postgresStore = ({ node, query, url }: Postgres): TrialStore => ({
   takeDown: (millis) => Effect.all([node.stop, Effect.sleep(millis), node.restart], { discard: true }),
   empty: query("DELETE FROM coterie_lease"),
   backUp: query("CREATE TABLE backup AS TABLE coterie_lease"),
-  isBackupOutdated: Effect.map(
-    query(`SELECT ${termIn("coterie_lease")} > ${termIn("backup")}`),
-    (is) => is === "t"
-  ),
+  isBackupOutdated: Effect.map(query(`SELECT ${termIn("coterie_lease")} > ${termIn("backup")}`), (is) => is === "t"),
   restore: query("DELETE FROM coterie_lease; INSERT INTO coterie_lease TABLE backup"),
   administer: query("VACUUM FULL coterie_lease"),
   leaveGuardOpen: Effect.gen(function* () {
@@ -85,10 +84,7 @@ export const kubernetesStore = Effect.fnUntraced(function* (wan: Wan, secret: st
   const { url, ...account } = yield* Effect.promise(() => server.account("trial", [name]))
   const kubectl = (words: string, ...more: ReadonlyArray<string>) =>
     Effect.promise(() => server.kubectl(["--namespace=trial", ...words.split(" "), ...more]))
-  const read = Effect.map(
-    kubectl(`get lease ${name} --output=json`),
-    (text) => JSON.parse(text) as LeaseObject
-  )
+  const read = Effect.map(kubectl(`get lease ${name} --output=json`), (text) => JSON.parse(text) as LeaseObject)
   /** As the kubelet does it. A token that is bound to an object ends with that object. */
   const giveToken = Effect.fnUntraced(function* (bound: string) {
     yield* kubectl(`create secret generic ${bound}`)
@@ -98,9 +94,9 @@ export const kubernetesStore = Effect.fnUntraced(function* (wan: Wan, secret: st
     return token.trim()
   })
   const firstToken = yield* giveToken("first")
-  const isRefused = Effect.tryPromise(() =>
-    httpAnswer(`${url}/version`, { tls: server.tls, bearer: firstToken })
-  ).pipe(Effect.match({ onFailure: () => false, onSuccess: ({ status }) => status === 401 }))
+  const isRefused = Effect.tryPromise(() => httpAnswer(`${url}/version`, { tls: server.tls, bearer: firstToken })).pipe(
+    Effect.match({ onFailure: () => false, onSuccess: ({ status }) => status === 401 })
+  )
   let backup: LeaseObject | undefined
   return {
     url,

@@ -1,6 +1,7 @@
 /**
- * The trial's data: a numbered list of writes per shard, in PostgreSQL. An owner reads the list's length once and then counts in memory, so
- * two owners that both get past the fence overwrite each other's entries, and the checker finds an acknowledged write missing.
+ * The trial's data: a numbered list of writes per shard, in PostgreSQL. An owner reads the list's length once and then
+ * counts in memory, so two owners that both get past the fence overwrite each other's entries, and the checker finds an
+ * acknowledged write missing.
  *
  * Each change is one statement: a stopped process never holds a lock.
  */

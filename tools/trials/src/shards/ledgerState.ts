@@ -1,4 +1,7 @@
-/** The ledger for shards with state. A copy holds the length of its shard's list, so an answer shows exactly which writes it has seen. */
+/**
+ * The ledger for shards with state. A copy holds the length of its shard's list, so an answer shows exactly which
+ * writes it has seen.
+ */
 import { setTimeout as sleep } from "node:timers/promises"
 
 import type { StateOptions } from "@coterie/rebalancer/runShards"

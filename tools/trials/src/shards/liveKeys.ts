@@ -1,4 +1,7 @@
-/** The streams and forwarded WebSockets of one process of the trial: it serves them as an owner, and keeps a few of each open as a client. */
+/**
+ * The streams and forwarded WebSockets of one process of the trial: it serves them as an owner, and keeps a few of each
+ * open as a client.
+ */
 import { once } from "node:events"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
@@ -24,7 +27,10 @@ export interface LiveParts {
   readonly record: (report: ChannelReport, at?: number) => void
 }
 
-/** A stream that resumes yields the ticks of the machine's clock: all owners agree on them, as on a committed log. Others count from 1. */
+/**
+ * A stream that resumes yields the ticks of the machine's clock: all owners agree on them, as on a committed log.
+ * Others count from 1.
+ */
 const tickMillis = 200
 
 /** Serves the streams and WebSockets of one ownership. */
@@ -84,13 +90,15 @@ export const useLiveKeys = async (parts: LiveParts, shards: Shards): Promise<voi
       record({ _tag: "Closed", id, code })
     }
   }
-  for (const kind of ["resuming", "plain", "socket"] as const)
-    void Promise.all([keepOpen(kind), keepOpen(kind)])
+  for (const kind of ["resuming", "plain", "socket"] as const) void Promise.all([keepOpen(kind), keepOpen(kind)])
   await shards.ended
   server.close()
 }
 
-/** Gives the code of the stream's failure. The reader is slow at times, so that a move finds items that were not delivered. */
+/**
+ * Gives the code of the stream's failure. The reader is slow at times, so that a move finds items that were not
+ * delivered.
+ */
 const read = async (
   { draw, record }: LiveParts,
   { subscribe }: Shards,

@@ -12,17 +12,7 @@ const faultsOfStore = { peers: [], postgres: forgetting, kubernetes: [...forgett
 
 const faultsOfRedis = ["emptied", "restarted", "failedOver"] as const
 
-const others = [
-  "kill",
-  "pause",
-  "terminate",
-  "block",
-  "cut",
-  "hang",
-  "throw",
-  "unsendable",
-  "storeDown"
-] as const
+const others = ["kill", "pause", "terminate", "block", "cut", "hang", "throw", "unsendable", "storeDown"] as const
 
 /** One fault. Each kind reads the details that apply to it. */
 export interface Fault {
@@ -32,7 +22,10 @@ export interface Fault {
   readonly millis: number
   /** Selects among the forms of a kind, such as the links that a cut affects. */
   readonly variant: number
-  /** Whether the cluster recovers first; otherwise this fault strikes while the cluster is recovering from the previous one. */
+  /**
+   * Whether the cluster recovers first; otherwise this fault strikes while the cluster is recovering from the previous
+   * one.
+   */
   readonly awaitsRecovery: boolean
 }
 
@@ -53,8 +46,8 @@ export const planFaults = (seed: number, place: Place): ReadonlyArray<Fault> => 
 }
 
 /**
- * The standbys of a run; undefined for shards without state. Each seed has state at one of the two places, so seeds 1 and 2 cover all four
- * combinations. Most runs have one standby.
+ * The standbys of a run; undefined for shards without state. Each seed has state at one of the two places, so seeds 1
+ * and 2 cover all four combinations. Most runs have one standby.
  */
 export const planStandbys = (seed: number, place: Place): number | undefined =>
   (seed % 2 === 1) === (place !== "peers") ? [2, 1, 1, 0, 1][seed % 5] : undefined

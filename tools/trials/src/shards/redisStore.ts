@@ -1,4 +1,7 @@
-/** The trial's lease in Redis or Valkey. Sentinels and Cluster nodes announce addresses, so the servers are on a machine of the WAN, behind no relay. */
+/**
+ * The trial's lease in Redis or Valkey. Sentinels and Cluster nodes announce addresses, so the servers are on a machine
+ * of the WAN, behind no relay.
+ */
 import type { Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 

@@ -14,14 +14,7 @@ import { injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
 import { type Fault, planFaults, planStandbys } from "./planFaults.ts"
 import { now, shardOptions } from "./protocol.ts"
-import {
-  allHosts,
-  type Cluster,
-  type ClusterOptions,
-  recover,
-  startCluster,
-  waitFor
-} from "./startCluster.ts"
+import { allHosts, type Cluster, type ClusterOptions, recover, startCluster, waitFor } from "./startCluster.ts"
 
 /** What to run. */
 export interface ShardsTrialOptions extends ClusterOptions {
@@ -37,7 +30,10 @@ export interface ShardsTrialOptions extends ClusterOptions {
 export interface ShardsTrialResult {
   readonly coverage: Coverage
   readonly seconds: number
-  /** Empty when the run passed. Otherwise its faults and violations in order, and the folder with its histories and logs. */
+  /**
+   * Empty when the run passed. Otherwise its faults and violations in order, and the folder with its histories and
+   * logs.
+   */
   readonly failure: ReadonlyArray<string>
 }
 
@@ -58,9 +54,7 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
   const history = { shards: shardOptions.shards, hasState, events: cluster.hosts.events(), stored }
   const coverage = coverageOf(history)
   const violations = describeViolations(history)
-  const gaps = (badDays || kinds !== undefined ? [] : gapsIn(coverage)).map(
-    (gap) => `TOO LITTLE HAPPENED: ${gap}`
-  )
+  const gaps = (badDays || kinds !== undefined ? [] : gapsIn(coverage)).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
   const hasPassed = violations.length + stuck.length + gaps.length === 0
   if (hasPassed) rmSync(folder, { recursive: true })
   const faults = eventsOf(history.events, "Fault").map(({ at, description }) => ({ at, text: description }))

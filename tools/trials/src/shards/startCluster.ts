@@ -1,4 +1,7 @@
-/** The machinery of one run: three hosts in network namespaces, a PostgreSQL server for their data, and the store of their lease. */
+/**
+ * The machinery of one run: three hosts in network namespaces, a PostgreSQL server for their data, and the store of
+ * their lease.
+ */
 import { randomBytes } from "node:crypto"
 import { join } from "node:path"
 
@@ -75,9 +78,7 @@ export const startCluster = Effect.fnUntraced(function* (
     store === undefined
       ? []
       : (store.relays ?? (yield* Effect.forEach(wan.nodes, (node) => startRelay(node, store.url))))
-  const peers = Object.fromEntries(
-    wan.nodes.map(({ address, index }) => [nameOf(index), `http://${address}:7070`])
-  )
+  const peers = Object.fromEntries(wan.nodes.map(({ address, index }) => [nameOf(index), `http://${address}:7070`]))
   const draw = drawFrom(seed)
   const standbys = planStandbys(seed, place)
   const plan = (host: number): HostPlan => {
@@ -103,9 +104,7 @@ export const startCluster = Effect.fnUntraced(function* (
 })
 
 /** Polls until `missing` gives undefined. */
-export const waitFor = (
-  missing: () => Promise<string | undefined> | string | undefined
-): Effect.Effect<void, Stuck> =>
+export const waitFor = (missing: () => Promise<string | undefined> | string | undefined): Effect.Effect<void, Stuck> =>
   Effect.tryPromise({
     try: (signal) => pollUntil(missing, { timeoutMillis: recoveryMillis, intervalMillis: 100, signal }),
     catch: (cause) => new Stuck({ message: cause instanceof PollTimeout ? cause.message : String(cause) })

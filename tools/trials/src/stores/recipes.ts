@@ -1,9 +1,11 @@
-/** What the manual prints for PostgreSQL. The trial runs exactly this, so a recipe that does not survive a crash fails it. */
+/**
+ * What the manual prints for PostgreSQL. The trial runs exactly this, so a recipe that does not survive a crash fails
+ * it.
+ */
 import { readFileSync } from "node:fs"
 
 const printed = (page: string, pattern: RegExp): string => {
-  const [, found] =
-    pattern.exec(readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), "utf8")) ?? []
+  const [, found] = pattern.exec(readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), "utf8")) ?? []
   if (found === undefined) throw new Error(`docs/${page} has nothing that matches ${String(pattern)}`)
   return found
 }

@@ -1,4 +1,7 @@
-/** A replica of `trial:stores`: a leader, shards and jobs on one store, with their default timing. Its argument is `ReplicaSettings` in JSON. */
+/**
+ * A replica of `trial:stores`: a leader, shards and jobs on one store, with their default timing. Its argument is
+ * `ReplicaSettings` in JSON.
+ */
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { openJobs } from "@coterie/election/jobs"
@@ -30,8 +33,7 @@ const log = (fields: Record<string, unknown>, message: string): void => {
   say({ of: "job", report: { _tag: "Warned", job, tick } })
 }
 const common = { store, self, logger: { info: () => {}, warn: log, error: log } }
-const failed = (work: string) => (error: unknown) =>
-  say({ of: "log", line: `${work} failed: ${String(error)}` })
+const failed = (work: string) => (error: unknown) => say({ of: "log", line: `${work} failed: ${String(error)}` })
 
 const passes = (check: () => void): boolean => {
   try {
@@ -68,10 +70,7 @@ const rooms = await runShards<string, string>({
     const ownership = () => ({ shard, token, isOwner: passes(check) })
     say({ of: "shards", report: { _tag: "Started", ...ownership() } })
     // In a move the owner still has its lease.
-    signal.addEventListener(
-      "abort",
-      () => passes(check) || say({ of: "interrupted", work: `shard ${shard}` })
-    )
+    signal.addEventListener("abort", () => passes(check) || say({ of: "interrupted", work: `shard ${shard}` }))
     await writes?.fenced(shard, token, "start")
     answer(async ({ question: id }) => {
       say({ of: "shards", report: { _tag: "Handled", id, ...ownership() } })
@@ -114,9 +113,7 @@ const work = async (job: string, tick: number, { check, signal, token }: Leading
 
 const runTick = async (job: string, tick: number): Promise<void> => {
   say({ of: "job", report: { _tag: "Saw", job, tick } })
-  const result = await jobs.runOnce({ name: job, period: periodMillis }, (leading) =>
-    work(job, tick, leading)
-  )
+  const result = await jobs.runOnce({ name: job, period: periodMillis }, (leading) => work(job, tick, leading))
   say({ of: "job", report: { _tag: "Returned", job, tick, result } })
 }
 

@@ -1,4 +1,7 @@
-/** One seed of `trial:stores`: three replicas, two ticks, and between those the death of the machine that runs the most jobs. */
+/**
+ * One seed of `trial:stores`: three replicas, two ticks, and between those the death of the machine that runs the most
+ * jobs.
+ */
 import { spawn } from "node:child_process"
 
 import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
@@ -24,18 +27,8 @@ const keys = Array.from(
 
 const headStartMillis = 1000
 
-const startReplica = Effect.fnUntraced(function* (
-  program: string,
-  settings: ReplicaSettings,
-  events: Array<Event>
-) {
-  const [command, ...words] = [
-    ...boundToUs,
-    process.execPath,
-    "--no-warnings",
-    program,
-    JSON.stringify(settings)
-  ]
+const startReplica = Effect.fnUntraced(function* (program: string, settings: ReplicaSettings, events: Array<Event>) {
+  const [command, ...words] = [...boundToUs, process.execPath, "--no-warnings", program, JSON.stringify(settings)]
   const child = yield* Effect.acquireRelease(
     Effect.sync(() => spawn(command, words, { stdio: ["ignore", "ignore", "inherit", "ipc"] })),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
@@ -44,7 +37,10 @@ const startReplica = Effect.fnUntraced(function* (
   return { child, name: settings.self, send: (order: Order) => void child.send(order, () => {}) }
 })
 
-/** `programs` has a bundle for each of the three replicas. Returns the broken demands, the slowest resumption of each kind of work, and the replicas' warnings. */
+/**
+ * `programs` has a bundle for each of the three replicas. Returns the broken demands, the slowest resumption of each
+ * kind of work, and the replicas' warnings.
+ */
 export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs: ReadonlyArray<string>) {
   const {
     database,
@@ -76,8 +72,7 @@ export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs:
 
   yield* at(timetable.dyingMillis)
   const jobsOf = (name: string) =>
-    events.filter((event) => event.of === "job" && event.report._tag === "Began" && event.process === name)
-      .length
+    events.filter((event) => event.of === "job" && event.report._tag === "Began" && event.process === name).length
   const victim = replicas.reduce((most, one) => (jobsOf(one.name) > jobsOf(most.name) ? one : most))
   victim.send({ kind: "dying" })
   yield* at(timetable.deathMillis)
@@ -92,8 +87,7 @@ export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs:
       kind,
       millis: Math.max(...works.map(({ millis }) => millis))
     }))
-  while (slowest().some(({ millis }) => millis === Infinity) && now() < deadlineOf(recording))
-    yield* Effect.sleep(250)
+  while (slowest().some(({ millis }) => millis === Infinity) && now() < deadlineOf(recording)) yield* Effect.sleep(250)
 
   // A fault that could not strike must not pass for one that was survived.
   yield* Fiber.join(striking)
@@ -103,9 +97,7 @@ export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs:
     slowest: slowest(),
     openTransactions: count("openTransaction"),
     log: ended.events.flatMap((event) =>
-      event.of === "log"
-        ? `${((event.at - firstTickAt) / 1000).toFixed(1)} s ${event.process}: ${event.line}`
-        : []
+      event.of === "log" ? `${((event.at - firstTickAt) / 1000).toFixed(1)} s ${event.process}: ${event.line}` : []
     )
   }
 }, Effect.scoped)

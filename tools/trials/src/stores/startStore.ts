@@ -60,10 +60,7 @@ const postgres = Effect.fnUntraced(function* ({ distanceMillis, hasPgBouncer }: 
   const near = yield* startPgBouncer(server, { settings })
   const far = yield* startDistance(near, distanceMillis)
   const fillPool = Effect.promise(async () => {
-    const pool = new Pool({ connectionString: named(near, "app"), max: defaultPoolSize }).on(
-      "error",
-      () => {}
-    )
+    const pool = new Pool({ connectionString: named(near, "app"), max: defaultPoolSize }).on("error", () => {})
     await Promise.all(
       Array.from({ length: defaultPoolSize }, () => pool.query(`SELECT pg_sleep(${leaseMillis / 1000})`))
     )
@@ -117,9 +114,7 @@ const etcd = Effect.fnUntraced(function* ({ distanceMillis }: Plan) {
 })
 
 const sqlite = () =>
-  tempDirectory("trial-stores").pipe(
-    Effect.map((folder) => ({ url: `sqlite:${join(folder, "coterie.db")}` }))
-  )
+  tempDirectory("trial-stores").pipe(Effect.map((folder) => ({ url: `sqlite:${join(folder, "coterie.db")}` })))
 
 /** Starts the servers; they end with the scope. */
 export const startStore = (plan: Plan): Effect.Effect<TrialStore, Error, Scope.Scope> =>

@@ -23,9 +23,7 @@ export interface ScenarioReport extends Losses, Pick<Scenario, "busiestMax" | "i
 
 /** What the reports show that they must not, one sentence each. */
 export const brokenPromises = (reports: ReadonlyArray<ScenarioReport>): ReadonlyArray<string> => {
-  const withoutMove = reports.find(
-    ({ busiestMax, isServerKilled }) => isServerKilled && busiestMax === undefined
-  )
+  const withoutMove = reports.find(({ busiestMax, isServerKilled }) => isServerKilled && busiestMax === undefined)
   return reports.flatMap((report) => {
     const { acknowledgedLost, busiestAfter, busiestMax = Infinity, confirmedLost, isServerKilled } = report
     const lostMax = isServerKilled ? (withoutMove?.acknowledgedLost ?? Infinity) : 0
@@ -33,8 +31,7 @@ export const brokenPromises = (reports: ReadonlyArray<ScenarioReport>): Readonly
     return [
       busiestAfter > busiestMax && `the busiest primary has ${busiestAfter.toFixed(3)} times the mean`,
       confirmedLost > 0 && `${confirmedLost} writes were lost that a replica had confirmed`,
-      acknowledgedLost > lostMax &&
-        `${acknowledgedLost} acknowledged writes were lost, ${lostMax} without a move`,
+      acknowledgedLost > lostMax && `${acknowledgedLost} acknowledged writes were lost, ${lostMax} without a move`,
       !isServerKilled && waited > waitMillisMax && `a client waited ${waited.toFixed(0)} ms`
     ].flatMap((problem) => (problem === false ? [] : [`${report.name}: ${problem}`]))
   })

@@ -38,9 +38,7 @@ export class SlotClient {
 
   /** Sends any command that writes to the slot. */
   write(slot: number, command: string, ...words: ReadonlyArray<string>): Promise<Outcome> {
-    return this.#untilAccepted(slot, (connection) =>
-      connection.call(command, ...words).then(() => "acknowledged")
-    )
+    return this.#untilAccepted(slot, (connection) => connection.call(command, ...words).then(() => "acknowledged"))
   }
 
   /** The address that owns each slot, as the first known node that answers sees it. */

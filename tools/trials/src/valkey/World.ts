@@ -30,11 +30,7 @@ export const nodeAt = ({ servers }: World, address: string): EngineNode => {
 }
 
 /** The writes of the busiest primary over the mean of all, for this long. */
-export const measureBusiest = Effect.fnUntraced(function* (
-  { client }: World,
-  writers: Writers,
-  millis: number
-) {
+export const measureBusiest = Effect.fnUntraced(function* ({ client }: World, writers: Writers, millis: number) {
   writers.takeWrites()
   yield* Effect.sleep(millis)
   const writes = writers.takeWrites()

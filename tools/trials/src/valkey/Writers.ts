@@ -34,7 +34,10 @@ export class Writers {
   #longestWait = 0
   #isStopped = false
 
-  /** Starts writing. `name` keeps the counters apart from those of other writers; `hot` are the hot slots, the hottest first. */
+  /**
+   * Starts writing. `name` keeps the counters apart from those of other writers; `hot` are the hot slots, the hottest
+   * first.
+   */
   constructor(name: string, nodes: ReadonlyArray<string>, hot: ReadonlyArray<number>) {
     this.#name = name
     this.#hot = hotTable(hot)
@@ -55,7 +58,10 @@ export class Writers {
     return seen
   }
 
-  /** The longest that a client waited for a write since the last call, redirections and retries included, in milliseconds. */
+  /**
+   * The longest that a client waited for a write since the last call, redirections and retries included, in
+   * milliseconds.
+   */
   takeLongestWait(): number {
     const seen = this.#longestWait
     this.#longestWait = 0
@@ -94,10 +100,7 @@ export class Writers {
     const written = [...expected.entries()].filter(([, writes]) => writes > 0)
     const lost = await Promise.all(
       written.map(async ([slot, writes]) =>
-        Math.max(
-          0,
-          writes - Number((await client?.query(slot, "GET", keyOf(this.#name, slot, isCareful))) ?? 0)
-        )
+        Math.max(0, writes - Number((await client?.query(slot, "GET", keyOf(this.#name, slot, isCareful))) ?? 0))
       )
     )
     return lost.reduce((sum, value) => sum + value, 0)

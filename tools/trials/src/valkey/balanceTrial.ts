@@ -1,4 +1,7 @@
-/** The trial of balancing: four primaries with a replica each, and clients that send 70 % of their writes to one primary. */
+/**
+ * The trial of balancing: four primaries with a replica each, and clients that send 70 % of their writes to one
+ * primary.
+ */
 import type { EngineStartError } from "@coterie/tools-engines"
 import { Effect } from "effect"
 

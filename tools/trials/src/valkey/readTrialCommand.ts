@@ -31,8 +31,7 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
     }
   })
   const { json, scenario: names = scenarios.map(({ name }) => name), seed, server } = values
-  if (server !== "valkey" && server !== "redis")
-    throw new CommandError(`--server is valkey or redis, not "${server}"`)
+  if (server !== "valkey" && server !== "redis") throw new CommandError(`--server is valkey or redis, not "${server}"`)
   if (names.includes("chaos")) {
     if (names.length > 1) throw new CommandError("the scenario chaos runs alone; leave the others out")
     return {

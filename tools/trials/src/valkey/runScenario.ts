@@ -11,11 +11,7 @@ import { Writers } from "./Writers.ts"
 const hotSlots = 400
 
 /** Runs the scenario; the primary at this place in the order of addresses gets the hot slots. */
-export const runScenario = Effect.fn("trial.scenario")(function* (
-  world: World,
-  scenario: Scenario,
-  place: number
-) {
+export const runScenario = Effect.fn("trial.scenario")(function* (world: World, scenario: Scenario, place: number) {
   const owners = yield* Effect.promise(() => world.client.owners())
   const primaries = [...new Set(owners)].toSorted()
   const hot = primaries[place % primaries.length] ?? ""

@@ -43,13 +43,7 @@ export const scaleOutTrial = Effect.fnUntraced(function* (server: Server) {
   const fewest = countsOf(before).reduce((sum, count) => sum + Math.max(0, count - most), 0)
   const report = { moved, betweenOld, busiest, fewest, excess: moved / fewest }
   return {
-    header: [
-      "slots moved",
-      "between old primaries",
-      "busiest / mean",
-      "fewest for that balance",
-      "moved / fewest"
-    ],
+    header: ["slots moved", "between old primaries", "busiest / mean", "fewest for that balance", "moved / fewest"],
     rows: [[String(moved), String(betweenOld), busiest.toFixed(3), String(fewest), report.excess.toFixed(3)]],
     reports: [report],
     broken: [
@@ -91,10 +85,7 @@ const startAgent = Effect.fnUntraced(function* ({ directory, primaries }: Valkey
 })
 
 /** Empties both servers of a one-shard cluster, and has them join the other cluster as a primary and its replica. */
-const addShard = Effect.fnUntraced(function* (
-  cluster: ValkeyCluster,
-  { command, primaries, replicas }: ValkeyCluster
-) {
+const addShard = Effect.fnUntraced(function* (cluster: ValkeyCluster, { command, primaries, replicas }: ValkeyCluster) {
   const [primary, replica, seed] = [primaries[0], replicas[0], cluster.primaries[0]] as [
     EngineNode,
     EngineNode,
@@ -102,14 +93,7 @@ const addShard = Effect.fnUntraced(function* (
   ]
   for (const node of [replica, primary]) yield* command(node, "CLUSTER", "RESET", "HARD")
   for (const node of [replica, primary])
-    yield* command(
-      node,
-      "CLUSTER",
-      "MEET",
-      "127.0.0.1",
-      String(seed.ports["client"]),
-      String(seed.ports["bus"])
-    )
+    yield* command(node, "CLUSTER", "MEET", "127.0.0.1", String(seed.ports["client"]), String(seed.ports["bus"]))
   const id = String(yield* command(primary, "CLUSTER", "MYID"))
   yield* Effect.repeat(command(replica, "CLUSTER", "NODES"), {
     schedule: Schedule.spaced("100 millis"),

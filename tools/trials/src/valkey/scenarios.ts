@@ -1,4 +1,7 @@
-/** What happens while the writers write: a tool that counts slots, our agent, and processes that are killed in the middle of a move. */
+/**
+ * What happens while the writers write: a tool that counts slots, our agent, and processes that are killed in the
+ * middle of a move.
+ */
 import { execFile } from "node:child_process"
 import { promisify, stripVTControlCharacters } from "node:util"
 
@@ -31,7 +34,10 @@ export interface Scenario {
   readonly act: (stage: Stage) => Effect.Effect<string, never, Scope.Scope>
 }
 
-/** The busiest primary over the mean that every agent has to reach, and what it is given time for: what it measured is not what comes next. */
+/**
+ * The busiest primary over the mean that every agent has to reach, and what it is given time for: what it measured is
+ * not what comes next.
+ */
 const busiestMax = 1.05
 const settledMax = 1.03
 

@@ -7,8 +7,8 @@ import type { ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
 import { Effect, type Scope } from "effect"
 
 /**
- * Starts an agent that measures for `window` before it plans, and returns how to kill it; it is killed with the scope at the latest. `hear`
- * gets what the engine tells.
+ * Starts an agent that measures for `window` before it plans, and returns how to kill it; it is killed with the scope
+ * at the latest. `hear` gets what the engine tells.
  */
 export const startAgent = (
   window: string,
@@ -17,12 +17,7 @@ export const startAgent = (
 ): Effect.Effect<Effect.Effect<void>, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const command = [
-        "--conditions=@coterie/source",
-        join(import.meta.dirname, "agent.ts"),
-        window,
-        ...nodes
-      ]
+      const command = ["--conditions=@coterie/source", join(import.meta.dirname, "agent.ts"), window, ...nodes]
       const child = spawn(process.execPath, command, { stdio: ["ignore", "pipe", "inherit"] })
       createInterface(child.stdout).on("line", (line) => {
         // Its log is there too.

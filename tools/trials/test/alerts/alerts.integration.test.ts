@@ -22,11 +22,9 @@ describe.skipIf(!available)("the shipped alerts", () => {
 
   it("pass promtool test rules", () => {
     const promtool = locateCompanion("prometheus", "promtool") ?? ""
-    const { status, stderr, stdout } = spawnSync(
-      promtool,
-      ["test", "rules", join(folder, "alerts.test.yml")],
-      { encoding: "utf8" }
-    )
+    const { status, stderr, stdout } = spawnSync(promtool, ["test", "rules", join(folder, "alerts.test.yml")], {
+      encoding: "utf8"
+    })
     assert.strictEqual(status, 0, `${stdout}${stderr}`)
   })
 
@@ -41,12 +39,7 @@ describe.skipIf(!available)("the shipped alerts", () => {
         .split(" ")
       // Only a program with the replicas feature has that feature's commands and metrics.
       const program = words.includes("replicas") ? ["--conditions=@coterie/source", platform] : [bin]
-      const { status } = spawnSync(process.execPath, [
-        ...program,
-        ...words,
-        "--endpoint",
-        `127.0.0.1:${port}`
-      ])
+      const { status } = spawnSync(process.execPath, [...program, ...words, "--endpoint", `127.0.0.1:${port}`])
       assert.strictEqual(status, 3, `${command} should get as far as asking the agent`)
     }
   })

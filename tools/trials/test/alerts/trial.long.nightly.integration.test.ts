@@ -29,9 +29,7 @@ const watch = ({ faults, targets }: Cluster) =>
 /** Undefined when every panel has data in one of the clusters. */
 const emptyPanels = async (monitors: ReadonlyArray<Monitor>) => {
   const filled = new Set((await Promise.all(monitors.map(({ panelsWithData }) => panelsWithData()))).flat())
-  const empty = panelQueries
-    .map(({ name }) => name)
-    .filter((name) => !filled.has(name) && !needsAnEvent.test(name))
+  const empty = panelQueries.map(({ name }) => name).filter((name) => !filled.has(name) && !needsAnEvent.test(name))
   return empty.length === 0 ? undefined : `no data for ${empty.join(", ")}`
 }
 

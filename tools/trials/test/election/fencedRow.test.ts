@@ -52,8 +52,6 @@ describe("fencingViolations", () => {
     assert.deepStrictEqual(fencingViolations([write("a", 1), write("b", 2), write("a", 1)]), [
       "token 1 of a was accepted after 2"
     ])
-    assert.deepStrictEqual(fencingViolations([write("a", 1), write("b", 1, false)]), [
-      "token 1 was used by a and b"
-    ])
+    assert.deepStrictEqual(fencingViolations([write("a", 1), write("b", 1, false)]), ["token 1 was used by a and b"])
   })
 })

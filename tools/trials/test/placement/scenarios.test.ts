@@ -5,9 +5,9 @@ import { scenarios } from "../../src/placement/scenarios.ts"
 
 /** Round trip to the last voter that a quorum needs, when the leader sits there (specification 2.1). */
 const commitMillis = ({ rttMillis }: Scenario, leader: number, without: ReadonlyArray<number> = []): number =>
-  (rttMillis[leader] ?? [])
-    .filter((_, node) => node !== leader && !without.includes(node))
-    .toSorted((a, b) => a - b)[Math.floor(rttMillis.length / 2) - 1] ?? Number.NaN
+  (rttMillis[leader] ?? []).filter((_, node) => node !== leader && !without.includes(node)).toSorted((a, b) => a - b)[
+    Math.floor(rttMillis.length / 2) - 1
+  ] ?? Number.NaN
 
 const named = (name: string): Scenario =>
   scenarios.find((scenario) => scenario.name === name) ?? assert.fail(`no scenario ${name}`)

@@ -9,8 +9,7 @@ const forgetting = ["emptied", "restored"]
 describe("planFaults", () => {
   it("plans each fault once, and a store that forgets only where there is a store", () => {
     for (const seed of seeds) {
-      const kinds = (place: "postgres" | "peers"): Array<string> =>
-        planFaults(seed, place).map(({ kind }) => kind)
+      const kinds = (place: "postgres" | "peers"): Array<string> => planFaults(seed, place).map(({ kind }) => kind)
       assert.sameMembers(kinds("peers"), everywhere)
       assert.sameMembers(kinds("postgres"), [...everywhere, ...forgetting])
     }
@@ -27,9 +26,7 @@ describe("planFaults", () => {
   })
 
   it("lets faults overlap, but has the store forget only when the cluster has recovered", () => {
-    const overlapping = seeds
-      .flatMap((seed) => planFaults(seed, "postgres"))
-      .filter((fault) => !fault.awaitsRecovery)
+    const overlapping = seeds.flatMap((seed) => planFaults(seed, "postgres")).filter((fault) => !fault.awaitsRecovery)
     assert.sameMembers([...new Set<string>(overlapping.map(({ kind }) => kind))], everywhere)
   })
 })
@@ -37,10 +34,7 @@ describe("planFaults", () => {
 describe("planStandbys", () => {
   it("gives each seed one run with state and one without, and CI's seeds state at both places", () => {
     for (const seed of seeds)
-      assert.notStrictEqual(
-        planStandbys(seed, "postgres") === undefined,
-        planStandbys(seed, "peers") === undefined
-      )
+      assert.notStrictEqual(planStandbys(seed, "postgres") === undefined, planStandbys(seed, "peers") === undefined)
     assert.deepStrictEqual([planStandbys(1, "postgres"), planStandbys(2, "peers")], [1, 1])
   })
 

@@ -15,9 +15,7 @@ const isAvailable = gates.every(({ available }) => available)
 const failureOf = async (place: Place, seed: number, options: Pick<ShardsTrialOptions, "kinds"> = {}) => {
   const trial = Effect.flatMap(bundleHost, (program) => runShardsTrial({ ...options, place, seed, program }))
   const { failure } = await Effect.runPromise(Effect.scoped(trial))
-  return failure.length === 0
-    ? ""
-    : [`npm run trial:shards -- --seed ${seed} --over ${place}`, ...failure].join("\n")
+  return failure.length === 0 ? "" : [`npm run trial:shards -- --seed ${seed} --over ${place}`, ...failure].join("\n")
 }
 
 // With this seed, the shards have state over PostgreSQL and none over peers.

@@ -1,7 +1,6 @@
 /**
- * Moves packets between the nodes: a socket per node, at the root end of its veth, so that the socket a
- * packet comes in by tells its source; a heap of waiting packets; one timer. Adds 0.4 to 0.8 ms of its own
- * on an idle machine.
+ * Moves packets between the nodes: a socket per node, at the root end of its veth, so that the socket a packet comes in
+ * by tells its source; a heap of waiting packets; one timer. Adds 0.4 to 0.8 ms of its own on an idle machine.
  */
 import { createSocket, type Socket } from "node:dgram"
 
@@ -64,8 +63,7 @@ export class Forwarder {
   /** Changes one direction from now on. Throws a `RangeError` for a node or a value out of range. */
   change(from: number, to: number, change: LinkChange): void {
     const link = this.#links[from]?.[to]
-    if (link === undefined)
-      throw new RangeError(`no link from ${from} to ${to} among ${this.#nodes.length} nodes`)
+    if (link === undefined) throw new RangeError(`no link from ${from} to ${to} among ${this.#nodes.length} nodes`)
     link.condition = changeLink(link.condition, change)
   }
 

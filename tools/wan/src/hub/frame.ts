@@ -1,7 +1,6 @@
 /**
- * What the hub reads in a packet: a VXLAN header (RFC 7348: 8 bytes, flag 0x08, 24-bit network id) and
- * the destination of the Ethernet frame behind it. Node i (from 0) has the MAC 02:00:00:00:hh:ll with
- * hhll = i + 1.
+ * What the hub reads in a packet: a VXLAN header (RFC 7348: 8 bytes, flag 0x08, 24-bit network id) and the destination
+ * of the Ethernet frame behind it. Node i (from 0) has the MAC 02:00:00:00:hh:ll with hhll = i + 1.
  */
 
 const headerBytes = 8
@@ -17,8 +16,8 @@ export const nodeMac = (index: number): string => {
 const hex = (byte: number): string => byte.toString(16).padStart(2, "0")
 
 /**
- * The index of the node that the packet is for. `undefined` when it is no packet of this network, or is
- * for no single node (broadcast and multicast, which the overlay does not carry).
+ * The index of the node that the packet is for. `undefined` when it is no packet of this network, or is for no single
+ * node (broadcast and multicast, which the overlay does not carry).
  */
 export const destinationOf = (packet: Uint8Array, networkId: number): number | undefined => {
   if (packet.length < headerBytes + ethernetBytes) return undefined

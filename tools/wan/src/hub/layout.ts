@@ -1,7 +1,7 @@
 /**
- * Names and addresses of one run. Every run has a slot of its own, so that runs coexist: the slot is in
- * the names, in the underlay's second octet and in the VXLAN network id. The overlay is the same in every
- * slot, since it exists only inside the namespaces.
+ * Names and addresses of one run. Every run has a slot of its own, so that runs coexist: the slot is in the names, in
+ * the underlay's second octet and in the VXLAN network id. The overlay is the same in every slot, since it exists only
+ * inside the namespaces.
  */
 import { nodeMac } from "./frame.ts"
 

@@ -28,8 +28,7 @@ export const perfectLink: LinkCondition = { delayMillis: 0, jitterMillis: 0, los
 /** The condition after a change. Throws a `RangeError` for a negative or infinite time or a loss outside [0, 1]. */
 export const changeLink = (condition: LinkCondition, change: LinkChange): LinkCondition => {
   const next: LinkCondition = {
-    delayMillis:
-      change.rttMillis === undefined ? (change.delayMillis ?? condition.delayMillis) : change.rttMillis / 2,
+    delayMillis: change.rttMillis === undefined ? (change.delayMillis ?? condition.delayMillis) : change.rttMillis / 2,
     jitterMillis: change.jitterMillis ?? condition.jitterMillis,
     loss: change.loss ?? condition.loss,
     partitioned: change.partitioned ?? condition.partitioned

@@ -5,9 +5,9 @@ import { type NodeLayout, networkIdOf, slotOf, vxlanPort } from "./layout.ts"
 import { run } from "./run.ts"
 
 /**
- * Makes a node's namespace with its two devices: `under0`, the veth to the root namespace, and `vx0`, the
- * overlay, with a fixed neighbour entry per peer, so that no broadcast is needed. Offloads are off on
- * `vx0`: the hub must see whole packets with their checksums in place.
+ * Makes a node's namespace with its two devices: `under0`, the veth to the root namespace, and `vx0`, the overlay, with
+ * a fixed neighbour entry per peer, so that no broadcast is needed. Offloads are off on `vx0`: the hub must see whole
+ * packets with their checksums in place.
  */
 export const createNode = (slot: number, node: NodeLayout, peers: ReadonlyArray<NodeLayout>): void => {
   const { namespace, overlayAddress, rootAddress, rootDevice, underlayAddress } = node

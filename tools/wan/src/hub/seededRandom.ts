@@ -1,4 +1,7 @@
-/** A source of numbers in [0, 1) that the seed alone determines (mulberry32 by Tommy Ettinger, public domain); not for secrets. */
+/**
+ * A source of numbers in [0, 1) that the seed alone determines (mulberry32 by Tommy Ettinger, public domain); not for
+ * secrets.
+ */
 export const seededRandom = (seed: number): (() => number) => {
   let state = seed >>> 0
   return () => {

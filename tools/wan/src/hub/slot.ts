@@ -1,7 +1,6 @@
 /**
- * The right to a slot. Its holder keeps a UDP port bound on loopback; the kernel takes the port back when
- * the holder dies, however that happens. So a slot whose port is free has no owner, and what still carries
- * its name is stale.
+ * The right to a slot. Its holder keeps a UDP port bound on loopback; the kernel takes the port back when the holder
+ * dies, however that happens. So a slot whose port is free has no owner, and what still carries its name is stale.
  */
 import { createSocket } from "node:dgram"
 

@@ -5,8 +5,7 @@ import { seededRandom } from "../../src/hub/seededRandom.ts"
 
 const drain = <Item>(queue: DelayQueue<Item>): ReadonlyArray<Item> => {
   const items: Array<Item> = []
-  for (let next = queue.popDue(Infinity); next !== undefined; next = queue.popDue(Infinity))
-    items.push(next.item)
+  for (let next = queue.popDue(Infinity); next !== undefined; next = queue.popDue(Infinity)) items.push(next.item)
   return items
 }
 
@@ -30,17 +29,14 @@ describe("DelayQueue", () => {
     )
   })
 
-  it.each(Array.from({ length: 20 }, (_, seed) => seed))(
-    "gives what a stable sort gives (seed %i)",
-    (seed) => {
-      const random = seededRandom(seed)
-      const queue = new DelayQueue<number>()
-      const dues = Array.from({ length: 1 + Math.floor(random() * 300) }, () => Math.floor(random() * 50))
-      for (const [item, due] of dues.entries()) queue.push(due, item)
-      const expected = [...dues.entries()].toSorted((left, right) => left[1] - right[1]).map(([item]) => item)
-      assert.deepStrictEqual(drain(queue), expected)
-    }
-  )
+  it.each(Array.from({ length: 20 }, (_, seed) => seed))("gives what a stable sort gives (seed %i)", (seed) => {
+    const random = seededRandom(seed)
+    const queue = new DelayQueue<number>()
+    const dues = Array.from({ length: 1 + Math.floor(random() * 300) }, () => Math.floor(random() * 50))
+    for (const [item, due] of dues.entries()) queue.push(due, item)
+    const expected = [...dues.entries()].toSorted((left, right) => left[1] - right[1]).map(([item]) => item)
+    assert.deepStrictEqual(drain(queue), expected)
+  })
 
   it("stays in order while items come and go", () => {
     const random = seededRandom(42)

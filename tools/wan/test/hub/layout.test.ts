@@ -3,9 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { layoutOf, nodeCountMax, slotCount, slotOf } from "../../src/hub/layout.ts"
 
 describe("layoutOf", () => {
-  const all = [0, slotCount - 1].flatMap((slot) =>
-    [0, 4, nodeCountMax - 1].map((index) => layoutOf(slot, index))
-  )
+  const all = [0, slotCount - 1].flatMap((slot) => [0, 4, nodeCountMax - 1].map((index) => layoutOf(slot, index)))
 
   it("gives slots different names and underlays", () => {
     for (const key of ["namespace", "rootDevice", "rootAddress", "underlayAddress"] as const) {

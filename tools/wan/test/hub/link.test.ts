@@ -16,12 +16,7 @@ describe("changeLink", () => {
   })
 
   it("refuses what no link can be", () => {
-    for (const change of [
-      { delayMillis: -1 },
-      { rttMillis: Number.NaN },
-      { jitterMillis: Infinity },
-      { loss: 1.1 }
-    ]) {
+    for (const change of [{ delayMillis: -1 }, { rttMillis: Number.NaN }, { jitterMillis: Infinity }, { loss: 1.1 }]) {
       assert.throws(() => changeLink(perfectLink, change), RangeError)
     }
   })
@@ -48,19 +43,14 @@ describe("admit", () => {
 
   it("loses the share it is told to", () => {
     const random = seededRandom(5)
-    const verdicts = Array.from({ length: 10_000 }, () =>
-      admit({ ...perfectLink, loss: 0.3 }, { ...first, random })
-    )
+    const verdicts = Array.from({ length: 10_000 }, () => admit({ ...perfectLink, loss: 0.3 }, { ...first, random }))
     assert.closeTo(verdicts.filter(({ kind }) => kind === "lost").length, 3000, 200)
   })
 
   it("lets nothing through a partition, and draws no number for it", () => {
-    assert.deepStrictEqual(
-      admit({ ...perfectLink, loss: 0.5, partitioned: true }, { ...first, random: noNumber }),
-      {
-        kind: "partitioned"
-      }
-    )
+    assert.deepStrictEqual(admit({ ...perfectLink, loss: 0.5, partitioned: true }, { ...first, random: noNumber }), {
+      kind: "partitioned"
+    })
     assert.strictEqual(admit(perfectLink, { ...first, random: noNumber }).kind, "deliver")
   })
 })

@@ -1,7 +1,10 @@
 /** Derives from a connection error why a member is not responding. */
 import type { MemberSilence, SilenceCause } from "../../EngineReading.ts"
 
-/** Clients wrap the system's errors in their own, and often keep only the text. So codes and messages are searched alike. */
+/**
+ * Clients wrap the system's errors in their own, and often keep only the text. So codes and messages are searched
+ * alike.
+ */
 const signs: ReadonlyArray<readonly [SilenceCause, RegExp]> = [
   ["certificate", /certificate|\bERR_(TLS|SSL)_|\bCERT_|_CERT\b|SSL routines/i],
   ["nameNotFound", /\bENOTFOUND\b|\bEAI_(AGAIN|NONAME|FAIL)\b|no such host|server misbehaving/],
@@ -15,7 +18,10 @@ const signs: ReadonlyArray<readonly [SilenceCause, RegExp]> = [
 /** Errors that wrap each other are followed this deep. */
 const depthMax = 5
 
-/** Classifies an error, or an error message, by its cause. Only the engine can recognize `login`, `loading`, `staleAddress` and `otherCluster`. */
+/**
+ * Classifies an error, or an error message, by its cause. Only the engine can recognize `login`, `loading`,
+ * `staleAddress` and `otherCluster`.
+ */
 export const silenceOf = (error: unknown): MemberSilence => {
   const texts = textsOf(error, depthMax)
   const [cause] = signs.find(([, sign]) => texts.some((text) => sign.test(text))) ?? ["unknown"]

@@ -1,5 +1,6 @@
 /**
- * The rules of a handover that every engine shares: what is refused before anything is sent, and how the outcome is read afterwards.
+ * The rules of a handover that every engine shares: what is refused before anything is sent, and how the outcome is
+ * read afterwards.
  */
 import type { GroupStatus, TransferOutcome } from "../../ConsensusGroups.ts"
 
@@ -13,8 +14,9 @@ export type TransferRefusal =
   | { readonly _tag: "TransferInProgress" }
 
 /**
- * Checks a handover against the group's status as read just now; undefined means that it may be sent, once the target answered a probe.
- * A target without a vote is refused here because an engine may accept it, lose its leader for seconds and move nothing (rqlite does).
+ * Checks a handover against the group's status as read just now; undefined means that it may be sent, once the target
+ * answered a probe. A target without a vote is refused here because an engine may accept it, lose its leader for
+ * seconds and move nothing (rqlite does).
  */
 export const refuseTransfer = (
   status: GroupStatus,
@@ -32,10 +34,7 @@ export const refuseTransfer = (
 }
 
 /** The same for a step-down, which names no target. */
-export const refuseStepDown = (
-  status: GroupStatus,
-  expectedTerm: number | undefined
-): TransferRefusal | undefined =>
+export const refuseStepDown = (status: GroupStatus, expectedTerm: number | undefined): TransferRefusal | undefined =>
   refuseForeign(status, expectedTerm) ?? (status.electing ? { _tag: "TransferInProgress" } : undefined)
 
 const refuseForeign = (
@@ -49,8 +48,9 @@ const refuseForeign = (
 }
 
 /**
- * Reads a handover's outcome from a status taken after it was sent; undefined means too early to tell, look again. A step-down has no target.
- * The old leader in the old term may still be about to step down; in a newer term it has won the election that the handover caused.
+ * Reads a handover's outcome from a status taken after it was sent; undefined means too early to tell, look again. A
+ * step-down has no target. The old leader in the old term may still be about to step down; in a newer term it has won
+ * the election that the handover caused.
  */
 export const judgeTransfer = (
   before: GroupStatus,
@@ -67,10 +67,7 @@ export const judgeTransfer = (
 }
 
 /** The outcome when the time to look is over: `last` is the last status read, undefined when none could be. */
-export const judgeAtDeadline = (
-  before: GroupStatus,
-  last: Pick<GroupStatus, "leader"> | undefined
-): TransferOutcome =>
+export const judgeAtDeadline = (before: GroupStatus, last: Pick<GroupStatus, "leader"> | undefined): TransferOutcome =>
   last?.leader !== undefined && last.leader === before.leader
     ? { _tag: "Unchanged", leader: last.leader }
     : { _tag: "Unknown" }

@@ -15,7 +15,10 @@ import { type EtcdFailure, etcdFailure } from "./core/etcdAnswers.ts"
 import type { EtcdAuth } from "./EtcdOptions.ts"
 import { decodeToken } from "./replies.ts"
 
-/** Everything that the driver of groups ever asks of etcd, always with POST; a call that changes a cluster's members cannot be written. */
+/**
+ * Everything that the driver of groups ever asks of etcd, always with POST; a call that changes a cluster's members
+ * cannot be written.
+ */
 export type EtcdRoute =
   | "/v3/auth/authenticate"
   | "/v3/cluster/member/list"
@@ -55,7 +58,10 @@ export interface EtcdClient<Route extends string = EtcdRoute> {
 /** How long the local member has to give a token before other members are asked too. */
 const localHeadStart = "500 millis"
 
-/** Makes the client of the cluster that the local member belongs to. `others` are the origins that may give a token in its place. */
+/**
+ * Makes the client of the cluster that the local member belongs to. `others` are the origins that may give a token in
+ * its place.
+ */
 export const makeEtcdClient = <Route extends string = EtcdRoute>(
   http: EngineHttp,
   { auth, origin: local, tls }: EtcdEndpoint,
@@ -78,9 +84,7 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
     ])
   }
   const withToken =
-    auth === undefined
-      ? withoutToken
-      : makeSession(rememberingRefusal(Effect.suspend(() => authenticate(auth))))
+    auth === undefined ? withoutToken : makeSession(rememberingRefusal(Effect.suspend(() => authenticate(auth))))
   return {
     ask: (origin, request) =>
       withToken(request.timeout, (token) =>
@@ -114,7 +118,10 @@ type Authenticate = Effect.Effect<string, EtcdRefused | Silence>
 
 const refusalMillis = 5000
 
-/** Each attempt costs etcd a bcrypt hash, so a wrong password that is sent with every call would starve its other clients. */
+/**
+ * Each attempt costs etcd a bcrypt hash, so a wrong password that is sent with every call would starve its other
+ * clients.
+ */
 const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
   let last: { readonly error: EtcdRefused; readonly atMillis: number } | undefined
   const remember = (error: EtcdRefused | Silence) =>
@@ -129,8 +136,8 @@ const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
 }
 
 /**
- * Keeps the token of one user. etcd forgets tokens that nobody used for five minutes and all of them when users change, so a refused one is
- * renewed once and the call, which then did nothing, is made again.
+ * Keeps the token of one user. etcd forgets tokens that nobody used for five minutes and all of them when users change,
+ * so a refused one is renewed once and the call, which then did nothing, is made again.
  */
 const makeSession = (authenticate: Authenticate): WithToken => {
   const turn = Semaphore.makeUnsafe(1)
@@ -161,10 +168,7 @@ const makeSession = (authenticate: Authenticate): WithToken => {
     ).pipe(within(timeout))
 }
 
-const question = (
-  { body, needsLeader, path }: Omit<EtcdRequest<string>, "timeout">,
-  token: string
-): HttpQuestion => ({
+const question = ({ body, needsLeader, path }: Omit<EtcdRequest<string>, "timeout">, token: string): HttpQuestion => ({
   method: "POST",
   path,
   headers: {

@@ -29,7 +29,10 @@ export const EtcdOptions = Schema.Struct({
   verifyWindow: duration("15 seconds"),
   /** Time between two checks of who leads. Default 100 ms. */
   verifyInterval: duration("100 millis"),
-  /** `rttRows` gives the mean since each member started, which needs no earlier reading but is slow to follow a change. Default false. */
+  /**
+   * `rttRows` gives the mean since each member started, which needs no earlier reading but is slow to follow a change.
+   * Default false.
+   */
   rttSinceStart: withDefault(Schema.Boolean, false),
   /** Maximum size of a response in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)

@@ -1,4 +1,7 @@
-/** What the members of an etcd cluster answered. Ids are hexadecimal, as `etcdctl` prints them. A later version may only add optional fields. */
+/**
+ * What the members of an etcd cluster answered. Ids are hexadecimal, as `etcdctl` prints them. A later version may only
+ * add optional fields.
+ */
 import { Schema } from "effect"
 
 import { ListedMember, NodeState, PeerCounters, PeerPort, surveyFields } from "../raft/RaftSurvey.ts"

@@ -24,8 +24,7 @@ export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint
     /** Also true while authentication is off. */
     isRoot: Effect.catchIf(
       Effect.as(ask("auth/user/list"), true),
-      (why: string) =>
-        /authentication failed|permission denied|user name is empty|user (name )?not found/.test(why),
+      (why: string) => /authentication failed|permission denied|user name is empty|user (name )?not found/.test(why),
       () => Effect.succeed(false)
     ),
     /** Adds the user, or sets its password. etcd grants `root` even if no such role exists. */

@@ -44,10 +44,7 @@ export const askHashes = (
 ) => {
   const { members, revision } = toHash(view)
   const hashAt = (origin: string, at: string) =>
-    Effect.flatMap(
-      client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision: at }, timeout }),
-      decodeHash
-    )
+    Effect.flatMap(client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision: at }, timeout }), decodeHash)
   // Revision 0 stands for the newest, and is always computed afresh.
   const hashNewest = (origin: string) =>
     Effect.filterOrFail(hashAt(origin, "0"), ({ header }) => header?.revision === revision)

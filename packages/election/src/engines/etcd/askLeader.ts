@@ -32,8 +32,7 @@ export const askLeader = Effect.fnUntraced(
     const after = yield* readMetrics(caller, origin, timeout)
     const vars = yield* decodeVars((yield* get(caller, origin, "/debug/vars", timeout)).body)
     // A load balancer may pass each request to another member.
-    if (before === undefined || after === undefined || before.id !== first.id || after.id !== first.id)
-      return undefined
+    if (before === undefined || after === undefined || before.id !== first.id || after.id !== first.id) return undefined
     return {
       committed: first.log?.committed,
       // A snapshot may take longer to fail than the pause, so failures count from the start of the inspection.

@@ -15,6 +15,5 @@ export const etcdEngine: RaftEngine<EtcdSurvey> = { name: "etcd", Survey: EtcdSu
 /** The rules of etcd's diagnosis, and the reading for answers that `inspect` gave to `onAnswers`. */
 export const etcdDiagnosis = {
   rules: [...etcdRules, unreadable("etcd")] as ReadonlyArray<RuleInfo>,
-  judge: (answers: unknown): Effect.Effect<EngineReading, Schema.SchemaError> =>
-    judgeAnswers(etcdEngine, answers)
+  judge: (answers: unknown): Effect.Effect<EngineReading, Schema.SchemaError> => judgeAnswers(etcdEngine, answers)
 }

@@ -35,11 +35,7 @@ export interface Driver {
   readonly readings: Cache.Cache<string, EtcdReading, Reason>
 }
 
-export const makeDriver = (
-  options: EtcdOptions,
-  http: EngineHttp,
-  hooks: EngineHooks
-): Effect.Effect<Driver> => {
+export const makeDriver = (options: EtcdOptions, http: EngineHttp, hooks: EngineHooks): Effect.Effect<Driver> => {
   const clusters = followGroups(
     options.groups,
     hooks,
@@ -61,10 +57,7 @@ export const makeDriver = (
 /** Names that an error lists at most. */
 const knownShown = 20
 
-export const find = <A>(
-  clusters: () => ReadonlyMap<string, A>,
-  group: string
-): Effect.Effect<A, UnknownGroup> =>
+export const find = <A>(clusters: () => ReadonlyMap<string, A>, group: string): Effect.Effect<A, UnknownGroup> =>
   Effect.suspend(() => {
     const cluster = clusters().get(group)
     return cluster === undefined
@@ -73,10 +66,7 @@ export const find = <A>(
   })
 
 const askStatus = ({ client, local }: Cluster) =>
-  Effect.mapError(
-    client.ask(local, { path: "/v3/maintenance/status", body: {}, timeout: callersTimeout }),
-    reasonOf
-  )
+  Effect.mapError(client.ask(local, { path: "/v3/maintenance/status", body: {}, timeout: callersTimeout }), reasonOf)
 
 /** From etcd 3.5 on, a list of members that need not be linearizable is read locally. */
 const askMembers = ({ client, local }: Cluster) =>
@@ -89,7 +79,10 @@ const askMembers = ({ client, local }: Cluster) =>
     reasonOf
   )
 
-/** Members change only through the log, so their list holds while the status shows the same applied index. The list must be read second. */
+/**
+ * Members change only through the log, so their list holds while the status shows the same applied index. The list must
+ * be read second.
+ */
 export const readChanges = Effect.fnUntraced(
   function* (cluster: Cluster): Effect.fn.Return<EtcdReading, Reason> {
     const body = yield* askStatus(cluster)
@@ -102,9 +95,7 @@ export const readChanges = Effect.fnUntraced(
 )
 
 /** Asks every member's own API whether it is there: etcd has no list of who answers whom. */
-export const reachability = (
-  cluster: Cluster
-): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, Reason> =>
+export const reachability = (cluster: Cluster): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, Reason> =>
   Effect.gen(function* () {
     const reading = yield* readChanges(cluster)
     const answers = yield* Effect.forEach(
@@ -145,14 +136,10 @@ const greet = (cluster: Cluster, reading: EtcdReading, id: string): Effect.Effec
   })
 
 /**
- * Times one request to the member's own client URL.
- * A connection alone proves nothing: the kernel of a stopped process accepts it.
+ * Times one request to the member's own client URL. A connection alone proves nothing: the kernel of a stopped process
+ * accepts it.
  */
-export const probeMember = (
-  driver: Driver,
-  group: string,
-  id: string
-): Effect.Effect<Duration.Duration, Reason> =>
+export const probeMember = (driver: Driver, group: string, id: string): Effect.Effect<Duration.Duration, Reason> =>
   Effect.gen(function* () {
     const cluster = yield* find(driver.clusters, group)
     const known = yield* Cache.get(driver.readings, group)
@@ -174,7 +161,10 @@ const hello = ({ options }: Cluster): EtcdRequest => ({
   timeout: options.probeTimeout
 })
 
-/** Where to ask a member: the local one at its configured URL, another one at the first URL it advertises that is not less safe. */
+/**
+ * Where to ask a member: the local one at its configured URL, another one at the first URL it advertises that is not
+ * less safe.
+ */
 export const originOf = (
   { local }: Cluster,
   { members, status }: EtcdReading,
@@ -189,9 +179,7 @@ export const originOf = (
   }
   const origin = member.origins.find((candidate) => !isDowngrade(local, candidate))
   return origin === undefined
-    ? Effect.fail(
-        new ProtocolViolation({ detail: `${first} is advertised without TLS, credentials stay here` })
-      )
+    ? Effect.fail(new ProtocolViolation({ detail: `${first} is advertised without TLS, credentials stay here` }))
     : Effect.succeed(origin)
 }
 
@@ -213,7 +201,10 @@ const expectMember = Effect.fnUntraced(function* (
 export const reasonOf = (error: EtcdRefused | Silence): Reason =>
   error._tag === "EtcdRefused" ? etcdReason(error.failure) : error
 
-/** The error for a failure that etcd's answer stands for; what only a transfer may be told is none of its business elsewhere. */
+/**
+ * The error for a failure that etcd's answer stands for; what only a transfer may be told is none of its business
+ * elsewhere.
+ */
 export const etcdReason = ({ _tag, detail }: EtcdFailure): Reason => {
   switch (_tag) {
     case "TokenRefused":

@@ -1,11 +1,12 @@
 /**
- * `ConsensusGroups` over etcd, version 3.4 or newer, one group to a cluster, through the JSON gateway of the members, or gRPC where that cannot be used.
- * A replica's id is its member's name, or the member's hexadecimal id while it has no name of its own; a transfer takes that id for any member.
+ * `ConsensusGroups` over etcd, version 3.4 or newer, one group to a cluster, through the JSON gateway of the members,
+ * or gRPC where that cannot be used. A replica's id is its member's name, or the member's hexadecimal id while it has
+ * no name of its own; a transfer takes that id for any member.
  *
- * Asks for status, the list of members, metrics, the version, a token and a transfer; `confirmed`, `readable` and `inspect` also count the key `coterie/reads`,
- * and `inspect` may ask for a hash of the keys.
- * A transfer needs a user with the role `root` from 3.4.42, 3.5.28
- * and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with authentication on.
+ * Asks for status, the list of members, metrics, the version, a token and a transfer; `confirmed`, `readable` and
+ * `inspect` also count the key `coterie/reads`, and `inspect` may ask for a hash of the keys. A transfer needs a user
+ * with the role `root` from 3.4.42, 3.5.28 and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with
+ * authentication on.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Cache, Effect, Layer } from "effect"
@@ -33,9 +34,7 @@ export const layerEtcd = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/etcd", EtcdOptions, options), (checked) =>
-      makeGroups(checked, hooks)
-    )
+    Effect.flatMap(checkLayerOptions("engine/etcd", EtcdOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {
@@ -61,8 +60,7 @@ const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: Eng
       probeMember(driver, group, replica).pipe(during("probe", group))
     ),
     rttRows: Effect.fn("etcd.rttRows")((group: string) => rttRows(group).pipe(during("rttRows", group))),
-    clientUrls: (group) =>
-      find(driver.clusters, group).pipe(Effect.flatMap(clientUrls), during("reachability", group)),
+    clientUrls: (group) => find(driver.clusters, group).pipe(Effect.flatMap(clientUrls), during("reachability", group)),
     inspect: yield* makeInspect(options, hooks),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),
     readable: (group) => readable(group).pipe(during("readable", group)),

@@ -1,4 +1,7 @@
-/** After a start, a member answers no client until it has found a quorum. Meanwhile, only its peer port tells whom it waits for. */
+/**
+ * After a start, a member answers no client until it has found a quorum. Meanwhile, only its peer port tells whom it
+ * waits for.
+ */
 import { Clock, Duration, Effect } from "effect"
 
 import { makeEngineHttp } from "../EngineHttp.ts"
@@ -8,7 +11,10 @@ import type { ListedMember } from "../raft/RaftSurvey.ts"
 import { type AskedPeer, clientUrlOf, type PeerAnswers, peersOf, whyWaiting } from "./core/whyWaiting.ts"
 import { askPeerPort, type Caller, findPeerPort, readMetrics } from "./peerPort.ts"
 
-/** Says why the member at this client URL accepts connections but does not respond. It sends no credentials. Undefined if nothing points to etcd. */
+/**
+ * Says why the member at this client URL accepts connections but does not respond. It sends no credentials. Undefined
+ * if nothing points to etcd.
+ */
 export const explainWaitingEtcd = Effect.fnUntraced(function* (
   { tls, url }: { readonly url: string; readonly tls?: EngineTls | undefined },
   timeout: Duration.Duration

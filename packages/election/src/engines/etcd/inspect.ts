@@ -1,6 +1,6 @@
 /**
- * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no key.
- * A member that is silent or has no leader is also asked for its cluster id at its peer port.
+ * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no
+ * key. A member that is silent or has no leader is also asked for its cluster id at its peer port.
  */
 import { Duration, Effect, Fiber, Option, Result } from "effect"
 
@@ -94,12 +94,7 @@ const makeSurvey = (
     })
 }
 
-const ask = Effect.fnUntraced(function* (
-  cluster: Cluster,
-  origin: string,
-  timeout: Duration.Duration,
-  follow: Follow
-) {
+const ask = Effect.fnUntraced(function* (cluster: Cluster, origin: string, timeout: Duration.Duration, follow: Follow) {
   const { client, origin: local } = cluster
   const isOnlySource = origin === local && cluster.voters.length === 0
   const askMetrics = yield* Effect.forkChild(Effect.result(readMetrics(cluster, origin, timeout)))
@@ -136,14 +131,10 @@ const ask = Effect.fnUntraced(function* (
   }
   // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
   if (status.failure._tag !== "TimedOut") return yield* status.failure
-  if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown")
-    return yield* metrics.failure
+  if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown") return yield* metrics.failure
   if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
   if (isOnlySource && parts.members.length === 0) return yield* noLogin
-  return withoutStatus(
-    yield* withLaterStalls(parts.metrics, metricsAgain(cluster, origin, timeout)),
-    parts.members
-  )
+  return withoutStatus(yield* withLaterStalls(parts.metrics, metricsAgain(cluster, origin, timeout)), parts.members)
 })
 
 const metricsAgain = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
@@ -155,9 +146,7 @@ const withLaterStalls = (
   readAgain: Effect.Effect<EtcdMetrics | undefined>
 ): Effect.Effect<EtcdMetrics> =>
   hasStalled(metrics)
-    ? Effect.map(readAgain, (later) =>
-        later === undefined ? metrics : { ...metrics, laterSyncs: later.syncs }
-      )
+    ? Effect.map(readAgain, (later) => (later === undefined ? metrics : { ...metrics, laterSyncs: later.syncs }))
     : Effect.succeed(metrics)
 
 /** The metrics count since the member's start, so a slow disk is watched for a while: it may have been fixed. */
@@ -172,16 +161,13 @@ const watchSyncs = Effect.fnUntraced(function* <E>(
   if (metrics === undefined || !hasSlowDisk(metrics)) return result
   const left = Duration.min(Duration.subtract(timeout, took), Duration.millis(1500))
   yield* Effect.sleep(Duration.times(left, 0.7))
-  const later = yield* Effect.orElseSucceed(
-    readMetrics(cluster, origin, Duration.times(left, 0.3)),
-    () => undefined
-  )
+  const later = yield* Effect.orElseSucceed(readMetrics(cluster, origin, Duration.times(left, 0.3)), () => undefined)
   return later === undefined ? result : Result.succeed({ ...metrics, laterSyncs: later.syncs })
 })
 
 /**
- * A learner lists no members, and a member without a leader cannot verify credentials. If no other member is known, its peer port lists
- * them, and they give the token.
+ * A learner lists no members, and a member without a leader cannot verify credentials. If no other member is known, its
+ * peer port lists them, and they give the token.
  */
 const listAtPeerPort = Effect.fnUntraced(
   function* (
@@ -191,8 +177,7 @@ const listAtPeerPort = Effect.fnUntraced(
   ) {
     const metrics = Result.getOrUndefined(yield* askMetrics)
     const { auth, origin: local } = cluster
-    if (metrics === undefined || !(metrics.isLearner || (auth !== undefined && !metrics.hasLeader)))
-      return undefined
+    if (metrics === undefined || !(metrics.isLearner || (auth !== undefined && !metrics.hasLeader))) return undefined
     const found = yield* findPeerPort(cluster, local, timeout)
     // The login will go to these members, so the list must be as trustworthy as the client port.
     if (found === undefined || (auth !== undefined && isDowngrade(local, found.origin))) return undefined
@@ -231,16 +216,11 @@ const askAgain = Effect.fnUntraced(function* (
 
 const noLogin = Effect.fail(
   new Unavailable({
-    detail:
-      "the member runs, but cannot verify credentials: it has no leader, or is defragmenting, or its disk stalls"
+    detail: "the member runs, but cannot verify credentials: it has no leader, or is defragmenting, or its disk stalls"
   })
 )
 
-const readStatus = (
-  client: Client,
-  origin: string,
-  timeout: Duration.Duration
-): Effect.Effect<EtcdStatus, Reason> =>
+const readStatus = (client: Client, origin: string, timeout: Duration.Duration): Effect.Effect<EtcdStatus, Reason> =>
   client
     .ask(origin, { path: "/v3/maintenance/status", body: {}, timeout })
     .pipe(Effect.mapError(reasonOf), Effect.flatMap(decodeStatus))
@@ -250,12 +230,11 @@ const readList = (client: Client, origin: string, timeout: Duration.Duration) =>
     .ask(origin, { path: "/v3/cluster/member/list", body: { linearizable: false }, timeout })
     .pipe(Effect.mapError(reasonOf), Effect.flatMap(decodeMembers))
 
-/** etcd checks permission to read only after a quorum has confirmed the read, so a user without that right gets the proof too. */
-const confirm = (
-  client: Client,
-  origin: string,
-  timeout: Duration.Duration
-): Effect.Effect<LinearizableRead> =>
+/**
+ * etcd checks permission to read only after a quorum has confirmed the read, so a user without that right gets the
+ * proof too.
+ */
+const confirm = (client: Client, origin: string, timeout: Duration.Duration): Effect.Effect<LinearizableRead> =>
   client
     .ask(origin, {
       path: "/v3/kv/range",

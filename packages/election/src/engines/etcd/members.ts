@@ -1,7 +1,9 @@
 /**
- * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list` prints it.
+ * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list`
+ * prints it.
  *
- * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes, removes and defragments members. With authentication on, the user needs the role `root`.
+ * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes, removes and
+ * defragments members. With authentication on, the user needs the role `root`.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
@@ -76,16 +78,10 @@ export const layerEtcdMembers = (
     })
   )
 
-const storageOf = (
-  clusters: () => ReadonlyMap<string, Cluster>
-): NonNullable<GroupMembers["Service"]["storage"]> => {
-  const change = (
-    group: string,
-    request: (cluster: Cluster) => Effect.Effect<unknown, EtcdRefused | Silence>
-  ) =>
+const storageOf = (clusters: () => ReadonlyMap<string, Cluster>): NonNullable<GroupMembers["Service"]["storage"]> => {
+  const change = (group: string, request: (cluster: Cluster) => Effect.Effect<unknown, EtcdRefused | Silence>) =>
     Effect.matchEffect(find(clusters, group), {
-      onSuccess: (cluster) =>
-        Effect.match(request(cluster), { onSuccess: () => accepted, onFailure: outcomeOf }),
+      onSuccess: (cluster) => Effect.match(request(cluster), { onSuccess: () => accepted, onFailure: outcomeOf }),
       onFailure: ({ message }) => Effect.succeed<ChangeOutcome>({ _tag: "Refused", detail: message })
     })
   return {
@@ -145,10 +141,7 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   } satisfies Observation
 })
 
-const joinerOf = (
-  listed: ReadonlyArray<EtcdMember>,
-  { clientAddress, name, peerAddress }: Newcomer
-): Joiner => ({
+const joinerOf = (listed: ReadonlyArray<EtcdMember>, { clientAddress, name, peerAddress }: Newcomer): Joiner => ({
   name,
   peerUrl: urlOf(listed, "peerUrls", peerAddress),
   clientUrl: urlOf(listed, "clientUrls", clientAddress)
@@ -164,9 +157,7 @@ const observeMember = Effect.fnUntraced(function* (
   const { committed, origin, term } = leader
   const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
   const readEnd = Effect.flatMap(readStatus(cluster, origin, cluster.options.statusTimeout), (later) =>
-    later.id === leader.id && later.leader === leader.id
-      ? Effect.succeed(later.committed)
-      : Effect.fail(noLeader())
+    later.id === leader.id && later.leader === leader.id ? Effect.succeed(later.committed) : Effect.fail(noLeader())
   )
   // A member of a later term may follow a new leader that this one has not heard of yet.
   const isAhead =
@@ -193,14 +184,10 @@ const observeMember = Effect.fnUntraced(function* (
 /** Hashing takes the same role as changing members. For a future revision it fails at once, after the role was checked. */
 const lacksRoot = ({ client, options }: Cluster, origin: string): Effect.Effect<boolean> => {
   const body = { revision: String(Number.MAX_SAFE_INTEGER) }
-  return Effect.match(
-    client.ask(origin, { path: "/v3/maintenance/hashkv", body, timeout: options.statusTimeout }),
-    {
-      onSuccess: () => false,
-      onFailure: (error) =>
-        error._tag === "EtcdRefused" && ["TokenRefused", "Unauthorized"].includes(error.failure._tag)
-    }
-  )
+  return Effect.match(client.ask(origin, { path: "/v3/maintenance/hashkv", body, timeout: options.statusTimeout }), {
+    onSuccess: () => false,
+    onFailure: (error) => error._tag === "EtcdRefused" && ["TokenRefused", "Unauthorized"].includes(error.failure._tag)
+  })
 }
 
 /** Only needed while a member waits to be started. */
@@ -219,10 +206,7 @@ const urlOf = (listed: ReadonlyArray<EtcdMember>, kind: "clientUrls" | "peerUrls
 
 /** Undefined when the member is silent, or another one answers at its address. */
 const probe = (cluster: Cluster, origin: string, id: string, committed: number) =>
-  untilCaughtUp(
-    readStatus(cluster, origin, cluster.options.probeTimeout),
-    ({ applied }) => applied >= committed
-  ).pipe(
+  untilCaughtUp(readStatus(cluster, origin, cluster.options.probeTimeout), ({ applied }) => applied >= committed).pipe(
     Effect.map((status) => (status.id === id ? status : undefined)),
     Effect.orElseSucceed(() => undefined)
   )
@@ -255,10 +239,7 @@ const unreadable = (error: EtcdRefused | Silence): Unreadable => {
   return _tag === "Unsupported" ? new Unsupported({ detail }) : new Unavailable({ detail })
 }
 
-const requestFor = (
-  change: MemberChange,
-  listed: ReadonlyArray<EtcdMember>
-): Omit<Request, "timeout"> | string => {
+const requestFor = (change: MemberChange, listed: ReadonlyArray<EtcdMember>): Omit<Request, "timeout"> | string => {
   const decimal = (member: string) => decimalOf(listed.find(({ id }) => id === member))
   switch (change._tag) {
     case "Admit": {
@@ -289,7 +270,10 @@ const send = (
         onFailure: outcomeOf
       })
 
-/** By message, as the codes differ between versions. The first that matches counts: the second message begins like the first. */
+/**
+ * By message, as the codes differ between versions. The first that matches counts: the second message begins like the
+ * first.
+ */
 const outcomes: ReadonlyArray<readonly [RegExp, ChangeOutcome["_tag"]]> = [
   [/in sync with leader|unhealthy cluster|not enough started members|not leader/, "NotYet"],
   [/can only promote a learner|member not found|ID already exist|URLs already exist/i, "Accepted"],

@@ -26,25 +26,23 @@ export const get = ({ http, tls }: Caller, origin: string, path: string, timeout
 
 /** The metrics at a client URL. They are copied, because V8 would keep the whole text for the sake of a substring. */
 export const readMetrics = (caller: Caller, origin: string, timeout: Duration.Duration) =>
-  Effect.map(get(caller, origin, "/metrics", timeout), ({ body, date }) =>
-    structuredClone(readEtcdMetrics(body, date))
-  )
+  Effect.map(get(caller, origin, "/metrics", timeout), ({ body, date }) => structuredClone(readEtcdMetrics(body, date)))
 
 /** The command line of the member at a client URL. */
 export const readCommandLine = (caller: Caller, origin: string, timeout: Duration.Duration) =>
   Effect.flatMap(get(caller, origin, "/debug/vars", timeout), ({ body }) => decodeCommandLine(body))
 
-/** Who is behind a peer port; undefined without a clear answer. Its certificate is not verified, since it may be the fault. */
+/**
+ * Who is behind a peer port; undefined without a clear answer. Its certificate is not verified, since it may be the
+ * fault.
+ */
 export const askPeerPort = Effect.fnUntraced(
   function* ({ http, tls }: Caller, origin: string, timeout: Duration.Duration) {
     const askAt = (url: string) =>
-      Effect.matchEffect(
-        get({ http, tls: { ...tls, rejectUnauthorized: false } }, url, "/members", timeout),
-        {
-          onSuccess: peerPortOf,
-          onFailure: (error) => Effect.succeed(failedPeerPort(error))
-        }
-      )
+      Effect.matchEffect(get({ http, tls: { ...tls, rejectUnauthorized: false } }, url, "/members", timeout), {
+        onSuccess: peerPortOf,
+        onFailure: (error) => Effect.succeed(failedPeerPort(error))
+      })
     const port = yield* askAt(origin)
     if (port !== "garbled") return port
     const other = yield* askAt(
@@ -76,10 +74,7 @@ export const askPeerPortOf = Effect.fnUntraced(function* (
 const accepts = (origin: string, duration: Duration.Duration): Effect.Effect<boolean> =>
   Effect.callback<boolean>((resume) => {
     const { hostname, port, protocol } = new URL(origin)
-    const socket = connect(
-      Number(port) || (protocol === "https:" ? 443 : 80),
-      hostname.replaceAll(/^\[|\]$/g, "")
-    )
+    const socket = connect(Number(port) || (protocol === "https:" ? 443 : 80), hostname.replaceAll(/^\[|\]$/g, ""))
     const end = (isAccepted: boolean) => {
       socket.destroy()
       resume(Effect.succeed(isAccepted))
@@ -89,19 +84,13 @@ const accepts = (origin: string, duration: Duration.Duration): Effect.Effect<boo
   }).pipe(Effect.timeoutOrElse({ duration, orElse: () => Effect.succeed(false) }))
 
 /**
- * The peer port of the member at this client URL, if it is one above the client port, as with 2379 and 2380. With kubeadm, clients use
- * 127.0.0.1:2379, and the peer port listens only at the host's own address.
+ * The peer port of the member at this client URL, if it is one above the client port, as with 2379 and 2380. With
+ * kubeadm, clients use 127.0.0.1:2379, and the peer port listens only at the host's own address.
  */
-export const findPeerPort = Effect.fnUntraced(function* (
-  caller: Caller,
-  url: string,
-  timeout: Duration.Duration
-) {
+export const findPeerPort = Effect.fnUntraced(function* (caller: Caller, url: string, timeout: Duration.Duration) {
   const { host, hostname, port } = new URL(url)
   if (port === "" || port === "65535") return undefined
-  const interfaces = /^(localhost|127\.0\.0\.1):2379$/.test(host)
-    ? Object.values(networkInterfaces()).flat()
-    : []
+  const interfaces = /^(localhost|127\.0\.0\.1):2379$/.test(host) ? Object.values(networkInterfaces()).flat() : []
   const hosts = interfaces.flatMap((one) => (one?.family === "IPv4" && !one.internal ? [one.address] : []))
   const origins = [hostname, ...hosts.slice(0, 8)].flatMap((name) =>
     ["https", "http"].map((scheme) => `${scheme}://${name}:${Number(port) + 1}`)

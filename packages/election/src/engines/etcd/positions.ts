@@ -1,4 +1,7 @@
-/** The revisions of an etcd cluster: the one that a majority confirms, and the one that serializable reads of the local member see. */
+/**
+ * The revisions of an etcd cluster: the one that a majority confirms, and the one that serializable reads of the local
+ * member see.
+ */
 import { Effect } from "effect"
 
 import { ProtocolViolation, type ReadableState, Unauthorized, Unsupported } from "../../ConsensusGroups.ts"

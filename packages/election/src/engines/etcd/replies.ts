@@ -71,7 +71,10 @@ export const decodeStatus = (body: string): Effect.Effect<EtcdStatus, ProtocolVi
     }
   })
 
-/** Such as "memberID:123 alarm:NOSPACE". The status has the alarms without the entry in the log that asking for them would cost. */
+/**
+ * Such as "memberID:123 alarm:NOSPACE". The status has the alarms without the entry in the log that asking for them
+ * would cost.
+ */
 const alarmIn = (error: string): EtcdStatus["alarms"] => {
   const [, member = "0", alarm] = /^(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*(\w+)/.exec(error) ?? []
   return alarm === undefined ? [] : [{ member: hexOf(member), alarm }]
@@ -85,18 +88,16 @@ export const decodeMembers = (body: string) =>
     const isOwn = (name: string) => name !== "" && taken.indexOf(name) === taken.lastIndexOf(name)
     return {
       self: header?.member_id === undefined ? undefined : hexOf(header.member_id),
-      members: members.map(
-        ({ clientURLs = [], ID, isLearner = false, name = "", peerURLs = [] }): EtcdMember => ({
-          id: hexOf(ID),
-          name: name === "" ? hexOf(ID) : name,
-          replica: isOwn(name) ? name : hexOf(ID),
-          isLearner,
-          peerUrls: peerURLs,
-          clientUrls: clientURLs,
-          peerAddress: hostOf(peerURLs[0]),
-          origins: clientURLs.flatMap(originOf)
-        })
-      )
+      members: members.map(({ clientURLs = [], ID, isLearner = false, name = "", peerURLs = [] }): EtcdMember => ({
+        id: hexOf(ID),
+        name: name === "" ? hexOf(ID) : name,
+        replica: isOwn(name) ? name : hexOf(ID),
+        isLearner,
+        peerUrls: peerURLs,
+        clientUrls: clientURLs,
+        peerAddress: hostOf(peerURLs[0]),
+        origins: clientURLs.flatMap(originOf)
+      }))
     }
   })
 
@@ -129,8 +130,8 @@ export const decodeRangeHeader = (body: string) =>
   Effect.map(decoded("/v3/kv/range", decodeRangeReply(body)), ({ header }) => header)
 
 /**
- * Reads `/v3/maintenance/status` and `/v3/cluster/member/list`. A member that was added and has not started votes already: it counts towards
- * the quorum, so it is a voter here, one that no probe reaches.
+ * Reads `/v3/maintenance/status` and `/v3/cluster/member/list`. A member that was added and has not started votes
+ * already: it counts towards the quorum, so it is a voter here, one that no probe reaches.
  */
 export const decodeReading = Effect.fnUntraced(function* (
   group: string,

@@ -1,5 +1,6 @@
 /**
- * Round trips between members, from the metrics of each one that answers at its client URL; without a token, as etcd asks for none there.
+ * Round trips between members, from the metrics of each one that answers at its client URL; without a token, as etcd
+ * asks for none there.
  *
  * Where that URL serves no metrics, as with `--listen-client-http-urls`, the agents measure the round trips themselves.
  */
@@ -19,10 +20,7 @@ const concurrency = 16
 type Row = ReadonlyMap<string, PeerRtt>
 
 /** Makes the reader. It remembers the last reading of each member: the first one of all has no round trips yet. */
-export const makeRttRows = (
-  driver: Driver,
-  http: EngineHttp
-): ((group: string) => Effect.Effect<RttRows, Reason>) => {
+export const makeRttRows = (driver: Driver, http: EngineHttp): ((group: string) => Effect.Effect<RttRows, Reason>) => {
   const lastRows = new WeakMap<Cluster, ReadonlyMap<string, Row>>()
 
   const readRow = Effect.fnUntraced(function* (cluster: Cluster, origin: string, known: Row | undefined) {

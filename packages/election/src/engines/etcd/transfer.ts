@@ -1,26 +1,17 @@
 /**
- * A handover on etcd. Only the leader takes the call, and answers when the target leads; with a target that hangs it never answers, and writes
- * fail for one election timeout.
+ * A handover on etcd. Only the leader takes the call, and answers when the target leads; with a target that hangs it
+ * never answers, and writes fail for one election timeout.
  */
 import { Cache, Duration, Effect } from "effect"
 
 import { NotEligible, NotLeader, TimedOut, type TransferOutcome } from "../../ConsensusGroups.ts"
-import {
-  transferLeadership,
-  type Reason,
-  type SentFailure,
-  type TransferWish
-} from "../transferLeadership.ts"
+import { transferLeadership, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
 import { type EtcdFailure, isUncertain } from "./core/etcdAnswers.ts"
 import { type Cluster, type Driver, etcdReason, find, probeMember } from "./driver.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { decimalOf, type EtcdReading } from "./replies.ts"
 
-export const transfer = (
-  driver: Driver,
-  group: string,
-  wish: TransferWish
-): Effect.Effect<TransferOutcome, Reason> =>
+export const transfer = (driver: Driver, group: string, wish: TransferWish): Effect.Effect<TransferOutcome, Reason> =>
   Effect.gen(function* () {
     const cluster = yield* find(driver.clusters, group)
     const read = Cache.refresh(driver.readings, group)

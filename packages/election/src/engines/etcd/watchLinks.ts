@@ -1,4 +1,7 @@
-/** Counts the heartbeats between followers whose probes of each other have failed. A cluster without such a history is not asked. */
+/**
+ * Counts the heartbeats between followers whose probes of each other have failed. A cluster without such a history is
+ * not asked.
+ */
 import { Duration, Effect } from "effect"
 
 import type { WatchedLink } from "../raft/RaftSurvey.ts"

@@ -1,6 +1,7 @@
 /**
- * HTTP to members of etcd that answers as their JSON gateway does, also where there is none to use: the member serves HTTP elsewhere
- * (`--listen-client-http-urls`), has no gateway (`--enable-grpc-gateway=false`), or its gateway refuses our certificate for its CommonName.
+ * HTTP to members of etcd that answers as their JSON gateway does, also where there is none to use: the member serves
+ * HTTP elsewhere (`--listen-client-http-urls`), has no gateway (`--enable-grpc-gateway=false`), or its gateway refuses
+ * our certificate for its CommonName.
  */
 import { Duration, Effect, Result } from "effect"
 
@@ -18,7 +19,10 @@ import { gatewayAnswer, type GrpcCalls, grpcMethod, grpcRequest } from "./core/e
 
 type Timed = readonly [Duration.Duration, HttpAnswer]
 
-/** Tries the gateway first, then gRPC, and begins with what a member answered last. `broken` collects the origins whose gateway failed where gRPC worked. */
+/**
+ * Tries the gateway first, then gRPC, and begins with what a member answered last. `broken` collects the origins whose
+ * gateway failed where gRPC worked.
+ */
 export const withGrpc = (http: EngineHttp, more?: GrpcCalls, broken?: Set<string>): EngineHttp => {
   const withoutGateway = new Set<string>()
 
@@ -50,10 +54,7 @@ export const withGrpc = (http: EngineHttp, more?: GrpcCalls, broken?: Set<string
   return {
     ask: (node, question) =>
       exchange(node.origin, question, (asked) =>
-        Effect.map(http.ask(node, { ...asked, timeout: callersTimeout }), (answer): Timed => [
-          Duration.zero,
-          answer
-        ])
+        Effect.map(http.ask(node, { ...asked, timeout: callersTimeout }), (answer): Timed => [Duration.zero, answer])
       ).pipe(
         Effect.map(([, answer]) => answer),
         within(question.timeout)
@@ -77,7 +78,10 @@ const grpcQuestion = (
   timeout
 })
 
-/** Whether there may be no gateway, and the question can be asked again: it only reads, or was refused before anything was done. */
+/**
+ * Whether there may be no gateway, and the question can be asked again: it only reads, or was refused before anything
+ * was done.
+ */
 const mayAskAgain = ({ path }: HttpQuestion, answer: Result.Result<Timed, Silence>): boolean => {
   const isRead = /\/(authenticate|hashkv|list|range|status)$/.test(path)
   return Result.isSuccess(answer)

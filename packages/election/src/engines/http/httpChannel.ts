@@ -1,10 +1,5 @@
 /** HTTP/1.1 requests to one server through undici, over connections that stay open. No redirect is followed. */
-import {
-  answerTooLarge,
-  type HttpFailure,
-  httpFailure,
-  type PooledAnswer
-} from "@coterie/membership/httpPool"
+import { answerTooLarge, type HttpFailure, httpFailure, type PooledAnswer } from "@coterie/membership/httpPool"
 import { Effect, type Scope } from "effect"
 import type { Dispatcher, Pool } from "undici"
 
@@ -71,9 +66,7 @@ export const makeHttpChannel = Effect.fnUntraced(function* (
     return { ...httpFailure(cause), kind: isUnreadable ? "unreadable" : "unreachable" }
   }
   return (request) =>
-    route((dispatcher) =>
-      Effect.tryPromise({ try: (signal) => send(dispatcher, request, signal), catch: failureOf })
-    )
+    route((dispatcher) => Effect.tryPromise({ try: (signal) => send(dispatcher, request, signal), catch: failureOf }))
 })
 
 const poolOptions = {
@@ -103,6 +96,4 @@ const exchange = async (dispatcher: Dispatcher, request: Dispatcher.RequestOptio
 
 /** A server that restarted, or a firewall that forgot the connection, says so only when the next request comes. */
 const isReset = (cause: unknown): boolean =>
-  cause instanceof Error &&
-  "code" in cause &&
-  ["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"].includes(String(cause.code))
+  cause instanceof Error && "code" in cause && ["ECONNRESET", "EPIPE", "UND_ERR_SOCKET"].includes(String(cause.code))

@@ -7,7 +7,10 @@ export type Undici = typeof Module
 /** Where Node's `fetch`, and undici before version 8, keep their dispatcher. */
 const fetchDispatcher = Symbol.for("undici.globalDispatcher.1")
 
-/** Loads undici. Loading replaces the dispatcher of `fetch`, so one that the program has set, such as its proxy, is put back. */
+/**
+ * Loads undici. Loading replaces the dispatcher of `fetch`, so one that the program has set, such as its proxy, is put
+ * back.
+ */
 export const loadUndici: Effect.Effect<Undici> = Effect.promise(async () => {
   const before: unknown = Reflect.get(globalThis, fetchDispatcher)
   const undici = await import("undici").catch((cause: unknown) => {

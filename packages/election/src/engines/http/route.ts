@@ -1,4 +1,7 @@
-/** The way to a server: through the proxy that the environment names, but never for a server on this machine or in a private network. */
+/**
+ * The way to a server: through the proxy that the environment names, but never for a server on this machine or in a
+ * private network.
+ */
 import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
@@ -13,9 +16,7 @@ import type { Undici } from "./loadUndici.ts"
 /** A server, and TLS towards it. */
 export interface HttpServer {
   readonly origin: string
-  readonly tls:
-    | Pick<ConnectionOptions, "ca" | "cert" | "key" | "rejectUnauthorized" | "servername">
-    | undefined
+  readonly tls: Pick<ConnectionOptions, "ca" | "cert" | "key" | "rejectUnauthorized" | "servername"> | undefined
   /** Never use a proxy. */
   readonly isDirect: boolean
 }
@@ -30,7 +31,10 @@ const wrongProxy: HttpFailure = {
   detail: "HTTP_PROXY and HTTPS_PROXY must be URLs such as http://proxy.example:3128"
 }
 
-/** Gives each request its dispatcher: the direct one, or the one that follows the environment. `factory` makes the pools of both. */
+/**
+ * Gives each request its dispatcher: the direct one, or the one that follows the environment. `factory` makes the pools
+ * of both.
+ */
 export const makeRoute = Effect.fnUntraced(function* (
   undici: Undici,
   { isDirect, origin, tls }: HttpServer,
@@ -67,21 +71,24 @@ export const makeRoute = Effect.fnUntraced(function* (
 })
 
 /** As in Go, an empty variable counts as unset. */
-const noProxy = (): string =>
-  [process.env["no_proxy"], process.env["NO_PROXY"]].find((list = "") => list !== "") ?? ""
+const noProxy = (): string => [process.env["no_proxy"], process.env["NO_PROXY"]].find((list = "") => list !== "") ?? ""
 
-/** undici reads the names and addresses in `NO_PROXY`, but not its ranges. As in Go, a range applies only to a host that is written as an address. */
+/**
+ * undici reads the names and addresses in `NO_PROXY`, but not its ranges. As in Go, a range applies only to a host that
+ * is written as an address.
+ */
 const mayUseProxy = (hostname: string): boolean =>
-  proxyVariables.some((name) => (process.env[name] ?? "") !== "") &&
-  !isInRanges(hostname, noProxy().split(/[,\s]/))
+  proxyVariables.some((name) => (process.env[name] ?? "") !== "") && !isInRanges(hostname, noProxy().split(/[,\s]/))
 
-/** The dispatcher that follows the environment. The signal also ends a TLS handshake inside a tunnel, which the dispatcher does not track. */
+/**
+ * The dispatcher that follows the environment. The signal also ends a TLS handshake inside a tunnel, which the
+ * dispatcher does not track.
+ */
 const openProxied = Effect.fnUntraced(function* (undici: Undici, connect: object, factory: PoolFactory) {
   const signal = yield* Effect.abortSignal
   return yield* Effect.acquireRelease(
     Effect.try({
-      try: () =>
-        new undici.EnvHttpProxyAgent({ connect: { ...connect, signal }, factory, noProxy: noProxy() }),
+      try: () => new undici.EnvHttpProxyAgent({ connect: { ...connect, signal }, factory, noProxy: noProxy() }),
       catch: () => wrongProxy
     }),
     (dispatcher) => Effect.promise(() => dispatcher.destroy())

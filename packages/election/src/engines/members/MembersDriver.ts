@@ -1,14 +1,12 @@
-/** What the drivers of `GroupMembers` share: errors, the time that members have been silent, and the wait for a member to catch up. */
+/**
+ * What the drivers of `GroupMembers` share: errors, the time that members have been silent, and the wait for a member
+ * to catch up.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Schedule } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
-import {
-  type ChangeOutcome,
-  type GroupMembers,
-  MembersUnreadable,
-  type MembersView
-} from "../../GroupMembers.ts"
+import { type ChangeOutcome, type GroupMembers, MembersUnreadable, type MembersView } from "../../GroupMembers.ts"
 import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import type { GroupMember, MembersReading } from "./core/MembersReading.ts"
 
@@ -38,16 +36,8 @@ export interface MembersDriver {
 const gapMillisMax = 30_000
 
 /** The port over a driver. */
-export const membersOver = ({
-  engine,
-  list,
-  localFlags,
-  observe
-}: MembersDriver): GroupMembers["Service"] => {
-  const silences = new Map<
-    string,
-    { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }
-  >()
+export const membersOver = ({ engine, list, localFlags, observe }: MembersDriver): GroupMembers["Service"] => {
+  const silences = new Map<string, { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }>()
   const read = Effect.fnUntraced(function* (group: string) {
     const { confirmedBy, members, reading, ...actions } = yield* observe(group)
     const voters = members.filter(({ isVoter }) => isVoter)
@@ -59,9 +49,7 @@ export const membersOver = ({
     const atMillis = yield* monotonicMillis
     const last = silences.get(group)
     const known = last !== undefined && atMillis - last.atMillis <= gapMillisMax ? last.since : undefined
-    const since = new Map(
-      members.filter(({ answers }) => !answers).map(({ id }) => [id, known?.get(id) ?? atMillis])
-    )
+    const since = new Map(members.filter(({ answers }) => !answers).map(({ id }) => [id, known?.get(id) ?? atMillis]))
     silences.set(group, { atMillis, since })
     const withSilence = (member: ObservedMember) => ({
       ...member,
@@ -80,13 +68,16 @@ export const membersOver = ({
   }
 }
 
-/** Asks again for a moment while a member is behind: a healthy follower learns of a commit only with the leader's next message. */
+/**
+ * Asks again for a moment while a member is behind: a healthy follower learns of a commit only with the leader's next
+ * message.
+ */
 export const untilCaughtUp = <A, E>(ask: Effect.Effect<A, E>, isCaughtUp: (answer: A) => boolean) =>
   Effect.repeat(ask, { until: isCaughtUp, schedule: Schedule.spaced("100 millis"), times: 3 })
 
 /**
- * Whether a member that has applied the log up to `applied` has entries that its leader lacks. `known` is an earlier end of the leader's log.
- * Writes go on meanwhile, so only an end that is read afterwards can show that.
+ * Whether a member that has applied the log up to `applied` has entries that its leader lacks. `known` is an earlier
+ * end of the leader's log. Writes go on meanwhile, so only an end that is read afterwards can show that.
  */
 export const isAheadOfLeader = <E>(
   applied: number,

@@ -43,10 +43,7 @@ const requests = Metric.counter("nats_requests_total", {
 })
 
 /** Makes the client; its connections close with the scope, unused ones after a few minutes. */
-export const makeNatsClient = (
-  options: NatsOptions,
-  hooks: NatsHooks
-): Effect.Effect<NatsClient, never, Scope.Scope> =>
+export const makeNatsClient = (options: NatsOptions, hooks: NatsHooks): Effect.Effect<NatsClient, never, Scope.Scope> =>
   Effect.gen(function* () {
     const connections = yield* makeConnections(options)
     const local = options.url
@@ -56,9 +53,7 @@ export const makeNatsClient = (
       const patience = { timeout: Math.ceil(Duration.toMillis(timeout)) + 1000 }
       return note(hooks, request._tag, subject, address).pipe(
         Effect.andThen(
-          connections.use({ address, account }, timeout, (connection) =>
-            connection.request(subject, payload, patience)
-          )
+          connections.use({ address, account }, timeout, (connection) => connection.request(subject, payload, patience))
         ),
         Effect.flatMap(({ data }) =>
           data.length > bytesMaxOf(request, options)

@@ -29,7 +29,10 @@ export type NatsAuth = typeof NatsAuth.Type
 export const NatsOptions = Schema.Struct({
   /** The local server. */
   url: NatsUrl,
-  /** Further servers of the cluster, at most 1000, for probes of those that the local server does not advertise. Default none. */
+  /**
+   * Further servers of the cluster, at most 1000, for probes of those that the local server does not advertise. Default
+   * none.
+   */
   servers: withDefault(Schema.Array(NatsUrl).check(Schema.isMaxLength(1000)), []),
   /** The account whose streams and consumers are the groups. Without it, many servers use a default user. */
   auth: Schema.optionalKey(NatsAuth),

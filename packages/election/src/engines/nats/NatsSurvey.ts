@@ -1,4 +1,7 @@
-/** All that the servers of a NATS cluster answered in one inspection. Recordings hold it, so a later version may only add optional fields. */
+/**
+ * All that the servers of a NATS cluster answered in one inspection. Recordings hold it, so a later version may only
+ * add optional fields.
+ */
 import { Schema } from "effect"
 
 import { MemberSilence } from "../../EngineReading.ts"

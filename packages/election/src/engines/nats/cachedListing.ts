@@ -1,6 +1,7 @@
 /**
- * A listing that answers in time. JetStream waits 4 s for a stream that says nothing before it lists the others, for as long as that stream has
- * no leader: hours, perhaps. The list of groups hardly changes, and whoever asks for it gives up sooner.
+ * A listing that answers in time. JetStream waits 4 s for a stream that says nothing before it lists the others, for as
+ * long as that stream has no leader: hours, perhaps. The list of groups hardly changes, and whoever asks for it gives
+ * up sooner.
  */
 import { type Duration, Effect, Fiber, type Scope } from "effect"
 
@@ -15,7 +16,10 @@ export interface SlowList<A, E> {
   readonly patience: Duration.Input
 }
 
-/** One listing runs at a time, to its end, for all who ask meanwhile. Who has waited for `patience` gets the last list, if there is one. */
+/**
+ * One listing runs at a time, to its end, for all who ask meanwhile. Who has waited for `patience` gets the last list,
+ * if there is one.
+ */
 export const makeCachedListing = <A, E>({
   aged,
   isAwake,

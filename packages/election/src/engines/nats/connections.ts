@@ -88,7 +88,10 @@ const openLine = (key: LineKey) =>
     (line) => Effect.sync(() => line.open !== undefined && close(line.open.connection))
   )
 
-/** Keeps further calls off the connection, and closes it when nobody uses it any more: one silent group is no news of the others. */
+/**
+ * Keeps further calls off the connection, and closes it when nobody uses it any more: one silent group is no news of
+ * the others.
+ */
 const retire = (line: Line): void => {
   const { open } = line
   line.open = undefined
@@ -200,13 +203,7 @@ const silenceOf = (cause: unknown, address: string): NatsSilence => {
   const detail = `${address}: ${error instanceof Error ? error.message : String(error)}`
   if (error instanceof errors.NoRespondersError) return new NoResponders({ subject: error.subject })
   if (unauthorized.some((kind) => error instanceof kind)) return new Unauthorized({ detail })
-  return error instanceof errors.ProtocolError
-    ? new ProtocolViolation({ detail })
-    : new Unavailable({ detail })
+  return error instanceof errors.ProtocolError ? new ProtocolViolation({ detail }) : new Unavailable({ detail })
 }
 
-const unauthorized = [
-  errors.AuthorizationError,
-  errors.UserAuthenticationExpiredError,
-  errors.PermissionViolationError
-]
+const unauthorized = [errors.AuthorizationError, errors.UserAuthenticationExpiredError, errors.PermissionViolationError]

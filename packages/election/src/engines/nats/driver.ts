@@ -27,13 +27,7 @@ import { encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "./c
 import type { ServerInfo } from "./greeting.ts"
 import type { NatsClient } from "./NatsClient.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
-import {
-  type ClusterReading,
-  decodeAccount,
-  decodeCluster,
-  decodeRaftState,
-  type RaftReading
-} from "./replies.ts"
+import { type ClusterReading, decodeAccount, decodeCluster, decodeRaftState, type RaftReading } from "./replies.ts"
 import type { ServerDirectory } from "./serverDirectory.ts"
 
 /** A group as it is now. */
@@ -76,11 +70,7 @@ export const makeDriver = Effect.fnUntraced(function* (parts: Parts): Effect.fn.
 })
 
 /** Reads the group by way of the local server; its leader answers, or in its absence any replica. */
-export const readGroup = (
-  driver: Parts,
-  name: string,
-  { hasTerm = true } = {}
-): Effect.Effect<NatsReading, Reason> =>
+export const readGroup = (driver: Parts, name: string, { hasTerm = true } = {}): Effect.Effect<NatsReading, Reason> =>
   Effect.gen(function* () {
     const group = yield* groupOf(driver, name)
     const local = yield* reasoned(driver.client.local)
@@ -122,7 +112,10 @@ export const readCluster = Effect.fnUntraced(function* (
   return { ...cluster, lastSequence }
 })
 
-/** The Raft state of a group of the account's; without an account the server would look among those of the system account. */
+/**
+ * The Raft state of a group of the account's; without an account the server would look among those of the system
+ * account.
+ */
 const readRaftOf = Effect.fnUntraced(function* (driver: Parts, local: ServerInfo, raftGroup: string) {
   const account = yield* accountOf(driver, local)
   return account === undefined ? undefined : yield* readRaft(driver, local, account, raftGroup)
@@ -174,8 +167,8 @@ const metaReading = (local: ServerInfo, { leader, peers, term }: RaftReading): N
 })
 
 /**
- * The leader's word and this server's own Raft state come from two requests: where they name two leaders, the group is between them, and no term
- * belongs to either.
+ * The leader's word and this server's own Raft state come from two requests: where they name two leaders, the group is
+ * between them, and no term belongs to either.
  */
 const assetReading = (
   name: string,
@@ -240,14 +233,10 @@ export const reachability = (
   })
 
 /**
- * Times a ping to the server, over a connection of its own that is already open.
- * A connection alone proves nothing: the kernel of a stopped process accepts it.
+ * Times a ping to the server, over a connection of its own that is already open. A connection alone proves nothing: the
+ * kernel of a stopped process accepts it.
  */
-export const probeReplica = (
-  driver: Driver,
-  name: string,
-  replica: string
-): Effect.Effect<Duration.Duration, Reason> =>
+export const probeReplica = (driver: Driver, name: string, replica: string): Effect.Effect<Duration.Duration, Reason> =>
   Effect.gen(function* () {
     // JetStream, which is silent without a quorum, need not tell about the local server.
     const { server_name } = yield* reasoned(driver.client.local)

@@ -1,8 +1,9 @@
 /**
- * The first line that a NATS server says to whoever connects: who it is. Nothing is sent, so that credentials only ever go to a server that
- * has said so.
+ * The first line that a NATS server says to whoever connects: who it is. Nothing is sent, so that credentials only ever
+ * go to a server that has said so.
  *
- * It also guards the NATS client, which keeps the socket of a server that takes connections and says nothing, and reads a first line of any length.
+ * It also guards the NATS client, which keeps the socket of a server that takes connections and says nothing, and reads
+ * a first line of any length.
  */
 import { connect } from "node:net"
 
@@ -77,7 +78,10 @@ export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | 
     return Effect.sync(() => void socket.destroy())
   })
 
-/** The error that a server sends right after its greeting before it hangs up, as at `max_connections`. A client may see only the broken pipe. */
+/**
+ * The error that a server sends right after its greeting before it hangs up, as at `max_connections`. A client may see
+ * only the broken pipe.
+ */
 export const readRefusal = (address: string): Effect.Effect<string | undefined> =>
   Effect.callback<string | undefined>((resume) => {
     const socket = connect(parseAddress(address)).setEncoding("utf8")

@@ -7,7 +7,10 @@ import type { Driver } from "./driver.ts"
 import { listGroups, type Listing } from "./listGroups.ts"
 import { makeReadStatuses } from "./readStatuses.ts"
 
-/** How long a list may take when there is an old one, and how long the server may take to show that it is awake: together less than 3 s, after which `combineGroups` gives an engine up. */
+/**
+ * How long a list may take when there is an old one, and how long the server may take to show that it is awake:
+ * together less than 3 s, after which `combineGroups` gives an engine up.
+ */
 const listPatience = Duration.seconds(2)
 const awakeTimeout = Duration.millis(500)
 
@@ -17,10 +20,7 @@ export const makeGroupDirectory = Effect.fnUntraced(function* (
   onListed: (names: ReadonlyArray<string>) => void
 ) {
   let skipped: ReadonlyArray<SkippedRecord> = []
-  const remember = (found: {
-    readonly groups: ReadonlyMap<string, unknown>
-    readonly skipped: typeof skipped
-  }) =>
+  const remember = (found: { readonly groups: ReadonlyMap<string, unknown>; readonly skipped: typeof skipped }) =>
     Effect.sync(() => {
       onListed([...found.groups.keys()])
       skipped = found.skipped

@@ -1,4 +1,7 @@
-/** Which groups the local server is a replica of: all of an account's streams and consumers that have more than one, and the meta group. */
+/**
+ * Which groups the local server is a replica of: all of an account's streams and consumers that have more than one, and
+ * the meta group.
+ */
 import { Duration, Effect, Metric } from "effect"
 
 import type { SkippedRecord } from "../../ConsensusGroups.ts"
@@ -15,8 +18,7 @@ import { answerReason, type Driver, readCluster, reasoned } from "./driver.ts"
 import { type AssetReading, decodePage } from "./replies.ts"
 
 const skippedTotal = Metric.counter("nats_discovery_skipped_total", {
-  description:
-    "Streams and consumers that are left out of the list of groups, by reason, counted at each listing",
+  description: "Streams and consumers that are left out of the list of groups, by reason, counted at each listing",
   incremental: true
 })
 
@@ -45,8 +47,8 @@ export type ListedGroup = readonly [string, AssetReading | undefined]
 const unread = (group: string): ListedGroup => [group, undefined]
 
 /**
- * Lists the groups as they are now. One that says nothing in time, for want of a leader perhaps, stays in the list if it was in the last one; else
- * its replicas are asked, of which any answers while there is no leader.
+ * Lists the groups as they are now. One that says nothing in time, for want of a leader perhaps, stays in the list if
+ * it was in the last one; else its replicas are asked, of which any answers while there is no leader.
  */
 export const listGroups = Effect.fnUntraced(function* (driver: Driver): Effect.fn.Return<Listing, Reason> {
   const { client, options } = driver
@@ -81,12 +83,7 @@ export const withinLimit = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Listing> {
   const surplus = found.length - groupsMax
   if (surplus <= 0) return { groups: new Map(found), skipped }
-  const record = yield* skip(
-    "over_limit",
-    `${surplus} of ${found.length} groups`,
-    `the limit is ${groupsMax}`,
-    surplus
-  )
+  const record = yield* skip("over_limit", `${surplus} of ${found.length} groups`, `the limit is ${groupsMax}`, surplus)
   return { groups: new Map(found.slice(0, groupsMax)), skipped: [record, ...skipped] }
 })
 
@@ -115,18 +112,13 @@ const silent = (
       Effect.timeout(silentWait),
       Effect.orElseSucceed(() => false)
     )
-  return Effect.filter(
-    groups,
-    (group) => (listed.has(groupName(group)) ? Effect.succeed(true) : isHosted(group)),
-    { concurrency: silentConcurrency }
-  ).pipe(Effect.map((found) => found.map(groupName).map(unread)))
+  return Effect.filter(groups, (group) => (listed.has(groupName(group)) ? Effect.succeed(true) : isHosted(group)), {
+    concurrency: silentConcurrency
+  }).pipe(Effect.map((found) => found.map(groupName).map(unread)))
 }
 
 /** Consumers of the last list. */
-const knownConsumers = (
-  driver: Driver,
-  isWanted: (group: ConsumerGroup) => boolean
-): ReadonlyArray<ListedGroup> =>
+const knownConsumers = (driver: Driver, isWanted: (group: ConsumerGroup) => boolean): ReadonlyArray<ListedGroup> =>
   driver
     .known()
     .filter((name) => {
@@ -135,7 +127,10 @@ const knownConsumers = (
     })
     .map(unread)
 
-/** The groups of a stream's consumers. When they cannot be read those of the last list stay: the other streams are not to suffer. */
+/**
+ * The groups of a stream's consumers. When they cannot be read those of the last list stay: the other streams are not
+ * to suffer.
+ */
 const listConsumers = (driver: Driver, stream: string, known: Known) => {
   const groupOf = (consumer: string) => ({ _tag: "Consumer", stream, consumer }) as const
   return Effect.gen(function* () {
@@ -193,9 +188,7 @@ const readPage = Effect.fnUntraced(function* (
   request: Extract<NatsRequest, { readonly offset: number }>
 ) {
   const { subject } = encodeRequest(request)
-  const text = yield* reasoned(
-    driver.client.ask(request, Duration.sum(driver.options.statusTimeout, serverWait))
-  )
+  const text = yield* reasoned(driver.client.ask(request, Duration.sum(driver.options.statusTimeout, serverWait)))
   const page = yield* decodePage(subject, text)
   return page.error === undefined ? page : yield* answerReason(driver, subject, page.error)
 })

@@ -1,10 +1,12 @@
 /**
- * `GroupMembers` over NATS JetStream 2.11 or newer. The one group is `meta`, its members are the servers, and its replica sets are the streams of
- * all accounts, named `ACCOUNT/STREAM`; consumers move with their stream. A new server joins by itself and votes at once.
+ * `GroupMembers` over NATS JetStream 2.11 or newer. The one group is `meta`, its members are the servers, and its
+ * replica sets are the streams of all accounts, named `ACCOUNT/STREAM`; consumers move with their stream. A new server
+ * joins by itself and votes at once.
  *
- * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}`, `$JS.API.SERVER.REMOVE`, `$JS.API.META.LEADER.STEPDOWN` and
- * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. The own account needs `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and
- * `$SYS.REQ.USER.INFO`, which show the streams and consumers that no server serves.
+ * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}`, `$JS.API.SERVER.REMOVE`,
+ * `$JS.API.META.LEADER.STEPDOWN` and `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. The own account needs
+ * `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO`, which show the streams and consumers
+ * that no server serves.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -33,7 +35,10 @@ import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
-/** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; an invalid option is a defect (`OptionInvalid`). */
+/**
+ * The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; an invalid option is a
+ * defect (`OptionInvalid`).
+ */
 export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): Layer.Layer<GroupMembers> =>
   Layer.effect(
     GroupMembers,
@@ -104,8 +109,7 @@ const memberOf = (
 ): ObservedMember => {
   const report = reports.find(({ data, server }) => server.name === name && data.disabled !== true)
   const listens = addresses.find(({ server }) => server.name === name)?.data
-  const isLost =
-    lostContact({ isCurrent: current, isOffline: offline, silentMillis: active / 1e6 }) !== undefined
+  const isLost = lostContact({ isCurrent: current, isOffline: offline, silentMillis: active / 1e6 }) !== undefined
   const answers = report !== undefined && !isLost
   return {
     id: peer,

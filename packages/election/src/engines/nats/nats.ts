@@ -1,9 +1,11 @@
 /**
- * `ConsensusGroups` over NATS JetStream: one group to each replicated stream and consumer of an account, and `meta`. Names are `stream/ORDERS`,
- * `consumer/ORDERS/worker` and `meta`; replicas are server names. Targeted from nats-server 2.11 on; before that, `transferLeadership` is `Unsupported` and `stepDown` is what is left.
+ * `ConsensusGroups` over NATS JetStream: one group to each replicated stream and consumer of an account, and `meta`.
+ * Names are `stream/ORDERS`, `consumer/ORDERS/worker` and `meta`; replicas are server names. Targeted from nats-server
+ * 2.11 on; before that, `transferLeadership` is `Unsupported` and `stepDown` is what is left.
  *
- * The account needs `$JS.API.STREAM.{LIST,INFO.*,LEADER.STEPDOWN.*}` and the same of `CONSUMER`. Terms, `meta`, positions and round trips of the servers need the system account.
- * Servers that want TLS before they say anything (`handshake_first`) are not supported.
+ * The account needs `$JS.API.STREAM.{LIST,INFO.*,LEADER.STEPDOWN.*}` and the same of `CONSUMER`. Terms, `meta`,
+ * positions and round trips of the servers need the system account. Servers that want TLS before they say anything
+ * (`handshake_first`) are not supported.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, identity, Layer } from "effect"
@@ -28,16 +30,17 @@ export { type NatsHooks } from "./NatsClient.ts"
 export { NatsOptions } from "./NatsOptions.ts"
 export { natsShowsAgents } from "./showsAgents.ts"
 
-/** Provides `ConsensusGroups` for the groups that have a replica on one NATS server. An invalid option is a defect (`OptionInvalid`). */
+/**
+ * Provides `ConsensusGroups` for the groups that have a replica on one NATS server. An invalid option is a defect
+ * (`OptionInvalid`).
+ */
 export const layerNats = (
   options: (typeof NatsOptions)["~type.make.in"],
   hooks: NatsHooks = {}
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/nats", NatsOptions, options), (checked) =>
-      makeGroups(checked, hooks)
-    )
+    Effect.flatMap(checkLayerOptions("engine/nats", NatsOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 /** Names that an error lists at most. */
@@ -46,9 +49,7 @@ const knownShown = 20
 const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: NatsHooks) {
   let isTargeted = true
   const plain = yield* makeNatsClient(options, hooks)
-  const local = Effect.tap(plain.local, ({ version }) =>
-    Effect.sync(() => (isTargeted = obeysTarget(version)))
-  )
+  const local = Effect.tap(plain.local, ({ version }) => Effect.sync(() => (isTargeted = obeysTarget(version))))
   const client = { ...plain, local }
   const servers = makeServerDirectory(options, reasoned(client.local))
   let listed: ReadonlyArray<string> = []
@@ -84,9 +85,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
       (group: string, target: string, settings?: { readonly term?: number | undefined }) =>
         transfer(driver, group, { target, term: settings?.term }).pipe(named, during("transfer", group))
     ),
-    rttRows: Effect.fn("nats.rttRows")((group: string) =>
-      rttRows(driver, group).pipe(named, during("rttRows", group))
-    ),
+    rttRows: Effect.fn("nats.rttRows")((group: string) => rttRows(driver, group).pipe(named, during("rttRows", group))),
     inspect: makeInspect(driver),
     clientUrls: (group) => servers.all.pipe(during("reachability", group)),
     confirmed: (group) => confirmed(group).pipe(named, during("confirmed", group)),
@@ -108,7 +107,5 @@ const namingKnownGroups =
   (groups: Effect.Effect<ReadonlyArray<string>>) =>
   <A>(effect: Effect.Effect<A, Reason>) =>
     Effect.catchTag(effect, "UnknownGroup", () =>
-      Effect.flatMap(groups, (known) =>
-        Effect.fail<Reason>(new UnknownGroup({ known: known.slice(0, knownShown) }))
-      )
+      Effect.flatMap(groups, (known) => Effect.fail<Reason>(new UnknownGroup({ known: known.slice(0, knownShown) })))
     )

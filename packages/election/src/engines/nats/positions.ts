@@ -1,8 +1,8 @@
 /**
  * The Raft indexes of a JetStream group, from `RAFTZ` of the system account.
  *
- * Stream info confirms nothing, because a cut-off server answers it alone. But every committed entry is in the logs of a majority, so the
- * highest index among any majority is at or above it.
+ * Stream info confirms nothing, because a cut-off server answers it alone. But every committed entry is in the logs of
+ * a majority, so the highest index among any majority is at or above it.
  */
 import { Cache, Duration, Effect, Exit, Option, Schema } from "effect"
 
@@ -54,10 +54,7 @@ export const makePositions = Effect.fnUntraced(function* (driver: Driver) {
   }
 })
 
-const findRaftGroup = Effect.fnUntraced(function* (
-  driver: Driver,
-  name: string
-): Effect.fn.Return<RaftGroup, Reason> {
+const findRaftGroup = Effect.fnUntraced(function* (driver: Driver, name: string): Effect.fn.Return<RaftGroup, Reason> {
   if (driver.options.system === undefined) {
     return yield* new Unsupported({ detail: "the positions of replicas need the system account" })
   }
@@ -94,7 +91,5 @@ const logsIn = (reply: string, domain: string): ReadonlyArray<typeof Log.Type> =
 /** The highest index in these logs, if they come from a majority by every replica's count. */
 const majorityIndex = (logs: ReadonlyArray<typeof Log.Type>): number | undefined => {
   const needed = Math.max(1, ...logs.map(({ quorum_needed }) => quorum_needed))
-  return new Set(logs.map(({ id }) => id)).size < needed
-    ? undefined
-    : Math.max(...logs.map(({ pindex }) => pindex))
+  return new Set(logs.map(({ id }) => id)).size < needed ? undefined : Math.max(...logs.map(({ pindex }) => pindex))
 }

@@ -1,6 +1,7 @@
 /**
- * The status of all groups of the local server, from a few requests. With the system account, the server reports its own replicas in one
- * response. Otherwise the account's listings tell, which ask the leader of every stream, and cost a request for each stream with consumers.
+ * The status of all groups of the local server, from a few requests. With the system account, the server reports its
+ * own replicas in one response. Otherwise the account's listings tell, which ask the leader of every stream, and cost a
+ * request for each stream with consumers.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
@@ -23,9 +24,7 @@ export const makeReadStatuses = (driver: Driver, list: Effect.Effect<Listing, Re
     const nowMillis = yield* monotonicMillis
     if (nowMillis < deniedUntilMillis) return undefined
     return yield* readReport(driver, local, account).pipe(
-      Effect.tapErrorTag("Unauthorized", () =>
-        Effect.sync(() => (deniedUntilMillis = nowMillis + deniedMillis))
-      ),
+      Effect.tapErrorTag("Unauthorized", () => Effect.sync(() => (deniedUntilMillis = nowMillis + deniedMillis))),
       Effect.orElseSucceed(() => undefined)
     )
   })
@@ -65,7 +64,10 @@ const readTerms = (driver: Driver, { server_id: serverId }: ServerInfo, account:
     Effect.orElseSucceed(() => undefined)
   )
 
-/** Undefined if the server has no meta leader, and so may not know its groups, or if a leaf node of the same name has responded. */
+/**
+ * Undefined if the server has no meta leader, and so may not know its groups, or if a leaf node of the same name has
+ * responded.
+ */
 const readReport = Effect.fnUntraced(function* (driver: Driver, local: ServerInfo, account: string) {
   const { server_id, server_name: self } = local
   const request = { _tag: "Replicas", server: self, account, consumers: driver.options.consumers } as const

@@ -87,7 +87,10 @@ const RoutesReply = Schema.Struct({
 /** The routes of one server. */
 export interface RoutesReading {
   readonly server: { readonly name: string; readonly id: string }
-  /** Round trip in ms by the id of the server at the other end: the least of several routes; undefined before the first ping. */
+  /**
+   * Round trip in ms by the id of the server at the other end: the least of several routes; undefined before the first
+   * ping.
+   */
   readonly routes: ReadonlyMap<string, number | undefined>
 }
 
@@ -182,11 +185,7 @@ export const decodeTerms = (subject: string, text: string) =>
   Effect.map(
     decodeTermsReply(subject, text),
     ({ data = {} }): ReadonlyMap<string, number> =>
-      new Map(
-        Object.values(data).flatMap((groups) =>
-          Object.entries(groups).map(([name, { term }]) => [name, term])
-        )
-      )
+      new Map(Object.values(data).flatMap((groups) => Object.entries(groups).map(([name, { term }]) => [name, term])))
   )
 
 const assetOf = ({ cluster, config, name, state }: typeof Asset.Type): AssetReading => ({
@@ -241,20 +240,14 @@ export const decodeRaftState = (
     }
   })
 
-export const decodeRoutes = (
-  subject: string,
-  text: string
-): Effect.Effect<RoutesReading, ProtocolViolation> =>
+export const decodeRoutes = (subject: string, text: string): Effect.Effect<RoutesReading, ProtocolViolation> =>
   Effect.map(decodeRoutesReply(subject, text), ({ data, server }) => {
     const routes = new Map<string, number | undefined>()
     for (const { remote_id, rtt = "" } of data?.routes ?? []) {
       const known = routes.get(remote_id)
       // That is what a route says until its first ping is answered.
       const millis = rtt === "0s" ? undefined : goDurationMillis(rtt)
-      routes.set(
-        remote_id,
-        known === undefined || millis === undefined ? (millis ?? known) : Math.min(millis, known)
-      )
+      routes.set(remote_id, known === undefined || millis === undefined ? (millis ?? known) : Math.min(millis, known))
     }
     return { server, routes }
   })

@@ -1,4 +1,7 @@
-/** What NATS servers report about their streams, consumers, limits and health. A field that older servers lack is optional. */
+/**
+ * What NATS servers report about their streams, consumers, limits and health. A field that older servers lack is
+ * optional.
+ */
 import { Option, Schema } from "effect"
 
 const Text = Schema.String
@@ -43,7 +46,10 @@ export const Cluster = Schema.Struct({
 })
 export type Cluster = typeof Cluster.Type
 
-/** `active` is in nanoseconds, and -1 before the first contact. `seq` is the origin's last sequence that was copied; older servers lack it. */
+/**
+ * `active` is in nanoseconds, and -1 before the first contact. `seq` is the origin's last sequence that was copied;
+ * older servers lack it.
+ */
 const Source = Schema.Struct({
   name: Text,
   external: optional(Schema.NullOr(Schema.Struct({ api: optional(Text) }))),

@@ -1,6 +1,6 @@
 /**
- * Round trips between the servers of a cluster, which their routes measure by pings at least every 30 s. The local server is asked first, then
- * every one that it has a route to. Needs the system account.
+ * Round trips between the servers of a cluster, which their routes measure by pings at least every 30 s. The local
+ * server is asked first, then every one that it has a route to. Needs the system account.
  */
 import { Duration, Effect, Result } from "effect"
 

@@ -1,4 +1,7 @@
-/** Where the cluster's servers take clients, by name: the local server advertises addresses only, so each is asked who it is. */
+/**
+ * Where the cluster's servers take clients, by name: the local server advertises addresses only, so each is asked who
+ * it is.
+ */
 import { Duration, Effect } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
@@ -23,10 +26,7 @@ const concurrency = 16
 /** It makes no request until it is first used. */
 export const makeServerDirectory = (
   options: NatsOptions,
-  local: Effect.Effect<
-    { readonly server_name: string; readonly connect_urls?: ReadonlyArray<string> },
-    Reason
-  >
+  local: Effect.Effect<{ readonly server_name: string; readonly connect_urls?: ReadonlyArray<string> }, Reason>
 ): ServerDirectory => {
   const addresses = new Map<string, string>()
   // Servers that answer at all do so at once; waiting longer for a hung one would cost the probes of all others.

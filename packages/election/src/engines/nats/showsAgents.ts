@@ -17,8 +17,8 @@ const decodeConnections = decoderOf(
 const wait = Duration.millis(300)
 
 /**
- * Whether a server lists a connection of Coterie in this account that is older than `ownAge`, the age of the caller's own connections. That
- * needs `$SYS.REQ.ACCOUNT.PING.CONNZ`; without it, the result is false.
+ * Whether a server lists a connection of Coterie in this account that is older than `ownAge`, the age of the caller's
+ * own connections. That needs `$SYS.REQ.ACCOUNT.PING.CONNZ`; without it, the result is false.
  */
 export const natsShowsAgents = Effect.fnUntraced(
   function* (options: (typeof NatsOptions)["~type.make.in"], ownAge: Duration.Duration) {
@@ -27,9 +27,7 @@ export const natsShowsAgents = Effect.fnUntraced(
       const listed = decodeConnections(reply)?.data
       if (listed === undefined) return false
       const ownStart = DateTime.subtractDuration(listed.now, ownAge)
-      return listed.connections.some(
-        ({ name, start }) => name === clientName && DateTime.isLessThan(start, ownStart)
-      )
+      return listed.connections.some(({ name, start }) => name === clientName && DateTime.isLessThan(start, ownStart))
     }
     const replies = yield* client.survey({ _tag: "Connections" }, wait, (found) => listsAgent(found.at(-1)))
     return listsAgent(replies.at(-1))

@@ -1,7 +1,8 @@
 /**
  * A handover on JetStream: the leader steps down at once, and asks one server to campaign.
  *
- * JetStream's yes means only that the leader stepped down. A target that it has lost contact with gets no request: another one does, or nobody.
+ * JetStream's yes means only that the leader stepped down. A target that it has lost contact with gets no request:
+ * another one does, or nobody.
  */
 import { Effect, Result, Schedule } from "effect"
 
@@ -15,15 +16,7 @@ import {
 } from "../transferLeadership.ts"
 import { isUncertain, lostContact, natsFailure, obeysTarget, unfitToLead } from "./core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "./core/natsGroups.ts"
-import {
-  answerReason,
-  type Driver,
-  groupOf,
-  type NatsReading,
-  probeReplica,
-  readGroup,
-  reasoned
-} from "./driver.ts"
+import { answerReason, type Driver, groupOf, type NatsReading, probeReplica, readGroup, reasoned } from "./driver.ts"
 import { decodeStepDown } from "./replies.ts"
 import { decoderOf, RollCallReply } from "./reports.ts"
 
@@ -47,7 +40,10 @@ export const transfer = (
     )
   )
 
-/** Under writes, JetStream's `current` flickers, the more so the farther away the leader is. So a target counts as behind only if it stays so. */
+/**
+ * Under writes, JetStream's `current` flickers, the more so the farther away the leader is. So a target counts as
+ * behind only if it stays so.
+ */
 const readSettled = (driver: Driver, name: string, target = ""): Effect.Effect<NatsReading, Reason> =>
   Effect.repeat(readGroup(driver, name), {
     while: ({ health }) => {
@@ -60,12 +56,14 @@ const readSettled = (driver: Driver, name: string, target = ""): Effect.Effect<N
 
 const decodeRollCall = decoderOf(RollCallReply)
 
-/** With `no_advertise`, and across gateways, the target's address may be unknown. A reply by way of the local server then shows that it runs. */
+/**
+ * With `no_advertise`, and across gateways, the target's address may be unknown. A reply by way of the local server
+ * then shows that it runs.
+ */
 const probeTarget = Effect.fnUntraced(function* (driver: Driver, name: string, target: string) {
   const found = yield* Effect.result(driver.servers.find(target))
   if (Result.isSuccess(found)) return yield* Effect.asVoid(probeReplica(driver, name, target))
-  const hasReplied = (replies: ReadonlyArray<string>) =>
-    decodeRollCall(replies.at(-1) ?? "")?.server.name === target
+  const hasReplied = (replies: ReadonlyArray<string>) => decodeRollCall(replies.at(-1) ?? "")?.server.name === target
   const request: NatsRequest =
     driver.options.system === undefined ? { _tag: "RollCall" } : { _tag: "Report", report: "VARZ" }
   const asking = driver.client.survey(request, driver.options.probeTimeout, hasReplied)
@@ -118,8 +116,6 @@ const send = (
             isUncertain: isUncertain(natsFailure(subject, problem))
           }
     }),
-    Effect.catch((reason) =>
-      Effect.succeed<SentFailure>({ reason, isUncertain: reason._tag !== "Unauthorized" })
-    )
+    Effect.catch((reason) => Effect.succeed<SentFailure>({ reason, isUncertain: reason._tag !== "Unauthorized" }))
   )
 }

@@ -17,20 +17,16 @@ export interface RaftReader<State extends NodeState, Data = unknown> {
   /** Asks a node everything. Runs `follow` as soon as it has the node's list, even if other requests hang. */
   readonly ask: (origin: string, timeout: Duration.Duration, follow: Follow) => Effect.Effect<State, Reason>
   /** Asks a node for what changes within seconds. */
-  readonly askAgain: (
-    origin: string,
-    before: State,
-    timeout: Duration.Duration
-  ) => Effect.Effect<State, Reason>
-  /** Origins that no node has announced, each with a peer address that the node there must have or list. A reader with credentials must not guess. */
+  readonly askAgain: (origin: string, before: State, timeout: Duration.Duration) => Effect.Effect<State, Reason>
+  /**
+   * Origins that no node has announced, each with a peer address that the node there must have or list. A reader with
+   * credentials must not guess.
+   */
   readonly guess?: ((view: ClusterView<State>) => ReadonlyMap<string, string>) | undefined
   /** What a node without members is waiting for, and what to check. */
   readonly whyNotJoined?: (state: State) => string
   /** Asks a member's peer port who is there. */
-  readonly askPeerPort?: (
-    member: MemberView<State>,
-    timeout: Duration.Duration
-  ) => Effect.Effect<PeerPort | undefined>
+  readonly askPeerPort?: (member: MemberView<State>, timeout: Duration.Duration) => Effect.Effect<PeerPort | undefined>
   /** Asks the leader how far the members with these ids are. */
   readonly askLeader?: (
     leader: Answers<State>,

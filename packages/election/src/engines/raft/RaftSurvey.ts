@@ -1,6 +1,6 @@
 /**
- * What the nodes of one Raft cluster answered, in the form that etcd and rqlite share. Each engine extends `NodeState` with its own facts.
- * Recordings hold it, so a later version may only add optional fields.
+ * What the nodes of one Raft cluster answered, in the form that etcd and rqlite share. Each engine extends `NodeState`
+ * with its own facts. Recordings hold it, so a later version may only add optional fields.
  */
 import { Schema } from "effect"
 
@@ -28,8 +28,8 @@ export type ListedMember = typeof ListedMember.Type
 /** What is behind a member's peer port. */
 export const PeerPort = Schema.Struct({
   /**
-   * `answers` includes a refusal over a certificate. `otherScheme`: it has TLS and its URL has none, or the reverse. `blocked`: no connection
-   * comes about, unlike at the client port of that silent member.
+   * `answers` includes a refusal over a certificate. `otherScheme`: it has TLS and its URL has none, or the reverse.
+   * `blocked`: no connection comes about, unlike at the client port of that silent member.
    */
   state: Schema.Literals(["answers", "blocked", "otherScheme", "refused"]),
   /** In the form of `NodeState.clusterId`. */
@@ -104,7 +104,10 @@ const Surroundings = Schema.Struct({
   peerPorts: optional(Schema.ReadonlyMap(Text, PeerPort)),
   /** The leader is asked only while a member is silent. */
   leaderReport: optional(LeaderReport),
-  /** The links between followers that were watched, because they have failed before. Those without a clear result are missing. */
+  /**
+   * The links between followers that were watched, because they have failed before. Those without a clear result are
+   * missing.
+   */
   watchedLinks: optional(Schema.Array(WatchedLink)),
   /** Why the address that the configured node announces to clients fails, if it was tried. */
   announcedSilence: optional(MemberSilence),
@@ -134,7 +137,10 @@ export interface Looks<State extends NodeState> {
   readonly millisBetween?: number | undefined
 }
 
-/** All that one inspection has gathered. `data` is what the engine reads only when it is asked to read the members' data. */
+/**
+ * All that one inspection has gathered. `data` is what the engine reads only when it is asked to read the members'
+ * data.
+ */
 export type RaftSurvey<State extends NodeState, Data = unknown> = typeof Surroundings.Type & {
   readonly answers: ReadonlyArray<Looks<State>>
   readonly data?: Data | undefined

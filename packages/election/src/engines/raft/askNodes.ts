@@ -32,8 +32,8 @@ const hasPeer = (nodes: ReadonlyArray<Pick<NodeState, "peerAddress">>, address: 
   address !== undefined && nodes.some(({ peerAddress }) => peerAddress === address)
 
 /**
- * The local node's id may be another node's by now, and some members may have no known origin. Behind a load balancer, the member that gave
- * the list was taken for the local one, and another may have given the status.
+ * The local node's id may be another node's by now, and some members may have no known origin. Behind a load balancer,
+ * the member that gave the list was taken for the local one, and another may have given the status.
  */
 const stillToAsk = <State extends NodeState>(
   reader: RaftReader<State>,
@@ -65,8 +65,7 @@ export const makeNodes = <State extends NodeState>(
     Effect.forEach(origins, (origin) => askOne(origin, due), { concurrency: "unbounded", discard: true })
 
   const askOne = Effect.fnUntraced(function* (origin: string | undefined, due: number, sought?: string) {
-    if (origin === undefined || asked.has(origin) || asked.size >= nodesMax || isDowngrade(local, origin))
-      return
+    if (origin === undefined || asked.has(origin) || asked.size >= nodesMax || isDowngrade(local, origin)) return
     asked.add(origin)
     const follow: Follow = (members, self) =>
       Effect.suspend(() => {
@@ -96,8 +95,7 @@ export const makeNodes = <State extends NodeState>(
       if (answer.success !== last && answer.success.id === last.id)
         answers.set(origin, { ...looks, last: answer.success, millisBetween })
       // Little time was left for this answer, so a timeout proves nothing.
-    } else if (answer.failure._tag !== "TimedOut" && answers.delete(origin))
-      failures.set(origin, answer.failure)
+    } else if (answer.failure._tag !== "TimedOut" && answers.delete(origin)) failures.set(origin, answer.failure)
   })
 
   const askAll = Effect.fnUntraced(function* (due: number) {
@@ -138,7 +136,5 @@ const silencesOf = (failures: ReadonlyMap<string, Reason>) =>
 export const silenceFor = (reason: Reason): MemberSilence => {
   const detail = "detail" in reason ? reason.detail : reason.message
   if (reason._tag === "Unauthorized") return { cause: "login", detail }
-  return /store is not open|etcdserver: not capable/.test(detail)
-    ? { cause: "loading", detail }
-    : silenceOf(detail)
+  return /store is not open|etcdserver: not capable/.test(detail) ? { cause: "loading", detail } : silenceOf(detail)
 }

@@ -12,7 +12,10 @@ import type { Validity } from "./Validity.ts"
 
 const chainLengthMax = 10
 
-/** The chain at each origin with TLS, or why the handshake fails. Open connections may be old and show no certificate, so each gets a new one. */
+/**
+ * The chain at each origin with TLS, or why the handshake fails. Open connections may be old and show no certificate,
+ * so each gets a new one.
+ */
 export const readChains = (
   origins: ReadonlyArray<string>,
   tls: EngineTls | undefined,
@@ -28,7 +31,10 @@ export const readChains = (
     { concurrency: "unbounded" }
   ).pipe(Effect.map((outcomes) => new Map(outcomes)))
 
-/** The chain at a peer port, or none. Its CA is often not the clients', so it is read without being verified. Nothing is sent. */
+/**
+ * The chain at a peer port, or none. Its CA is often not the clients', so it is read without being verified. Nothing is
+ * sent.
+ */
 export const readPeerChain = (
   origin: string,
   tls: EngineTls | undefined,
@@ -45,8 +51,7 @@ const validityOf = (text: Buffer | string, host?: string, isOfOurCa = false): Va
   const certificate = new X509Certificate(text)
   const { issuer, subject, validFromDate: from, validToDate: to } = certificate
   const fits = (name: string) =>
-    (isIP(name) === 0 ? certificate.checkHost(name, { subject: "never" }) : certificate.checkIP(name)) !==
-    undefined
+    (isIP(name) === 0 ? certificate.checkHost(name, { subject: "never" }) : certificate.checkIP(name)) !== undefined
   const usages = (certificate.keyUsage as ReadonlyArray<string> | undefined) ?? [anyUsage]
   return {
     fromMillis: from.getTime(),

@@ -1,4 +1,7 @@
-/** The last reading of each cluster, for as long as it is healthy. `InspectOptions.maxAge` lets an inspection use it again. */
+/**
+ * The last reading of each cluster, for as long as it is healthy. `InspectOptions.maxAge` lets an inspection use it
+ * again.
+ */
 import type { EngineReading } from "../../EngineReading.ts"
 
 /** A cluster is known by the function that surveys it, so its entry goes when the driver drops it. */
@@ -21,6 +24,4 @@ export const healthySince = (cluster: object, sinceMillis: number): EngineReadin
 const isHealthy = ({ findings, groups, members }: EngineReading): boolean =>
   findings.every(({ level, problemAfterMillis }) => level === "note" && problemAfterMillis === undefined) &&
   members.every(({ silence }) => silence === undefined) &&
-  groups.every(
-    ({ copies, leader }) => leader !== undefined && copies.every(({ state }) => state === "current")
-  )
+  groups.every(({ copies, leader }) => leader !== undefined && copies.every(({ state }) => state === "current"))

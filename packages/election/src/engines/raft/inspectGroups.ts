@@ -60,14 +60,9 @@ export const inspectGroups = Effect.fnUntraced(function* <Survey>(
   return joinGroups(new Map(all.map(({ group, reading }) => [group, reading])))
 })
 
-const surveyOf = <Survey>(
-  group: string,
-  result: Result.Result<Survey, Reason> | undefined
-): GroupSurvey<Survey> => {
+const surveyOf = <Survey>(group: string, result: Result.Result<Survey, Reason> | undefined): GroupSurvey<Survey> => {
   if (result === undefined) return { group, failure: "no time was left" }
-  return Result.isSuccess(result)
-    ? { group, survey: result.success }
-    : { group, failure: result.failure.message }
+  return Result.isSuccess(result) ? { group, survey: result.success } : { group, failure: result.failure.message }
 }
 
 /** The reading that `inspect` made of what it gave to `onAnswers`. */

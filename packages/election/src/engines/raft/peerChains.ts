@@ -18,14 +18,8 @@ const peerRestMillis = 3_600_000
 
 /** Reads the chains by origin. While all is well, it keeps them for an hour. */
 export const makeReadPeerChains = (tls: EngineTls | undefined) => {
-  let kept:
-    | { readonly chains: Map<string, ReadonlyArray<Validity>>; readonly untilMillis: number }
-    | undefined
-  return Effect.fnUntraced(function* (
-    view: ClusterView<NodeState>,
-    timeout: Duration.Duration,
-    isThorough: boolean
-  ) {
+  let kept: { readonly chains: Map<string, ReadonlyArray<Validity>>; readonly untilMillis: number } | undefined
+  return Effect.fnUntraced(function* (view: ClusterView<NodeState>, timeout: Duration.Duration, isThorough: boolean) {
     const now = yield* monotonicMillis
     const isWell = unwellOf(view).length === 0
     if (kept !== undefined && now < kept.untilMillis && isWell && !isThorough) return kept.chains
@@ -40,9 +34,7 @@ export const makeReadPeerChains = (tls: EngineTls | undefined) => {
     const atMillis = yield* Clock.currentTimeMillis
     const isCalm =
       isWell &&
-      [...chains.values()].every(
-        (chain) => isValidAt(chain, atMillis + peerRestMillis) && !namesOtherHost(chain)
-      )
+      [...chains.values()].every((chain) => isValidAt(chain, atMillis + peerRestMillis) && !namesOtherHost(chain))
     kept = isCalm ? { chains, untilMillis: now + peerRestMillis } : undefined
     return chains
   })

@@ -1,4 +1,7 @@
-/** Surveys one Raft cluster: asks every node at once, and asks again for a moment while the answers may be about to change. */
+/**
+ * Surveys one Raft cluster: asks every node at once, and asks again for a moment while the answers may be about to
+ * change.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Fiber } from "effect"
 
@@ -14,7 +17,10 @@ import { makeReadPeerChains } from "./peerChains.ts"
 import type { RaftReader } from "./RaftReader.ts"
 import type { NodeState, RaftSurvey } from "./RaftSurvey.ts"
 
-/** Shares of the timeout: how long a node has for its first answer, from when it is asked, when peer ports are asked at the latest, and when all answers are due. */
+/**
+ * Shares of the timeout: how long a node has for its first answer, from when it is asked, when peer ports are asked at
+ * the latest, and when all answers are due.
+ */
 const [firstShare, peerShare, lastShare] = [0.6, 0.45, 0.95]
 
 /** A healthy cluster is checked within 3 s. */
@@ -115,9 +121,7 @@ const askPeerPorts = <State extends NodeState>(
   Effect.forEach(
     unwellOf(view),
     (member) =>
-      Effect.map(askPeerPort(member, timeout), (port) =>
-        port === undefined ? [] : [[member.id, port] as const]
-      ),
+      Effect.map(askPeerPort(member, timeout), (port) => (port === undefined ? [] : [[member.id, port] as const])),
     { concurrency: "unbounded" }
   ).pipe(Effect.map((found) => new Map(found.flat())))
 

@@ -51,7 +51,10 @@ const question = ({ auth }: RqliteEndpoint, request: RqliteRequest): HttpQuestio
   headers: rqliteHeaders(auth, request.body !== undefined)
 })
 
-/** `Content-Type` is exact on purpose: with a parameter such as `; charset=utf-8` rqlite ignores the target of a transfer. */
+/**
+ * `Content-Type` is exact on purpose: with a parameter such as `; charset=utf-8` rqlite ignores the target of a
+ * transfer.
+ */
 export const rqliteHeaders = (auth: RqliteAuth | undefined, hasBody: boolean): HttpQuestion["headers"] => ({
   ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` }),
   ...(hasBody ? { "content-type": "application/json" } : {})

@@ -14,14 +14,17 @@ export const RqliteAuth = Schema.Struct({
 export type RqliteAuth = typeof RqliteAuth.Type
 
 /**
- * Discovers groups in the files `<folder>/<any>/cluster-state.json`, which are read at every `list`. Each holds
- * `{ namespace_name, local_ports: { rqlite_http_port } }`, or the same in camel case.
+ * Discovers groups in the files `<folder>/<any>/cluster-state.json`, which are read at every `list`. Each holds `{
+ * namespace_name, local_ports: { rqlite_http_port } }`, or the same in camel case.
  */
 const RqliteDiscovery = Schema.Struct({
   folder: Schema.NonEmptyString,
   /** Scheme and host of the nodes that the records name by port. Default `http://127.0.0.1`. */
   origin: withDefault(EngineOrigin, "http://127.0.0.1"),
-  /** Maximum number of directories to search, in order of name: 1 to 100,000. Further ones are counted and skipped. Default 1000. */
+  /**
+   * Maximum number of directories to search, in order of name: 1 to 100,000. Further ones are counted and skipped.
+   * Default 1000.
+   */
   recordsMax: count(1000, 1, 100_000),
   /** Size of one record, 64 B to 16 MiB; a larger one is counted and skipped. Default 64 KiB. */
   recordBytesMax: count(65_536, 64, 16_777_216)
@@ -40,11 +43,17 @@ export const RqliteOptions = Schema.Struct({
   tls: Schema.optionalKey(EngineTls),
   /** Timeout of `GET /status`. Default 5 s. */
   statusTimeout: duration("5 seconds"),
-  /** Timeout of `GET /nodes`; rqlite itself gets 4/5 of it, so that a hung node does not fail the whole request. Default 5 s. */
+  /**
+   * Timeout of `GET /nodes`; rqlite itself gets 4/5 of it, so that a hung node does not fail the whole request. Default
+   * 5 s.
+   */
   nodesTimeout: duration("5 seconds"),
   /** Timeout of one probe of a replica, including the wait for another probe of that replica. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Timeout of `POST /leader`. Keep it above rqlite's `-raft-election-timeout`, which ends a stuck transfer. Default 10 s. */
+  /**
+   * Timeout of `POST /leader`. Keep it above rqlite's `-raft-election-timeout`, which ends a stuck transfer. Default 10
+   * s.
+   */
   transferTimeout: duration("10 seconds"),
   /** How long to watch who leads after a transfer; twice the election timeout when that is longer. Default 15 s. */
   verifyWindow: duration("15 seconds"),

@@ -51,11 +51,17 @@ const RqliteCounters = Schema.Struct({
   statementErrors: Figure,
   /** It has executed every entry of the log itself, and none came in a snapshot. */
   ranWholeLog: Flag,
-  /** Requests that it has forwarded to its leader. Some versions count a failure as `passed` too, unless the leader refused the credentials. */
+  /**
+   * Requests that it has forwarded to its leader. Some versions count a failure as `passed` too, unless the leader
+   * refused the credentials.
+   */
   forwarded: optional(Schema.Struct({ failed: Figure, passed: Figure })),
   snapshotsFailed: Figure,
   snapshotsTaken: Figure,
-  /** It has removed an unreachable node. Only with `-raft-reap-node-timeout` may that have been a voter; the counter does not say. */
+  /**
+   * It has removed an unreachable node. Only with `-raft-reap-node-timeout` may that have been a voter; the counter
+   * does not say.
+   */
   reaped: optional(Schema.Literals(["anyNode", "readOnly"])),
   /** It runs with `-raft-cluster-remove-shutdown`, and another node has asked it for a removal. */
   hasLetLeave: optional(Flag),

@@ -1,4 +1,7 @@
-/** Has each node check its SQLite file, count its rows and sum up their values. The queries stay on that node, and add nothing to the log. */
+/**
+ * Has each node check its SQLite file, count its rows and sum up their values. The queries stay on that node, and add
+ * nothing to the log.
+ */
 import { createHmac, randomBytes } from "node:crypto"
 
 import { Duration, Effect, Schema } from "effect"
@@ -15,11 +18,7 @@ import type { DataReading, RqliteState } from "./RqliteSurvey.ts"
 /** What is asked of the node at an origin. */
 export interface DataSource {
   /** The answer to `GET /db/query` with these parameters. */
-  readonly query: (
-    origin: string,
-    parameters: string,
-    timeout: Duration.Duration
-  ) => Effect.Effect<string, Reason>
+  readonly query: (origin: string, parameters: string, timeout: Duration.Duration) => Effect.Effect<string, Reason>
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
 
@@ -57,10 +56,7 @@ const checksumsOf = (columns: Rows, rows: Digests): ReadonlyMap<string, string> 
   const sizeOf = ([table = ""]: ReadonlyArray<string>) => Number(rows.get(table))
   const total = columns.reduce((sum, column) => sum + sizeOf(column), 1)
   return new Map(
-    columns.map((column) => [
-      nameOf(column),
-      checksumOf(column, Math.max(sizeOf(column) / total, 1 / columns.length))
-    ])
+    columns.map((column) => [nameOf(column), checksumOf(column, Math.max(sizeOf(column) / total, 1 / columns.length))])
   )
 }
 
@@ -104,9 +100,7 @@ export const askData = Effect.fnUntraced(function* (
   const select = (node: Node, sql: string) => selectOn(source, node, sql, timeout)
   const compute = (node: Node, expressions: ReadonlyMap<string, string>): Effect.Effect<Digests, string> =>
     Effect.map(
-      expressions.size === 0
-        ? Effect.succeed([])
-        : select(node, `SELECT ${[...expressions.values()].join(", ")}`),
+      expressions.size === 0 ? Effect.succeed([]) : select(node, `SELECT ${[...expressions.values()].join(", ")}`),
       ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index] ?? ""]))
     )
   // Each step adds to these, so one that fails or is late loses nothing.
@@ -197,7 +191,6 @@ const hasPassed = (verdict: PageVerdict | undefined) => verdict === "sound" || v
 /** Undefined if the check proves nothing. A schema that no node can parse is the tenant's doing. */
 const isDamagedAmong = (verdicts: ReadonlyMap<Node, PageVerdict>, node: Node): boolean | undefined => {
   const verdict = verdicts.get(node)
-  if (verdict === "brokenPages" || (verdict === "schema" && [...verdicts.values()].some(hasPassed)))
-    return true
+  if (verdict === "brokenPages" || (verdict === "schema" && [...verdicts.values()].some(hasPassed))) return true
   return hasPassed(verdict) ? false : undefined
 }

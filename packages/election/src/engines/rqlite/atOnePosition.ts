@@ -1,4 +1,7 @@
-/** Reads several nodes at the same position of the log. rqlite has no such query, so each read must fall between two writes. */
+/**
+ * Reads several nodes at the same position of the log. rqlite has no such query, so each read must fall between two
+ * writes.
+ */
 import { Effect, Predicate, Schedule } from "effect"
 
 import type { StatusReading } from "./replies.ts"

@@ -19,6 +19,5 @@ export const rqliteEngine: RaftEngine<RqliteSurvey> = {
 /** The rules of rqlite's diagnosis, and the reading for answers that `inspect` gave to `onAnswers`. */
 export const rqliteDiagnosis = {
   rules: [...rqliteRules, unreadable("rqlite")] as ReadonlyArray<RuleInfo>,
-  judge: (answers: unknown): Effect.Effect<EngineReading, Schema.SchemaError> =>
-    judgeAnswers(rqliteEngine, answers)
+  judge: (answers: unknown): Effect.Effect<EngineReading, Schema.SchemaError> => judgeAnswers(rqliteEngine, answers)
 }

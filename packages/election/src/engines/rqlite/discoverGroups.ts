@@ -33,8 +33,8 @@ export interface DiscoveredGroup {
 }
 
 /**
- * Reads the records as they are now. An unusable record is counted and skipped; a directory without a record is none. Fails with `Unavailable` when the
- * data directory cannot be read.
+ * Reads the records as they are now. An unusable record is counted and skipped; a directory without a record is none.
+ * Fails with `Unavailable` when the data directory cannot be read.
  */
 export const discoverGroups = Effect.fn("rqlite.discoverGroups")(function* (discovery: RqliteDiscovery) {
   const { folder, recordsMax } = discovery
@@ -108,8 +108,7 @@ const readStart = async (path: string, bytesMax: number): Promise<Buffer | undef
 }
 
 const undefinedIfAbsent = (cause: unknown): undefined => {
-  const isAbsent =
-    cause instanceof Error && "code" in cause && (cause.code === "ENOENT" || cause.code === "ENOTDIR")
+  const isAbsent = cause instanceof Error && "code" in cause && (cause.code === "ENOENT" || cause.code === "ENOTDIR")
   if (!isAbsent) throw cause
 }
 

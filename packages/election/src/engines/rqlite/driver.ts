@@ -2,13 +2,7 @@
 import { makeSteadyCache, type SteadyCache } from "@coterie/membership/steadyCache"
 import { Cache, Duration, Effect, Exit } from "effect"
 
-import {
-  ProtocolViolation,
-  type RttRows,
-  Unavailable,
-  UnknownTarget,
-  Unsupported
-} from "../../ConsensusGroups.ts"
+import { ProtocolViolation, type RttRows, Unavailable, UnknownTarget, Unsupported } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { timesNodes } from "./core/rqliteAnswers.ts"
@@ -38,9 +32,7 @@ export const makeDriver = (parts: Omit<Driver, "nodes">): Effect.Effect<Driver> 
 
 /** Addresses rarely change; a node that rqlite could not ask has none, so such a reading is soon taken again. */
 const lifetime = (nodes: ReadonlyMap<string, NodeReading>): Duration.Duration =>
-  [...nodes.values()].every(({ apiOrigin }) => apiOrigin !== undefined)
-    ? Duration.minutes(1)
-    : Duration.seconds(1)
+  [...nodes.values()].every(({ apiOrigin }) => apiOrigin !== undefined) ? Duration.minutes(1) : Duration.seconds(1)
 
 /** Reads the group from its local node. */
 export const readStatus = Effect.fnUntraced(function* (
@@ -54,21 +46,14 @@ export const readStatus = Effect.fnUntraced(function* (
 })
 
 /** Asks the local node which replicas answer it. */
-export const readNodes = (
-  driver: Driver,
-  group: string
-): Effect.Effect<ReadonlyMap<string, NodeReading>, Reason> =>
+export const readNodes = (driver: Driver, group: string): Effect.Effect<ReadonlyMap<string, NodeReading>, Reason> =>
   askNodes(driver, group, Duration.times(driver.options.nodesTimeout, 0.8))
 
 /** The HTTP origin of each node that answers the local node. */
-export const clientUrls = (
-  driver: Driver,
-  group: string
-): Effect.Effect<ReadonlyMap<string, string>, Reason> =>
+export const clientUrls = (driver: Driver, group: string): Effect.Effect<ReadonlyMap<string, string>, Reason> =>
   Effect.map(
     Effect.flatMap(Cache.get(driver.nodes, group), ({ get }) => get),
-    (nodes) =>
-      new Map([...nodes].flatMap(([id, { apiOrigin }]) => (apiOrigin === undefined ? [] : [[id, apiOrigin]])))
+    (nodes) => new Map([...nodes].flatMap(([id, { apiOrigin }]) => (apiOrigin === undefined ? [] : [[id, apiOrigin]])))
   )
 
 /** The row of the local node: how long each other one that answered took. */
@@ -108,8 +93,8 @@ const askNodes = (
   }).pipe(Effect.repeat({ while: hasStaleConnection, times: 2 }))
 
 /**
- * Times one request to the replica's own HTTP API. `noleader` asks only whether the process is up, so the time is the network's.
- * A connection alone proves nothing: the kernel of a stopped process accepts it.
+ * Times one request to the replica's own HTTP API. `noleader` asks only whether the process is up, so the time is the
+ * network's. A connection alone proves nothing: the kernel of a stopped process accepts it.
  */
 export const probeReplica = (
   driver: Driver,
@@ -146,8 +131,6 @@ const endpointOf = (
     )
   }
   return isDowngrade(own.origin, apiOrigin)
-    ? Effect.fail(
-        new ProtocolViolation({ detail: `${apiOrigin} is advertised without TLS, credentials stay here` })
-      )
+    ? Effect.fail(new ProtocolViolation({ detail: `${apiOrigin} is advertised without TLS, credentials stay here` }))
     : Effect.succeed({ ...own, origin: apiOrigin })
 }

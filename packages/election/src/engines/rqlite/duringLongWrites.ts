@@ -1,8 +1,9 @@
 /**
  * Keeps `readable` answering while rqlite applies a long write.
  *
- * `/status` waits for SQLite's only writing connection, but local reads and `/debug/vars` don't. A process never loses what it has applied. So
- * the last status still holds if the process that answers `/debug/vars` now also answered it before that status was requested.
+ * `/status` waits for SQLite's only writing connection, but local reads and `/debug/vars` don't. A process never loses
+ * what it has applied. So the last status still holds if the process that answers `/debug/vars` now also answered it
+ * before that status was requested.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Fiber, type Scope } from "effect"
@@ -33,7 +34,10 @@ const patience = Duration.millis(150)
 /** `/debug/vars` briefly stops all of rqlite's threads, so it is requested only this often while `/status` answers. */
 const varsIntervalMillis = 1000
 
-/** A process that has just started has had no garbage collection yet, by which it could be recognised. Its heap is then only a few MB. */
+/**
+ * A process that has just started has had no garbage collection yet, by which it could be recognised. Its heap is then
+ * only a few MB.
+ */
 const identify = (node: NodeRequests) =>
   Effect.filterOrElse(
     node.vars,

@@ -21,10 +21,7 @@ export interface GroupDirectory {
 const knownShown = 20
 
 /** It reads nothing until it is first used. */
-export const makeGroupDirectory = (
-  options: RqliteOptions,
-  hooks: EngineHooks
-): Effect.Effect<GroupDirectory> =>
+export const makeGroupDirectory = (options: RqliteOptions, hooks: EngineHooks): Effect.Effect<GroupDirectory> =>
   Effect.gen(function* () {
     const configured = followGroups(
       options.groups,

@@ -29,9 +29,7 @@ export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: 
     return [group, { origin, inspect: makeSurveyCluster(makeReader(client, endpoint)) }] as const
   })
   return Effect.fnUntraced(function* (wanted: InspectOptions) {
-    known = new Map(
-      yield* directory.list.pipe(Effect.flatMap(Effect.forEach(clusterOf)), during("inspect", "*"))
-    )
+    known = new Map(yield* directory.list.pipe(Effect.flatMap(Effect.forEach(clusterOf)), during("inspect", "*")))
     const reading = yield* inspectGroups(
       rqliteEngine,
       new Map([...known].map(([group, { inspect }]) => [group, inspect])),
@@ -51,8 +49,7 @@ export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: 
 })
 
 /** rqlite answers `/nodes` only when it has given up on a hung peer, and most addresses come from that answer. */
-const peerTimeoutOf = (timeout: Duration.Duration) =>
-  Duration.min(Duration.times(timeout, 0.35), Duration.seconds(1))
+const peerTimeoutOf = (timeout: Duration.Duration) => Duration.min(Duration.times(timeout, 0.35), Duration.seconds(1))
 
 const nodesQuery = (timeout: Duration.Duration) =>
   `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(peerTimeoutOf(timeout)))}ms`
@@ -65,11 +62,7 @@ const makeReader = (
     origin: string,
     request: { path: "/db/query" | "/debug/vars" | "/nodes" | "/status"; query?: string },
     timeout: Duration.Duration
-  ) =>
-    Effect.flatMap(
-      client.ask({ ...endpoint, origin }, { ...request, method: "GET", timeout }),
-      bodyOf(request.path)
-    )
+  ) => Effect.flatMap(client.ask({ ...endpoint, origin }, { ...request, method: "GET", timeout }), bodyOf(request.path))
   const readStatus = (origin: string, timeout: Duration.Duration) =>
     Effect.flatMap(get(origin, { path: "/status" }, timeout), (body) => decodeStatus("", body))
   const readNodes = (origin: string, timeout: Duration.Duration) =>

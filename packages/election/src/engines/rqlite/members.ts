@@ -1,7 +1,9 @@
 /**
- * `GroupMembers` over rqlite. It has no request that adds or promotes a member: a new node joins by itself and votes at once.
+ * `GroupMembers` over rqlite. It has no request that adds or promotes a member: a new node joins by itself and votes at
+ * once.
  *
- * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions `status`, `leader-ops` and `remove`.
+ * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions
+ * `status`, `leader-ops` and `remove`.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer } from "effect"
@@ -136,9 +138,7 @@ const aboutNewcomers = Effect.fnUntraced(function* (
         ({ api }) => readCommandLine(at, api)
       ).pipe(Effect.map((voters) => replicaCommand(seeds, newcomer, voters, role))),
     isOpen: ({ clientAddress }) =>
-      Effect.isSuccess(
-        readStatus(at, `${new URL(leader).protocol}//${clientAddress}`, at.options.probeTimeout)
-      )
+      Effect.isSuccess(readStatus(at, `${new URL(leader).protocol}//${clientAddress}`, at.options.probeTimeout))
   }
 })
 
@@ -200,9 +200,7 @@ const readNodes = (at: Group, origin: string) => {
 
 /** Fails where a proxy hides the route. */
 const readCommandLine = (at: Group, origin: string) =>
-  get(at, origin, { path: "/debug/vars", timeout: at.options.statusTimeout }).pipe(
-    Effect.flatMap(decodeCommandLine)
-  )
+  get(at, origin, { path: "/debug/vars", timeout: at.options.statusTimeout }).pipe(Effect.flatMap(decodeCommandLine))
 
 const get = (at: Group, origin: string, request: Pick<HttpQuestion, "path" | "query" | "timeout">) =>
   Effect.flatMap(ask(at, origin, { ...request, method: "GET" }), bodyOf(request.path))
@@ -219,8 +217,7 @@ const ask = Effect.fnUntraced(function* (
 })
 
 const send = (at: Group, leader: string, change: MemberChange): Effect.Effect<ChangeOutcome> => {
-  if (change._tag !== "Remove" && change._tag !== "TransferLeadership")
-    return unsupported("rqlite", change._tag)
+  if (change._tag !== "Remove" && change._tag !== "TransferLeadership") return unsupported("rqlite", change._tag)
   const route =
     change._tag === "Remove"
       ? ({ method: "DELETE", path: "/remove" } as const)

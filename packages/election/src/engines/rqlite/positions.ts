@@ -11,10 +11,7 @@ import { makeReadable, type NodeRequests } from "./duringLongWrites.ts"
 import { violation } from "./replies.ts"
 import { type RqliteEndpoint, rqliteHeaders } from "./RqliteClient.ts"
 
-export const makePositions = Effect.fnUntraced(function* (
-  { client, directory, options }: Driver,
-  hooks: EngineHooks
-) {
+export const makePositions = Effect.fnUntraced(function* ({ client, directory, options }: Driver, hooks: EngineHooks) {
   const { responseBytesMax, statusTimeout: timeout } = options
   const connect = makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
   // Queries hang behind a cut, and statuses during a long write. Each kind has its own connections, so that nothing else waits behind them.
@@ -123,7 +120,5 @@ const decoded = <A>(
   }
   if (failure !== undefined) return Effect.fail(failureReason(failure))
   const reply = decode(answer.body)
-  return Result.isSuccess(reply)
-    ? Effect.succeed(reply.success)
-    : Effect.fail(violation(path, reply.failure.message))
+  return Result.isSuccess(reply) ? Effect.succeed(reply.success) : Effect.fail(violation(path, reply.failure.message))
 }

@@ -1,12 +1,7 @@
 /** The JSON that rqlite answers with, decoded with bounds; only what the driver uses is looked at. */
 import { Effect, Result, Schema } from "effect"
 
-import {
-  type GroupStatus,
-  ProtocolViolation,
-  type ReplicaReachability,
-  Unavailable
-} from "../../ConsensusGroups.ts"
+import { type GroupStatus, ProtocolViolation, type ReplicaReachability, Unavailable } from "../../ConsensusGroups.ts"
 import { goDurationMillis } from "../core/goDuration.ts"
 import { failureReason } from "../failureReason.ts"
 import { flagsIn } from "../raft/core/flagsIn.ts"
@@ -61,9 +56,7 @@ const OpenStore = Schema.Struct({
   ready: Flag,
   fsm_index: Count,
   snapshot_threshold: Count,
-  snapshot_store: Schema.optionalKey(
-    Schema.NullOr(Schema.Struct({ snapshots: Schema.optionalKey(Schema.Unknown) }))
-  ),
+  snapshot_store: Schema.optionalKey(Schema.NullOr(Schema.Struct({ snapshots: Schema.optionalKey(Schema.Unknown) }))),
   db_conf: Schema.optionalKey(Schema.NullOr(Schema.Struct({ fk_constraints: Flag }))),
   auto_vacuum: Schema.optionalKey(Schema.Unknown),
   sqlite3: Schema.optionalKey(Schema.NullOr(Database)),
@@ -239,9 +232,9 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     hasLetLeave: (cluster?.num_remove_node_req ?? 0) > 0 && flags["raft-cluster-remove-shutdown"] === "on",
     flags: cmdline.length === 0 ? undefined : flags,
     // Other flags may hold secrets, and so may an address with credentials.
-    joinFlags: (
-      cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []
-    ).join(" "),
+    joinFlags: (cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []).join(
+      " "
+    ),
     backups: { succeeded: uploader?.num_uploads_ok ?? 0, failed: uploader?.num_uploads_fail ?? 0 }
   })
 }
@@ -275,15 +268,9 @@ export interface NodeReading extends ReplicaReachability {
 }
 
 /** Reads `GET /nodes` by replica id: `ver=2` answers with a list, versions before that with an object keyed by id. */
-export const decodeNodes = (
-  body: string
-): Effect.Effect<ReadonlyMap<string, NodeReading>, ProtocolViolation> => {
-  const listed = Result.map(decodeListedNodes(body), ({ nodes }) =>
-    nodes.map((item) => [item.id, item] as const)
-  )
-  const entries = Result.orElse(listed, () =>
-    Result.map(decodeKeyedNodes(body), Object.entries<typeof NodeItem.Type>)
-  )
+export const decodeNodes = (body: string): Effect.Effect<ReadonlyMap<string, NodeReading>, ProtocolViolation> => {
+  const listed = Result.map(decodeListedNodes(body), ({ nodes }) => nodes.map((item) => [item.id, item] as const))
+  const entries = Result.orElse(listed, () => Result.map(decodeKeyedNodes(body), Object.entries<typeof NodeItem.Type>))
   if (Result.isFailure(entries)) return Effect.fail(violation("/nodes", entries.failure.message))
   return Effect.succeed(
     new Map(

@@ -1,8 +1,8 @@
 /**
  * `ConsensusGroups` over rqlite, version 8.41 or newer, one Raft group to a local node.
  *
- * Asks `GET /status`, `/nodes`, `/readyz`, two routes under `/debug`, and `POST /leader`. Users need the permissions `status`, `ready`, `leader-ops`. Only `confirmed` sends a
- * query, `SELECT 1`, and needs the permission `query`.
+ * Asks `GET /status`, `/nodes`, `/readyz`, two routes under `/debug`, and `POST /leader`. Users need the permissions
+ * `status`, `ready`, `leader-ops`. Only `confirmed` sends a query, `SELECT 1`, and needs the permission `query`.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -30,9 +30,7 @@ export const layerRqlite = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/rqlite", RqliteOptions, options), (checked) =>
-      makeGroups(checked, hooks)
-    )
+    Effect.flatMap(checkLayerOptions("engine/rqlite", RqliteOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: EngineHooks) {
@@ -64,9 +62,7 @@ const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: E
     probe: Effect.fn("rqlite.probe")((group: string, replica: string) =>
       probeReplica(driver, group, replica).pipe(during("probe", group))
     ),
-    rttRows: Effect.fn("rqlite.rttRows")((group: string) =>
-      rttRows(driver, group).pipe(during("rttRows", group))
-    ),
+    rttRows: Effect.fn("rqlite.rttRows")((group: string) => rttRows(driver, group).pipe(during("rttRows", group))),
     clientUrls: (group) => clientUrls(driver, group).pipe(during("reachability", group)),
     inspect: yield* makeInspect(driver, hooks),
     confirmed: (group) => confirmed(group).pipe(during("confirmed", group)),

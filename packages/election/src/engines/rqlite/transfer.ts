@@ -1,6 +1,7 @@
 /**
- * A handover on rqlite, whose own answer is never the outcome. It says 200 for a target without a vote, for a request that a follower dropped and for a
- * content type that it did not understand, and a hung target blocks writes for up to 10 s after its 500.
+ * A handover on rqlite, whose own answer is never the outcome. It says 200 for a target without a vote, for a request
+ * that a follower dropped and for a content type that it did not understand, and a hung target blocks writes for up to
+ * 10 s after its 500.
  */
 import { Duration, Effect } from "effect"
 
@@ -14,26 +15,12 @@ import {
   Unsupported
 } from "../../ConsensusGroups.ts"
 import { failureReason } from "../failureReason.ts"
-import {
-  transferLeadership,
-  type Reason,
-  type SentFailure,
-  type TransferWish
-} from "../transferLeadership.ts"
-import {
-  isUncertain,
-  obeysTarget,
-  type RqliteTransferFailure,
-  transferFailure
-} from "./core/rqliteAnswers.ts"
+import { transferLeadership, type Reason, type SentFailure, type TransferWish } from "../transferLeadership.ts"
+import { isUncertain, obeysTarget, type RqliteTransferFailure, transferFailure } from "./core/rqliteAnswers.ts"
 import { type Driver, probeReplica, readStatus } from "./driver.ts"
 import type { StatusReading } from "./replies.ts"
 
-export const transfer = (
-  driver: Driver,
-  group: string,
-  wish: TransferWish
-): Effect.Effect<TransferOutcome, Reason> => {
+export const transfer = (driver: Driver, group: string, wish: TransferWish): Effect.Effect<TransferOutcome, Reason> => {
   const { verifyInterval, verifyWindow } = driver.options
   return transferLeadership(
     {

@@ -34,7 +34,10 @@ export const withRun = (runs: Runs, run: Run): Runs => ({
   ...(run.outcome === "succeeded" && { lastSuccess: run })
 })
 
-/** Whether one of the recent runs was for this tick. Clocks differ between processes, so times less than half a period apart match. */
+/**
+ * Whether one of the recent runs was for this tick. Clocks differ between processes, so times less than half a period
+ * apart match.
+ */
 export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
   recent.some(({ atMillis, periodMillis = tick.periodMillis }) => {
     const other = { ...tick, atMillis, periodMillis }
@@ -42,19 +45,19 @@ export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
   })
 
 /**
- * Whether the runs up to this tick's are closer together than a schedule allows. Clocks and delays shorten any number of periods by less than
- * half of one. Timers that tick at different moments in each process shorten every period.
+ * Whether the runs up to this tick's are closer together than a schedule allows. Clocks and delays shorten any number
+ * of periods by less than half of one. Timers that tick at different moments in each process shorten every period.
  */
 export const comeTooOften = ({ recent }: Runs, tick: Tick): boolean =>
   !isManual(tick) &&
   recent
     .filter(({ atMillis, periodMillis }) => periodMillis === tick.periodMillis && atMillis < tick.atMillis)
-    .some(
-      ({ atMillis }, index, { length }) =>
-        tick.atMillis - atMillis < (length - index - 0.5) * tick.periodMillis
-    )
+    .some(({ atMillis }, index, { length }) => tick.atMillis - atMillis < (length - index - 0.5) * tick.periodMillis)
 
-/** The tick with the name of its process in its id. One write then records both, in a note that earlier releases still read. */
+/**
+ * The tick with the name of its process in its id. One write then records both, in a note that earlier releases still
+ * read.
+ */
 export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })
 
 /** The process that recorded the tick. Undefined for an earlier release, which records no outcome either. */
@@ -68,7 +71,10 @@ const colours = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m`, "g")
 const namedSecret =
   /((?:password|pwd|secret|token|api[_-]?key)(?:=|["']\s*:\s*))("(?:\\.|[^"])*"?|'(?:\\.|[^'])*'?|[^\s&]*)/gi
 
-/** The part of an error's message that may be stored: the start of its first line, without colours and without the usual credentials. */
+/**
+ * The part of an error's message that may be stored: the start of its first line, without colours and without the usual
+ * credentials.
+ */
 export const shortError = (message: string): string => {
   const [line = ""] = message.replaceAll(colours, "").trim().split("\n", 1)
   const text = line

@@ -1,14 +1,16 @@
 /**
  * Decides whether a tick of a scheduled job still has to run, given the last tick that a leader recorded.
  *
- * Each process has its own scheduler, so one tick is seen several times, at slightly different moments. Suppose that an hourly job is due at
- * 12:00. The leader a records the tick, runs the job, and stops. b takes over, and its clock is 20 s behind, so its scheduler fires only now.
- * b must see that its tick is the one that a has recorded, though the two times differ.
+ * Each process has its own scheduler, so one tick is seen several times, at slightly different moments. Suppose that an
+ * hourly job is due at 12:00. The leader a records the tick, runs the job, and stops. b takes over, and its clock is 20
+ * s behind, so its scheduler fires only now. b must see that its tick is the one that a has recorded, though the two
+ * times differ.
  *
- * So two ticks less than half a period apart count as one, and a tick is recorded before its job runs. A crash between the two loses that
- * run, but no tick runs twice.
+ * So two ticks less than half a period apart count as one, and a tick is recorded before its job runs. A crash between
+ * the two loses that run, but no tick runs twice.
  *
- * Unlike the election, this compares the wall clocks of different machines. They must differ by less than half a period.
+ * Unlike the election, this compares the wall clocks of different machines. They must differ by less than half a
+ * period.
  */
 
 /** One time at which a job is due, as one process saw it. */
@@ -25,7 +27,10 @@ export interface Tick {
 /** Whether an operator has asked for this run. It uses up no tick of the schedule. */
 export const isManual = ({ periodMillis }: Tick): boolean => periodMillis === 0
 
-/** A manual run is recorded as the tick of a job with this name. Earlier releases keep that entry, and take no notice of it. */
+/**
+ * A manual run is recorded as the tick of a job with this name. Earlier releases keep that entry, and take no notice of
+ * it.
+ */
 export const manualEntryOf = (job: string): string => `${job}#manual`
 
 /** What the process that holds a tick knows. */
@@ -46,11 +51,7 @@ export interface TickContext {
 export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired" | "unknown"
 
 /** Judges a tick by the last tick of each job. */
-export const judgeTick = (
-  record: ReadonlyArray<Tick>,
-  tick: Tick,
-  { isCatchUp, nowMillis }: TickContext
-): Verdict => {
+export const judgeTick = (record: ReadonlyArray<Tick>, tick: Tick, { isCatchUp, nowMillis }: TickContext): Verdict => {
   const last = record.find(({ job }) => job === tick.job)
   const halfMillis = tick.periodMillis / 2
   const isCovered = last !== undefined && last.id !== tick.id && !isBefore(last, tick)
@@ -62,8 +63,8 @@ export const judgeTick = (
 }
 
 /**
- * Whether these are two ticks of the schedule, and not one tick as two clocks or two calls saw it. After a change of the period the shorter
- * one counts, or the last hourly run would pass for the first daily one.
+ * Whether these are two ticks of the schedule, and not one tick as two clocks or two calls saw it. After a change of
+ * the period the shorter one counts, or the last hourly run would pass for the first daily one.
  */
 export const isBefore = (earlier: Tick, tick: Tick): boolean =>
   earlier.atMillis <= tick.atMillis - Math.min(earlier.periodMillis, tick.periodMillis) / 2
@@ -79,7 +80,10 @@ export const wasMissed = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>
 /** Maximum number of jobs in a record. With the longest names they fit into one note. */
 export const jobsMax = 200
 
-/** The record with this tick as its job's last. A full record forgets the jobs that have not run for two periods; undefined if there are none. */
+/**
+ * The record with this tick as its job's last. A full record forgets the jobs that have not run for two periods;
+ * undefined if there are none.
+ */
 export const withTick = (record: ReadonlyArray<Tick>, tick: Tick): ReadonlyArray<Tick> | undefined => {
   const others = record.filter(({ job }) => job !== tick.job)
   const kept =

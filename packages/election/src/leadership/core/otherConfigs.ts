@@ -1,7 +1,8 @@
 /**
  * The settings that all nodes of an election must share, and which nodes report different ones.
  *
- * Voting prevents two leaders only among nodes with the same list of voters, because the majorities of different lists need not overlap.
+ * Voting prevents two leaders only among nodes with the same list of voters, because the majorities of different lists
+ * need not overlap.
  */
 import type { MemberStanding } from "../LeadershipExplanation.ts"
 import { because, inSeconds, type Reason, standingOf } from "./leadershipReason.ts"
@@ -24,7 +25,10 @@ const othersMax = 128
 /** How long what a node said is believed without being said again. */
 const keptMillis = 3_600_000
 
-/** The configuration of an election in a few characters: a hash of its voters in any order, then its strategy and what belongs to that. */
+/**
+ * The configuration of an election in a few characters: a hash of its voters in any order, then its strategy and what
+ * belongs to that.
+ */
 export const electionConfig = (voters: ReadonlyArray<string>, strategy: string): string =>
   `${hashOf([...new Set(voters)].toSorted().join(" "))} ${strategy}`
 
@@ -97,10 +101,7 @@ export const disagrees = (
   const said = `said so ${inSeconds(nowMillis - heardMillis)} ago`
   return difference === "otherVoters"
     ? because(difference, `has another list of voters (${theirs}, not ${ours}), ${said}`)
-    : because(
-        difference,
-        `its election is "${theirElection.join(" ")}", not "${ourElection.join(" ")}", ${said}`
-      )
+    : because(difference, `its election is "${theirElection.join(" ")}", not "${ourElection.join(" ")}", ${said}`)
 }
 
 /** Where those stand that this node does not count among the members. */

@@ -1,14 +1,15 @@
 /**
- * The leader's side of the note protocol. It finds the newest text among a majority, rewrites it under its own term, and only then relies
- * on it.
+ * The leader's side of the note protocol. It finds the newest text among a majority, rewrites it under its own term,
+ * and only then relies on it.
  *
- * Suppose that the leader a writes "drain n4", reaches only its own disk, and crashes. b takes over, reads b and c, and tells an operator that
- * no node is draining. Later c takes over and reads a and c. Without the rewrite, a's text would be the newest, and the drain would appear
- * after all. But b has rewritten what it found under its higher term, so c prefers that.
+ * Suppose that the leader a writes "drain n4", reaches only its own disk, and crashes. b takes over, reads b and c, and
+ * tells an operator that no node is draining. Later c takes over and reads a and c. Without the rewrite, a's text would
+ * be the newest, and the drain would appear after all. But b has rewritten what it found under its higher term, so c
+ * prefers that.
  *
- * What must hold: a text that a majority has confirmed is never lost. Once a majority has confirmed a leader's rewrite, an earlier text that
- * this leader did not find never appears. One request is open at a time, and the shell resends it to the voters that have not responded until a
- * majority has. `noteVoter.ts` has the voter's side.
+ * What must hold: a text that a majority has confirmed is never lost. Once a majority has confirmed a leader's rewrite,
+ * an earlier text that this leader did not find never appears. One request is open at a time, and the shell resends it
+ * to the voters that have not responded until a majority has. `noteVoter.ts` has the voter's side.
  */
 import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import { isNewer, neverAsked, type NoteAnswer, type NoteQuestion, type WrittenNote } from "./noteVoter.ts"

@@ -1,11 +1,15 @@
 /**
  * The voter's side of the note protocol: which texts it accepts, and which leaders it rejects.
  *
- * Terms are the election's epochs, and each belongs to one leader. A voter that has responded to a leader accepts nothing more from earlier
- * ones. So a text that a majority did not report to that leader cannot reappear once a majority has stored that leader's text.
+ * Terms are the election's epochs, and each belongs to one leader. A voter that has responded to a leader accepts
+ * nothing more from earlier ones. So a text that a majority did not report to that leader cannot reappear once a
+ * majority has stored that leader's text.
  */
 
-/** A text, when it was written: under which term, and as which of that term's texts from 1 on. Term 0 stands for no text. */
+/**
+ * A text, when it was written: under which term, and as which of that term's texts from 1 on. Term 0 stands for no
+ * text.
+ */
 export type WrittenNote = {
   readonly term: number
   readonly number: number
@@ -32,10 +36,7 @@ export type NoteAnswer =
   | { readonly _tag: "Refused"; readonly promised: number }
 
 /** Decides on a question. When what is kept has changed, it must be on disk before the answer is sent. */
-export const answerLeader = (
-  kept: KeptNote,
-  { number, term, text }: NoteQuestion
-): readonly [KeptNote, NoteAnswer] => {
+export const answerLeader = (kept: KeptNote, { number, term, text }: NoteQuestion): readonly [KeptNote, NoteAnswer] => {
   if (term < kept.promised) return [kept, { _tag: "Refused", promised: kept.promised }]
   if (number === 0) {
     const note = { term: kept.term, number: kept.number, text: kept.text }

@@ -1,10 +1,10 @@
 /**
- * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway. A lease is a key whose create revision is the epoch and whose version is
- * `seq`.
+ * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway. A lease is a key whose create revision is the epoch and
+ * whose version is `seq`.
  *
- * The key is not attached to an etcd lease: a slow former etcd leader may revoke the leases of live holders (etcd #15247), which would
- * cause two leaders. So the key outlives its holder, and contenders measure expiry by their own clocks, as in every store. The user needs
- * permission to read and write the keys under `prefix`.
+ * The key is not attached to an etcd lease: a slow former etcd leader may revoke the leases of live holders (etcd
+ * #15247), which would cause two leaders. So the key outlives its holder, and contenders measure expiry by their own
+ * clocks, as in every store. The user needs permission to read and write the keys under `prefix`.
  */
 import { checkLayerOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
@@ -48,8 +48,8 @@ export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): 
   Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
- * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it under `compare`, and a deposed
- * leader's transaction does nothing. `prefix` is the one in the store's options.
+ * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it
+ * under `compare`, and a deposed leader's transaction does nothing. `prefix` is the one in the store's options.
  */
 export const leaseCompare = (name: string, token: number, prefix: string = defaultPrefix): EtcdCompare =>
   epochIs(encodeKey(prefix, name), token)
@@ -66,8 +66,7 @@ const make = Effect.fnUntraced(function* (options: typeof EtcdLeaseOptions.Type)
     renew: (name, by) => gateway.touch(keyOf(name), heldBy(keyOf(name), by)).pipe(during("renew")),
     release: (name, by) => gateway.remove(keyOf(name), heldBy(keyOf(name), by)).pipe(during("release")),
     notes: {
-      read: (name, note) =>
-        gateway.readNote(encodeNoteKey(options.prefix, name, note)).pipe(during("readNote")),
+      read: (name, note) => gateway.readNote(encodeNoteKey(options.prefix, name, note)).pipe(during("readNote")),
       write: (name, note, { by, from, text }) => {
         const key = encodeNoteKey(options.prefix, name, note)
         return gateway

@@ -10,15 +10,7 @@ import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
 import { batched } from "../batched.ts"
 import { makeEndpoints } from "../endpoints.ts"
 import type { LeaseNote, LeaseStoreError } from "../LeaseStore.ts"
-import {
-  epochIs,
-  type EtcdCompare,
-  leaseIn,
-  noteIn,
-  readRange,
-  readRanges,
-  readTransactions
-} from "./etcdLease.ts"
+import { epochIs, type EtcdCompare, leaseIn, noteIn, readRange, readRanges, readTransactions } from "./etcdLease.ts"
 
 type Failure = LeaseStoreError["reason"]
 
@@ -76,23 +68,19 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   return {
     read: (key) => Effect.flatMap(range(key), leaseIn),
     readNote: (key) => Effect.map(range(key), noteIn),
-    create: (key, value) =>
-      change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
+    create: (key, value) => change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
     touch: (key, compare) =>
       renew({ key, compare, operation: { request_put: { key, ignore_value: true } } }).pipe(
         Effect.provideService(IsUrgent, true),
         isDone
       ),
-    write: (key, value, compare) =>
-      isDone(change({ key, compare, operation: { request_put: { key, value } } })),
+    write: (key, value, compare) => isDone(change({ key, compare, operation: { request_put: { key, value } } })),
     remove: (key, compare) => isDone(change({ key, compare, operation: { request_delete_range: { key } } }))
   } satisfies EtcdGateway
 })
 
 /** `range` reads a key. A change gives the revision that it made, or undefined when a condition did not hold. */
-const inBatches = (
-  ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>
-) => {
+const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>) => {
   const all = <A extends { readonly responses: ReadonlyArray<unknown> }>(
     success: ReadonlyArray<object>,
     read: (body: string) => Effect.Effect<A, Failure>,
@@ -135,8 +123,8 @@ const inBatches = (
 }
 
 /**
- * etcd's quota overlooks the puts of nested transactions, so they would grow a full database without an alarm. It does count a put in the
- * branch that never runs.
+ * etcd's quota overlooks the puts of nested transactions, so they would grow a full database without an alarm. It does
+ * count a put in the branch that never runs.
  */
 const countedPut = (changes: ReadonlyArray<Change>): ReadonlyArray<object> => {
   const put = changes.find(({ operation }) => "request_put" in operation)

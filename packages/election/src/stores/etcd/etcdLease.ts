@@ -1,4 +1,7 @@
-/** Leases as keys of etcd, in the JSON of its gateway: bytes are base64, 64-bit numbers are decimal text, what is zero or empty is left out. */
+/**
+ * Leases as keys of etcd, in the JSON of its gateway: bytes are base64, 64-bit numbers are decimal text, what is zero
+ * or empty is left out.
+ */
 import { Effect, Result, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"

@@ -1,9 +1,10 @@
 /**
- * `LeaseStore` in Kubernetes: a lease is a Lease object, and its notes are annotations. The account needs `get`, `create` and `update` on
- * it.
+ * `LeaseStore` in Kubernetes: a lease is a Lease object, and its notes are annotations. The account needs `get`,
+ * `create` and `update` on it.
  *
- * Epochs are about 1.8e12, and keep increasing when the Lease is deleted. A store that has seen the Lease reports a missing one as still
- * held, because its holder may not know yet, and restores the notes when it creates the Lease again.
+ * Epochs are about 1.8e12, and keep increasing when the Lease is deleted. A store that has seen the Lease reports a
+ * missing one as still held, because its holder may not know yet, and restores the notes when it creates the Lease
+ * again.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
@@ -33,8 +34,8 @@ import {
 /** Options of the store in `@coterie/election/store/kubernetes`. A pod needs none of them. */
 export const KubernetesLeaseOptions = Schema.Struct({
   /**
-   * The URL of the API server. An `http` URL, such as that of `kubectl proxy`, gets no token. Default: the pod's `KUBERNETES_SERVICE_HOST`
-   * and `KUBERNETES_SERVICE_PORT`.
+   * The URL of the API server. An `http` URL, such as that of `kubectl proxy`, gets no token. Default: the pod's
+   * `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`.
    */
   url: Schema.optionalKey(EngineOrigin),
   /** The namespace of the Leases. Default: the pod's. */
@@ -54,16 +55,13 @@ export const KubernetesLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Keeps leases in Kubernetes. An invalid option is a defect (`OptionInvalid`), and so is a missing `url` outside a pod. The layer starts even if the API
- * server is down.
+ * Keeps leases in Kubernetes. An invalid option is a defect (`OptionInvalid`), and so is a missing `url` outside a pod.
+ * The layer starts even if the API server is down.
  */
 export const layerKubernetes = (
   options: (typeof KubernetesLeaseOptions)["~type.make.in"] = {}
 ): Layer.Layer<LeaseStore> =>
-  Layer.effect(
-    LeaseStore,
-    Effect.flatMap(checkLayerOptions("store/kubernetes", KubernetesLeaseOptions, options), make)
-  )
+  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/kubernetes", KubernetesLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions.Type) {
   const during = makeStoreCall("kubernetes", options.timeout)
@@ -90,19 +88,14 @@ const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions
         Effect.map((taken) => taken && leaseOf(taken).epoch),
         during("takeOver")
       ),
-    renew: (name, by) =>
-      changeOwn(name, by, renewed).pipe(Effect.provideService(IsUrgent, true), during("renew")),
+    renew: (name, by) => changeOwn(name, by, renewed).pipe(Effect.provideService(IsUrgent, true), during("renew")),
     release: (name, by) => changeOwn(name, by, released).pipe(during("release")),
     notes: {
       read: (name, note) =>
-        Effect.map(find(name), ({ deleted, object }) => noteOf(object ?? deleted, note)).pipe(
-          during("readNote")
-        ),
+        Effect.map(find(name), ({ deleted, object }) => noteOf(object ?? deleted, note)).pipe(during("readNote")),
       write: (name, note, { by, from, text }) =>
         changeOwn(name, by, (held) =>
-          (noteOf(held, note)?.version ?? 0) === from
-            ? withNote(held, note, { version: from + 1, text })
-            : undefined
+          (noteOf(held, note)?.version ?? 0) === from ? withNote(held, note, { version: from + 1, text }) : undefined
         ).pipe(during("writeNote"))
     },
     survivesRestarts: true,
@@ -128,9 +121,7 @@ interface Seen {
 const makeLeases = (api: KubernetesApi) => {
   const seen = new Map<string, Seen>()
 
-  const find = Effect.fnUntraced(function* (
-    name: string
-  ): Effect.fn.Return<Found, LeaseStoreError["reason"]> {
+  const find = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Found, LeaseStoreError["reason"]> {
     const before = seen.get(name)
     const atMillis = yield* monotonicMillis
     const object = yield* api.get(objectName(name))
@@ -174,8 +165,9 @@ const makeLeases = (api: KubernetesApi) => {
 }
 
 /**
- * A deleted lease counts as held, with a `seq` of its own so that contenders wait for a whole `ttl` from now. Its holder finds its own name and
- * creates the Lease again at once. After a release or a whole `ttl`, any process may have taken it unseen.
+ * A deleted lease counts as held, with a `seq` of its own so that contenders wait for a whole `ttl` from now. Its
+ * holder finds its own name and creates the Lease again at once. After a release or a whole `ttl`, any process may have
+ * taken it unseen.
  */
 const stillHeld = ({ atMillis, object }: Seen, nowMillis: number): Lease => {
   const lease = leaseOf(object)
@@ -183,8 +175,7 @@ const stillHeld = ({ atMillis, object }: Seen, nowMillis: number): Lease => {
   return { ...lease, holder: holder ?? "unknown", seq: 0 }
 }
 
-const createdAgain =
-  "the Lease was deleted; this process has created it again, with its notes and a higher token"
+const createdAgain = "the Lease was deleted; this process has created it again, with its notes and a higher token"
 
 const warnOfLoss = (name: string, before: LeaseObject, now: LeaseObject): Effect.Effect<void> =>
   Object.keys(notesOf(before)).every((key) => key in notesOf(now))

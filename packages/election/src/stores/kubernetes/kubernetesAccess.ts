@@ -25,10 +25,7 @@ export interface KubernetesAccess {
   readonly origin: string
   readonly namespace: string
   /** The token and the CA as their files have them now, because the kubelet rotates both. Undefined over plain HTTP. */
-  readonly credentials: Effect.Effect<
-    { readonly token: string; readonly ca: string } | undefined,
-    Unauthorized
-  >
+  readonly credentials: Effect.Effect<{ readonly token: string; readonly ca: string } | undefined, Unauthorized>
 }
 
 /** Finds the API server. Outside a pod, and where a file cannot be read, that is a defect (`OptionInvalid`). */

@@ -1,4 +1,7 @@
-/** The two requests to an API server that leases are made of. It creates with PUT, so that a Role can be limited to one Lease by name. */
+/**
+ * The two requests to an API server that leases are made of. It creates with PUT, so that a Role can be limited to one
+ * Lease by name.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { type Duration, Effect, Option, Schema } from "effect"
 
@@ -68,9 +71,7 @@ export const makeKubernetesApi = Effect.fnUntraced(function* (
     get: (name) =>
       Effect.flatMap(ask(name), (answer) =>
         // Any other server answers 404 too, but not with a Status.
-        answer.status === 404 && Option.isSome(decodeStatus(answer.body))
-          ? Effect.undefined
-          : leaseIn(answer, name)
+        answer.status === 404 && Option.isSome(decodeStatus(answer.body)) ? Effect.undefined : leaseIn(answer, name)
       ),
     put: (name, draft) =>
       Effect.flatMap(ask(name, draft), (answer): ReturnType<KubernetesApi["put"]> =>
@@ -88,9 +89,7 @@ const decodeJson = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Unkno
 
 const leaseIn = (answer: HttpAnswer, name: string): Effect.Effect<LeaseObject, Failure> => {
   const found = Option.getOrUndefined(decodeJson(answer.body))
-  return answer.status < 300 && isLeaseObject(found)
-    ? Effect.succeed(found)
-    : Effect.fail(failureOf(answer, name))
+  return answer.status < 300 && isLeaseObject(found) ? Effect.succeed(found) : Effect.fail(failureOf(answer, name))
 }
 
 const failureOf = (answer: HttpAnswer, name: string): Failure => {

@@ -31,8 +31,8 @@ export type LeaseObject = typeof LeaseObject.Type
 export const isLeaseObject = Schema.is(LeaseObject)
 
 /**
- * A Lease to write. With `uid` and `resourceVersion` it replaces only that state of that object; `resourceVersion` alone would create a deleted
- * Lease again. Without them it creates the Lease.
+ * A Lease to write. With `uid` and `resourceVersion` it replaces only that state of that object; `resourceVersion`
+ * alone would create a deleted Lease again. Without them it creates the Lease.
  */
 export interface LeaseDraft {
   readonly metadata: Partial<LeaseObject["metadata"]>
@@ -52,9 +52,9 @@ export const objectName = (name: string, lengthMax = 253): string => {
 }
 
 /**
- * The epoch is the time of creation in ms plus the number of transitions: `leaseTransitions` alone starts again when the Lease is deleted.
- * Transitions that do not fit that field are in an annotation.
- * `seq` is 1 after a takeover, and then counts the microseconds up to the last renewal.
+ * The epoch is the time of creation in ms plus the number of transitions: `leaseTransitions` alone starts again when
+ * the Lease is deleted. Transitions that do not fit that field are in an annotation. `seq` is 1 after a takeover, and
+ * then counts the microseconds up to the last renewal.
  */
 export const leaseOf = ({ metadata, spec }: LeaseObject): Lease => ({
   holder: spec.holderIdentity === "" ? undefined : spec.holderIdentity,
@@ -74,8 +74,9 @@ const transitionsMax = 2e9
 const nextTransitions = ({ spec }: LeaseObject): number => ((spec.leaseTransitions ?? 0) + 1) % transitionsMax
 
 /**
- * The Lease after a takeover. Its epoch skips numbers where `epochMin` asks for that, as after a restore. `leaseTransitions` always changes,
- * and takes the whole step if it fits, because earlier releases read only that field.
+ * The Lease after a takeover. Its epoch skips numbers where `epochMin` asks for that, as after a restore.
+ * `leaseTransitions` always changes, and takes the whole step if it fits, because earlier releases read only that
+ * field.
  */
 export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: number): LeaseDraft => {
   const wanted = (before.spec.leaseTransitions ?? 0) + Math.max(1, claim.epochMin - leaseOf(before).epoch)
@@ -88,11 +89,7 @@ export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: numbe
 }
 
 /** A new Lease. It continues the transitions and the notes of a deleted one. */
-export const created = (
-  deleted: LeaseObject | undefined,
-  claim: TakeOver,
-  nowMillis: number
-): LeaseDraft => ({
+export const created = (deleted: LeaseObject | undefined, claim: TakeOver, nowMillis: number): LeaseDraft => ({
   metadata: { annotations: notesOf(deleted) },
   spec: {
     ...claimed(claim, nowMillis),

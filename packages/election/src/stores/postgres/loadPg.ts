@@ -1,4 +1,7 @@
-/** `pg`, loaded on demand: a bundler would hoist a static import, and a program for another store would then need the package too. */
+/**
+ * `pg`, loaded on demand: a bundler would hoist a static import, and a program for another store would then need the
+ * package too.
+ */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect } from "effect"
 import type * as Module from "pg"
@@ -11,8 +14,7 @@ export const loadPg: Effect.Effect<Pg> = Effect.promise(async () => {
   try {
     return await import("pg")
   } catch (cause) {
-    if (!(cause instanceof Error && "code" in cause && String(cause.code).endsWith("MODULE_NOT_FOUND")))
-      throw cause
+    if (!(cause instanceof Error && "code" in cause && String(cause.code).endsWith("MODULE_NOT_FOUND"))) throw cause
     const detail = "a store in PostgreSQL needs the package pg; npm install pg installs it"
     throw new OptionInvalid({ of: "store/postgres", option: "store", detail })
   }

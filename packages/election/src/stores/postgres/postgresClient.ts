@@ -1,6 +1,6 @@
 /**
- * Statements to PostgreSQL, each sent whole with the settings that it needs: nothing is left in the session, so that a pooler may stand in
- * between in any mode.
+ * Statements to PostgreSQL, each sent whole with the settings that it needs: nothing is left in the session, so that a
+ * pooler may stand in between in any mode.
  */
 import { Array as Arr, Data, Duration, Effect, Redacted, type Scope } from "effect"
 import type { Pool, PoolConfig, QueryConfig, QueryResult } from "pg"
@@ -39,10 +39,11 @@ export interface PostgresClient {
   readonly renew: RunStatement
   /** Runs these in one transaction, beside the renewals. */
   readonly urgently: RunStatements
-  /** Runs each list in a transaction of its own, so that one which waits holds no lock of the earlier ones. Returns the last result of each. */
-  readonly waitingForLocks: (
-    transactions: ReadonlyArray<ReadonlyArray<SqlStatement>>
-  ) => ReturnType<RunStatements>
+  /**
+   * Runs each list in a transaction of its own, so that one which waits holds no lock of the earlier ones. Returns the
+   * last result of each.
+   */
+  readonly waitingForLocks: (transactions: ReadonlyArray<ReadonlyArray<SqlStatement>>) => ReturnType<RunStatements>
 }
 
 /** Connects when first asked; the connections close with the scope. */
@@ -58,9 +59,7 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
     Effect.tryPromise({
       try: async () => {
         const text = texts.join("; ")
-        const results = [
-          await pool.query<Row>({ text, types, query_timeout: timeoutMillis } as QueryConfig)
-        ].flat()
+        const results = [await pool.query<Row>({ text, types, query_timeout: timeoutMillis } as QueryConfig)].flat()
         if (results.length !== texts.length) throw new Error("PostgreSQL did not answer every statement")
         return results
       },
@@ -89,9 +88,7 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
       ...statements.map((one) => withLiterals(pg, one)),
       "COMMIT"
     ])
-    return Effect.map(send(waiting, texts), (results) =>
-      results.filter((_, index) => texts[index + 1] === "COMMIT")
-    )
+    return Effect.map(send(waiting, texts), (results) => results.filter((_, index) => texts[index + 1] === "COMMIT"))
   }
 
   return {
@@ -114,9 +111,10 @@ const types = {
 const booleanType = 16
 
 /**
- * The timeout has a statement that was given up here end there too, rather than wait for a lock. A commit that does not wait for the disk,
- * or for the standbys that the server waits for, would let a crash take an epoch back, and with it a fencing token. Under a
- * stricter default isolation, the loser of a race for the lease would get an error instead of an answer.
+ * The timeout has a statement that was given up here end there too, rather than wait for a lock. A commit that does not
+ * wait for the disk, or for the standbys that the server waits for, would let a crash take an epoch back, and with it a
+ * fencing token. Under a stricter default isolation, the loser of a race for the lease would get an error instead of an
+ * answer.
  */
 const settingsFor = (timeoutMillis: number): ReadonlyArray<string> => [
   "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
@@ -131,11 +129,7 @@ const withLiterals = (pg: Pg, { parameters, sql }: SqlStatement): string =>
 const literal = ({ escapeLiteral }: Pg, value: SqlValue): string =>
   value === null ? "NULL" : typeof value === "number" ? String(value) : escapeLiteral(value)
 
-const openPool = (
-  pg: Pg,
-  config: PoolConfig,
-  timeout: Duration.Duration
-): Effect.Effect<Pool, never, Scope.Scope> =>
+const openPool = (pg: Pg, config: PoolConfig, timeout: Duration.Duration): Effect.Effect<Pool, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
       const pool = new pg.Pool({ ...config, allowExitOnIdle: true })

@@ -1,8 +1,9 @@
 /**
  * Takes over leases that a former leader's transactions have locked, and ends those transactions.
  *
- * A transaction that has run `leaseLock` holds its lock until it ends. If the leader's machine dies, PostgreSQL notices that only when TCP gives
- * up, after two hours by default. A timeout in the guard would also end the long transactions of a healthy leader, so the successor ends them.
+ * A transaction that has run `leaseLock` holds its lock until it ends. If the leader's machine dies, PostgreSQL notices
+ * that only when TCP gives up, after two hours by default. A timeout in the guard would also end the long transactions
+ * of a healthy leader, so the successor ends them.
  */
 import { Effect, Fiber } from "effect"
 
@@ -14,16 +15,28 @@ import type { Claim } from "../sqlLeaseStore.ts"
 import type { PostgresClient } from "./postgresClient.ts"
 import type { PostgresTable } from "./postgresTable.ts"
 
-/** The pause between two searches for a transaction to end. Most locks are those of another takeover, and are gone before the first. */
+/**
+ * The pause between two searches for a transaction to end. Most locks are those of another takeover, and are gone
+ * before the first.
+ */
 const pauseMillis = 50
 
-/** A takeover waits for one transaction at a time, and a dead process may have left hundreds. So many are ended in one round trip. */
+/**
+ * A takeover waits for one transaction at a time, and a dead process may have left hundreds. So many are ended in one
+ * round trip.
+ */
 const burst = 20
 
-/** The takeovers of a batch share this time to wait for their locks, so that a row which stays locked does not hold up the others. */
+/**
+ * The takeovers of a batch share this time to wait for their locks, so that a row which stays locked does not hold up
+ * the others.
+ */
 const roundMillis = 300
 
-/** Makes the takeover, which says whether it has changed the lease. Only a lease that is locked waits, on a connection of its own. */
+/**
+ * Makes the takeover, which says whether it has changed the lease. Only a lease that is locked waits, on a connection
+ * of its own.
+ */
 export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable) => {
   const endGuards = Effect.fnUntraced(
     function* (statement: SqlStatement, times: number) {
@@ -69,8 +82,7 @@ export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable)
     if (claim.from === undefined)
       return (yield* explain(client.run(takeLeaseOver(claim.table, claim.name, claim)))).rowCount === 1
     let { rows } = yield* explain(client.run(unlessLocked(claim)))
-    while (rows[0]?.["is_taken"] === false && rows[0]["is_unchanged"] === true)
-      ({ rows } = yield* takeLocked(claim))
+    while (rows[0]?.["is_taken"] === false && rows[0]["is_unchanged"] === true) ({ rows } = yield* takeLocked(claim))
     return rows[0]?.["is_taken"] === true
   })
 }
@@ -79,7 +91,10 @@ export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable)
 const leaseMillisOf = ({ cover, from }: TakeOver): number =>
   Math.min(from?.ttlMillis ?? 0, cover?.ttlMillis ?? Infinity)
 
-/** The `UPDATE` of `takeLeaseOver`, which skips a locked lease. It shares its transaction with other leases' statements, so it must not wait. */
+/**
+ * The `UPDATE` of `takeLeaseOver`, which skips a locked lease. It shares its transaction with other leases' statements,
+ * so it must not wait.
+ */
 const unlessLocked = ({ name, table, ...claim }: Claim): SqlStatement => {
   const { parameters, sql } = takeLeaseOver(table, name, claim)
   const unchanged = `SELECT name FROM ${table} WHERE name = ?1 AND epoch = ?5 AND seq = ?6`
@@ -91,14 +106,11 @@ const unlessLocked = ({ name, table, ...claim }: Claim): SqlStatement => {
 }
 
 /**
- * Locks the lease while it is as the claim supposes, or gives up after `millis`. Only a `DO` block can survive that timeout, and text reaches
- * it safely only as a setting. The batch's tag comes first, for `terminateGuards`: PostgreSQL shows only the start of a query.
+ * Locks the lease while it is as the claim supposes, or gives up after `millis`. Only a `DO` block can survive that
+ * timeout, and text reaches it safely only as a setting. The batch's tag comes first, for `terminateGuards`: PostgreSQL
+ * shows only the start of a query.
  */
-const awaitLock = (
-  { from, name, table }: Claim,
-  millis: number,
-  tag: string
-): ReadonlyArray<SqlStatement> => [
+const awaitLock = ({ from, name, table }: Claim, millis: number, tag: string): ReadonlyArray<SqlStatement> => [
   {
     sql: "SELECT ?1, set_config('coterie.lease', ?2, true), set_config('lock_timeout', ?3, true)",
     parameters: [tag, name, `${millis}ms`]
@@ -114,8 +126,8 @@ const awaitLock = (
 ]
 
 /**
- * Ends the sessions whose row lock blocks the takeovers with this tag, if their transaction is older than `ageMillis` or
- * its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration is left alone.
+ * Ends the sessions whose row lock blocks the takeovers with this tag, if their transaction is older than `ageMillis`
+ * or its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration is left alone.
  */
 const terminateGuards = (table: string, tag: string, ageMillis: number): SqlStatement => ({
   sql: `SELECT pid, pg_terminate_backend(pid) FROM (
@@ -128,7 +140,10 @@ const terminateGuards = (table: string, tag: string, ageMillis: number): SqlStat
   parameters: [tag, table, ageMillis]
 })
 
-/** Gives a session time to end. Within a transaction, `pg_stat_activity` would not show what the takeover waits for next. */
+/**
+ * Gives a session time to end. Within a transaction, `pg_stat_activity` would not show what the takeover waits for
+ * next.
+ */
 const letTakeoverGoOn: SqlStatement = {
   sql: "SELECT pg_sleep(0.003), pg_stat_clear_snapshot()",
   parameters: []

@@ -1,7 +1,10 @@
 /** The application's pool, described without the types of `pg`, which a program for another store lacks. */
 import { Predicate } from "effect"
 
-/** A `Pool` of the package `pg`. Coterie opens its own connections with the pool's settings, and never uses or ends the pool. */
+/**
+ * A `Pool` of the package `pg`. Coterie opens its own connections with the pool's settings, and never uses or ends the
+ * pool.
+ */
 export interface PgPool {
   readonly options: object
   readonly totalCount: number

@@ -14,5 +14,8 @@ export const states = {
 export const stateOf = (cause: unknown): string =>
   cause instanceof Error && "code" in cause && typeof cause.code === "string" ? cause.code : ""
 
-/** Whether `CREATE TABLE IF NOT EXISTS` lost a race. By how far it got, it reports a duplicate key in the catalog, table or type. */
+/**
+ * Whether `CREATE TABLE IF NOT EXISTS` lost a race. By how far it got, it reports a duplicate key in the catalog, table
+ * or type.
+ */
 export const isCreatedMeanwhile = (state: string): boolean => ["23505", "42P07", "42710"].includes(state)

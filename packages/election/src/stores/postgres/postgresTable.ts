@@ -63,9 +63,7 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
         Effect.tapError(({ state }) => (state === states.noTable ? Ref.set(known, undefined) : Effect.void)),
         Effect.catch((failure) =>
           Effect.flatMap(Ref.get(known), (place) =>
-            Effect.fail(
-              reasonOf(failure, place && `GRANT SELECT, INSERT, UPDATE ON ${place.table} TO ${place.role}`)
-            )
+            Effect.fail(reasonOf(failure, place && `GRANT SELECT, INSERT, UPDATE ON ${place.table} TO ${place.role}`))
           )
         )
       )
@@ -73,8 +71,9 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
 })
 
 /**
- * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use. So do earlier releases,
- * which ignore `schema` in a URL. A second table would have a second leader. It counts only if this user has `privilege` on it.
+ * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use.
+ * So do earlier releases, which ignore `schema` in a URL. A second table would have a second leader. It counts only if
+ * this user has `privilege` on it.
  */
 const choose = Effect.fnUntraced(function* (
   run: RunStatement,
@@ -141,9 +140,7 @@ const reasonOf = ({ detail, state }: PostgresFailed, grant?: string): Reason => 
     return new Unauthorized({
       // A row security policy refuses with the same code, and no grant helps then.
       detail:
-        grant === undefined || /row-level security/.test(detail)
-          ? detail
-          : `${detail}; its owner can run ${grant}`
+        grant === undefined || /row-level security/.test(detail) ? detail : `${detail}; its owner can run ${grant}`
     })
   }
   if (state.startsWith("28")) return new Unauthorized({ detail })

@@ -1,4 +1,7 @@
-/** Checks a PostgreSQL URL at the start. `pg` reads it only when it connects, where a mistake looks like a server that is down. */
+/**
+ * Checks a PostgreSQL URL at the start. `pg` reads it only when it connects, where a mistake looks like a server that
+ * is down.
+ */
 import { createSecureContext, type SecureContextOptions } from "node:tls"
 
 import { OptionInvalid } from "@coterie/membership/options"
@@ -7,7 +10,10 @@ import { Effect, Redacted } from "effect"
 import type { Pg } from "./loadPg.ts"
 import { stateOf } from "./postgresStates.ts"
 
-/** The URL to give to `pg`. Dies with `OptionInvalid` if no server could ever be reached with it. The message never shows the URL. */
+/**
+ * The URL to give to `pg`. Dies with `OptionInvalid` if no server could ever be reached with it. The message never
+ * shows the URL.
+ */
 export const usableUrl = (pg: Pg, given: Redacted.Redacted): Effect.Effect<Redacted.Redacted> =>
   Effect.suspend(() => {
     const url = withSystemAuthorities(Redacted.value(given))
@@ -17,7 +23,10 @@ export const usableUrl = (pg: Pg, given: Redacted.Redacted): Effect.Effect<Redac
       : Effect.die(new OptionInvalid({ of: "store/postgres", option: "url", detail: `url ${problem}` }))
   })
 
-/** To psql, `sslrootcert=system` means the public CAs with `sslmode=verify-full`. `pg` would look for a file named `system`. */
+/**
+ * To psql, `sslrootcert=system` means the public CAs with `sslmode=verify-full`. `pg` would look for a file named
+ * `system`.
+ */
 const withSystemAuthorities = (url: string): string => {
   const [, start = "", query = ""] = /^([^?#]*)\?([^#]*)/.exec(url) ?? []
   const parameters = query.split("&")

@@ -4,7 +4,10 @@ import { hidePasswords } from "../../engines/core/hidePasswords.ts"
 /** Replies that callers parse. They repeat nothing, but a weak password may be one of their words. */
 const fixedReply = /^((ASK|MOVED) \d+ \S+|ERR This instance has cluster support disabled)$/
 
-/** Returns the message of an error of `ioredis`, without the password and without arguments that the server has repeated. */
+/**
+ * Returns the message of an error of `ioredis`, without the password and without arguments that the server has
+ * repeated.
+ */
 export const describeRedisError = (cause: unknown, password = ""): string => {
   // A name with several addresses fails with an error for each.
   const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause

@@ -1,9 +1,10 @@
 /**
- * `LeaseStore` in Redis 7 or Valkey: a single server, Sentinel or Cluster. It needs the package `ioredis`, which you install separately.
+ * `LeaseStore` in Redis 7 or Valkey: a single server, Sentinel or Cluster. It needs the package `ioredis`, which you
+ * install separately.
  *
- * A lease is a hash that never expires. Epochs are about 1.8e12, because they follow the server's clock. The store remembers what it has
- * read: if the server loses a lease, the store waits for that lease to expire and restores the notes. The rules are in
- * `core/redisLease.ts`.
+ * A lease is a hash that never expires. Epochs are about 1.8e12, because they follow the server's clock. The store
+ * remembers what it has read: if the server loses a lease, the store waits for that lease to expire and restores the
+ * notes. The rules are in `core/redisLease.ts`.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
@@ -21,17 +22,20 @@ import { readRedisUrl } from "./redisUrl.ts"
 /** Options of the store in `@coterie/election/store/redis`. */
 const RedisLeaseOptions = Schema.Struct({
   /**
-   * `redis://user:password@host:6379/0`, or `rediss://` for TLS. More nodes of a Cluster may follow after commas. With `?sentinel=NAME`,
-   * the hosts are Sentinels.
+   * `redis://user:password@host:6379/0`, or `rediss://` for TLS. More nodes of a Cluster may follow after commas. With
+   * `?sentinel=NAME`, the hosts are Sentinels.
    */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
-  /** The timeout of a call to the store, including the time to connect. The first replica gets a quarter of it to acknowledge a write. Default 2 s. */
+  /**
+   * The timeout of a call to the store, including the time to connect. The first replica gets a quarter of it to
+   * acknowledge a write. Default 2 s.
+   */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Keeps leases in Redis or Valkey. An invalid option is a defect (`OptionInvalid`), and so is a missing `ioredis`. The layer starts even if the server
- * is down.
+ * Keeps leases in Redis or Valkey. An invalid option is a defect (`OptionInvalid`), and so is a missing `ioredis`. The
+ * layer starts even if the server is down.
  */
 export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/redis", RedisLeaseOptions, options), make))
@@ -53,8 +57,7 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
     const waitMillis = yield* waitMillisOf(name, claim)
     if (waitMillis > 0) {
       // `runShards` keeps records in the form of leases of 1 ms, and nobody leads by those.
-      if (ttlMillis > 1)
-        yield* Effect.logWarning(waitsOut, { name, waitMillis }).pipe(logSeldom(`redis: ${name}`))
+      if (ttlMillis > 1) yield* Effect.logWarning(waitsOut, { name, waitMillis }).pipe(logSeldom(`redis: ${name}`))
       return undefined
     }
     const expected = [from?.epoch ?? "", from?.seq ?? "", memory.reading.server]
@@ -77,8 +80,7 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
         Effect.map(call(name, "readNote"), ({ notes: { byName } }) =>
           Object.hasOwn(byName, note) ? byName[note] : undefined
         ),
-      write: (name, note, { by, from, text }) =>
-        change(name, "writeNote", [by.holder, by.epoch, note, from, text])
+      write: (name, note, { by, from, text }) => change(name, "writeNote", [by.holder, by.epoch, note, from, text])
     },
     keepsReleased: true,
     mayLoseWrites: true
@@ -106,11 +108,7 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
   const during = makeStoreCall("redis", timeout)
   const memories = new Map<string, Remembered>()
 
-  const call = (
-    name: string,
-    operation: LeaseStoreError["operation"],
-    own: ReadonlyArray<string | number> = []
-  ) =>
+  const call = (name: string, operation: LeaseStoreError["operation"], own: ReadonlyArray<string | number> = []) =>
     Effect.gen(function* () {
       const { areNotesLost = false, notes: known = noNotes } = memories.get(name) ?? {}
       const isRead = operation === "read" || operation === "readNote"
@@ -119,8 +117,7 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
       const { confirm, reply } = yield* run({ key: `${place.prefix}${name}`, words, known })
       const nowMillis = yield* monotonicMillis
       const before = memories.get(name)
-      const notes =
-        before !== undefined && before.notes.atMillis > reply.notes.atMillis ? before.notes : reply.notes
+      const notes = before !== undefined && before.notes.atMillis > reply.notes.atMillis ? before.notes : reply.notes
       memories.set(name, {
         ...remember(before, reply, nowMillis),
         notes,

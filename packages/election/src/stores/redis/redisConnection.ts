@@ -1,4 +1,7 @@
-/** One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/rebalancer` share it. */
+/**
+ * One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/rebalancer` share
+ * it.
+ */
 import { isIP } from "node:net"
 import type { ConnectionOptions } from "node:tls"
 
@@ -40,7 +43,10 @@ export interface RedisConnection {
   readonly close: () => void
 }
 
-/** Opens a connection with the class of `ioredis`, which the caller loads. `onClose` is called once, when the connection breaks or is closed. */
+/**
+ * Opens a connection with the class of `ioredis`, which the caller loads. `onClose` is called once, when the connection
+ * breaks or is closed.
+ */
 export const connectToRedis = (
   Client: typeof Redis,
   { closesOn, endpoint, timeoutMillis, tls, ...settings }: RedisSettings,

@@ -18,14 +18,16 @@ export type Send = (
 /** The open connection to `host:port`, or a new one. */
 export type Connect = (address: string, login: RedisLogin) => Send
 
-/** Loaded on demand: a bundler would hoist a static import, and a program for another store would then need the package too. */
+/**
+ * Loaded on demand: a bundler would hoist a static import, and a program for another store would then need the package
+ * too.
+ */
 const loadClient = Effect.promise(async () => {
   // Inside `try`, esbuild leaves an import that it cannot resolve to run time.
   try {
     return (await import("ioredis")).Redis
   } catch (cause) {
-    if (!(cause instanceof Error && "code" in cause && String(cause.code).endsWith("MODULE_NOT_FOUND")))
-      throw cause
+    if (!(cause instanceof Error && "code" in cause && String(cause.code).endsWith("MODULE_NOT_FOUND"))) throw cause
     const detail = "a store in Redis or Valkey needs the package ioredis; npm install ioredis installs it"
     throw new OptionInvalid({ of: "store/redis", option: "store", detail })
   }
@@ -69,7 +71,10 @@ const gatherWrites = (socket: Writable): void => {
 export const isRefusal = ({ detail }: Unauthorized | Unavailable): boolean =>
   /^\S+ (NOPERM |ERR (?!WAIT cannot be used with replica|max number of clients))/.test(detail)
 
-/** Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its successor. */
+/**
+ * Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its
+ * successor.
+ */
 const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
 
 const failure = (address: string, said: string): Unauthorized | Unavailable => {

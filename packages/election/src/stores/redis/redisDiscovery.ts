@@ -11,8 +11,8 @@ type Failure = Unauthorized | Unavailable
 
 export interface Primary extends Vote {
   /**
-   * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A Cluster's list is read again
-   * each time, because a majority of its former primaries does not prevent a failover.
+   * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A
+   * Cluster's list is read again each time, because a majority of its former primaries does not prevent a failover.
    */
   readonly witnesses: Effect.Effect<ReadonlyArray<string>, Failure> | undefined
 }
@@ -63,9 +63,7 @@ const primariesIn = (slots: unknown, asked: string) => {
   return Effect.mapBoth(decodeSlots(slots), {
     onFailure: () => new Unavailable({ detail: `${asked}: CLUSTER SLOTS names no primary` }),
     onSuccess: (ranges) => [
-      ...new Set(
-        ranges.map(([, , [host, port]]) => `${host === null || host === "" ? ownHost : host}:${port}`)
-      )
+      ...new Set(ranges.map(([, , [host, port]]) => `${host === null || host === "" ? ownHost : host}:${port}`))
     ]
   })
 }

@@ -75,10 +75,7 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
   })
 
   /** Follows one `MOVED`, and one `ASK` while the key's slot is migrating. */
-  const run = Effect.fnUntraced(function* (
-    call: Call,
-    movedTo?: string
-  ): Effect.fn.Return<Answered, Failure> {
+  const run = Effect.fnUntraced(function* (call: Call, movedTo?: string): Effect.fn.Return<Answered, Failure> {
     const at = (movedTo === undefined ? primary : undefined) ?? (yield* find(call.key, movedTo))
     primary = at
     return yield* runAt(at, call).pipe(

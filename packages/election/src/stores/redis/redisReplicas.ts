@@ -1,4 +1,7 @@
-/** Waits until replicas have a write. `WAIT` blocks its connection, so all writes that are waiting share one, and no slow replica may stretch it. */
+/**
+ * Waits until replicas have a write. `WAIT` blocks its connection, so all writes that are waiting share one, and no
+ * slow replica may stretch it.
+ */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
@@ -14,8 +17,9 @@ interface Write {
 }
 
 /**
- * The first replica gets `waitMillis` to acknowledge, and the others a tenth of that. With witnesses, `WAIT` only carries the notes over a
- * failover. Without them, a replica's answer is the only sign that the server is still the primary.
+ * The first replica gets `waitMillis` to acknowledge, and the others a tenth of that. With witnesses, `WAIT` only
+ * carries the notes over a failover. Without them, a replica's answer is the only sign that the server is still the
+ * primary.
  */
 export const makeAwaitReplicas = (waitMillis: number) => {
   const briefMillis = Math.ceil(waitMillis / 10)
@@ -61,5 +65,4 @@ export const makeAwaitReplicas = (waitMillis: number) => {
 const notesAtRisk =
   "the server refuses WAIT, so a failover may lose the latest changes of what is kept beside the lease; allow +wait"
 
-const needsWait =
-  "a primary with replicas needs WAIT: allow +wait, name its Sentinels in the URL, or use another store"
+const needsWait = "a primary with replicas needs WAIT: allow +wait, name its Sentinels in the URL, or use another store"

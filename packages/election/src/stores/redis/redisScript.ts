@@ -6,19 +6,22 @@ import type { LeaseNote } from "../LeaseStore.ts"
 import type { RedisReading } from "./core/redisLease.ts"
 
 /**
- * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the operation; the time of the notes
- * that the caller remembers; those notes if the server has lost them; the operation's own.
+ * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the operation;
+ * the time of the notes that the caller remembers; those notes if the server has lost them; the operation's own.
  *
- * The field `server` has the replication id of the last takeover or renewal, and `named` has that id with the configuration epoch; earlier
- * releases write only `server`. A release sets neither: it may come from a holder whose successor the server has forgotten. A server that
- * these fields do not name does nothing until the witnesses have named it.
+ * The field `server` has the replication id of the last takeover or renewal, and `named` has that id with the
+ * configuration epoch; earlier releases write only `server`. A release sets neither: it may come from a holder whose
+ * successor the server has forgotten. A server that these fields do not name does nothing until the witnesses have
+ * named it.
  *
- * A primary also gets a new replication id when its first replica or a backup connects, and an hour after the last has left. It has lost
- * nothing then, so it goes by the id in `server` until the next takeover or renewal. That writes the new id, the only one that earlier
- * releases trust. The field `process` proves that case: the process is the same, and has received nothing as a replica since. A promotion
- * shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
+ * A primary also gets a new replication id when its first replica or a backup connects, and an hour after the last has
+ * left. It has lost nothing then, so it goes by the id in `server` until the next takeover or renewal. That writes the
+ * new id, the only one that earlier releases trust. The field `process` proves that case: the process is the same, and
+ * has received nothing as a replica since. A promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does
+ * not reset.
  *
- * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
+ * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the
+ * server's clock, in ms.
  */
 export const leaseScript = `
 local info = redis.call('INFO', 'replication')
@@ -92,39 +95,14 @@ export interface ScriptReply extends RedisReading {
 const { Int, String: Text } = Schema
 const NotesText = Schema.fromJsonString(Schema.Record(Text, Schema.Struct({ version: Int, text: Text })))
 const decode = Schema.decodeUnknownEffect(
-  Schema.Tuple([
-    Int,
-    Int,
-    Int,
-    Text,
-    Text,
-    Text,
-    Int,
-    Int,
-    Int,
-    Int,
-    Schema.Union([Schema.Literal(""), NotesText])
-  ])
+  Schema.Tuple([Int, Int, Int, Text, Text, Text, Int, Int, Int, Int, Schema.Union([Schema.Literal(""), NotesText])])
 )
 
 /** Reads the reply to a call that named `known` as the notes that it remembers. */
 export const readReply = (reply: unknown, known: Notes): Effect.Effect<ScriptReply, ProtocolViolation> =>
   Effect.mapBoth(decode(reply), {
-    onFailure: () =>
-      new ProtocolViolation({ detail: "the key of the lease has a value that no lease store wrote" }),
-    onSuccess: ([
-      done,
-      named,
-      replicaCount,
-      server,
-      writtenAt,
-      holder,
-      epoch,
-      seq,
-      ttlMillis,
-      atMillis,
-      byName
-    ]) => ({
+    onFailure: () => new ProtocolViolation({ detail: "the key of the lease has a value that no lease store wrote" }),
+    onSuccess: ([done, named, replicaCount, server, writtenAt, holder, epoch, seq, ttlMillis, atMillis, byName]) => ({
       isDone: done === 1,
       isNamed: named === 1,
       replicaCount,

@@ -30,8 +30,7 @@ const parameters = ["sentinel", ...sentinelParameters, ...tlsParameters, "prefix
 
 const shape = /^(?:redis|valkey)(s?):\/\/(?:([^:/?#]*)(?::([^/?#]*))?@)?([^@/?#]+)(?:\/(\d*))?(?:\?([^#]*))?$/
 
-const wrong = (problem: string) =>
-  new OptionInvalid({ of: "store/redis", option: "url", detail: `url ${problem}` })
+const wrong = (problem: string) => new OptionInvalid({ of: "store/redis", option: "url", detail: `url ${problem}` })
 
 const malformed = () =>
   wrong(
@@ -46,9 +45,7 @@ export const readRedisUrl = (url: string): RedisPlace => {
   const name = query.get("sentinel")
   const login = loginOf(query.get("sentinelUsername"), query.get("sentinelPassword"))
   return {
-    addresses: [
-      ...new Set(hosts.split(",").map((host) => withPort(host, name === undefined ? 6379 : 26_379)))
-    ],
+    addresses: [...new Set(hosts.split(",").map((host) => withPort(host, name === undefined ? 6379 : 26_379)))],
     login: { ...loginOf(decode(username), decode(password)), db: Number(db) },
     tls: secure === "s" ? readTls(query) : undefined,
     sentinel: name === undefined ? undefined : { name, login },
@@ -60,8 +57,7 @@ export const readRedisUrl = (url: string): RedisPlace => {
 const readQuery = (search: string, isSecure: boolean): ReadonlyMap<string, string> => {
   const query = new Map(new URLSearchParams(search.replaceAll("+", "%2B")))
   for (const key of query.keys()) {
-    if (!parameters.includes(key))
-      throw wrong(`has an unknown parameter; it may have ${parameters.join(", ")}`)
+    if (!parameters.includes(key)) throw wrong(`has an unknown parameter; it may have ${parameters.join(", ")}`)
     if (tlsParameters.includes(key) && !isSecure) throw wrong(`has ${key}, so it must begin with rediss://`)
     if (sentinelParameters.includes(key) && !query.has("sentinel"))
       throw wrong(`has ${key}, so it needs sentinel=NAME too`)
@@ -89,8 +85,7 @@ const loginOf = (username = "", password = ""): RedisLogin => ({
 
 /** IPv6 addresses lose their brackets, as in the servers' own answers. */
 const withPort = (address: string, portDefault: number): string => {
-  const [, name, ip = name, port = portDefault] =
-    /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d+))?$/i.exec(address) ?? []
+  const [, name, ip = name, port = portDefault] = /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d+))?$/i.exec(address) ?? []
   if (ip === undefined) throw malformed()
   if (Number(port) < 1 || Number(port) > 65_535) throw wrong("must have a port from 1 to 65535")
   return `${ip}:${port}`

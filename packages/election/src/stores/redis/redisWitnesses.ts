@@ -13,8 +13,8 @@ type Failure = Unauthorized | Unavailable
 export interface Vote {
   readonly address: string
   /**
-   * Rises with each failover by Sentinel; otherwise 0. Sentinel can promote a replaced primary that never became a replica, and nothing at
-   * that server shows it.
+   * Rises with each failover by Sentinel; otherwise 0. Sentinel can promote a replaced primary that never became a
+   * replica, and nothing at that server shows it.
    */
   readonly configEpoch: number
 }
@@ -24,17 +24,17 @@ export const describeVote = ({ address, configEpoch }: Vote): string =>
   configEpoch === 0 ? address : `${address} in config-epoch ${configEpoch}`
 
 /** Where a node of a Cluster sends its caller. An empty host stands for the node's own. */
-export const redirection = (
-  kind: "ASK" | "MOVED",
-  { detail }: { readonly detail: string }
-): string | undefined => {
+export const redirection = (kind: "ASK" | "MOVED", { detail }: { readonly detail: string }): string | undefined => {
   const [, asked, said, host, port] = /^(\S+):\d+: (ASK|MOVED) \d+ (\S*):(\d+)$/.exec(detail) ?? []
   return said === kind ? `${host === "" ? asked : host}:${port}` : undefined
 }
 
 export type Witnesses = ReturnType<typeof makeWitnesses>
 
-/** `ask` gives one witness's vote, and `askMajority` the vote of most witnesses, of which each has `timeoutMillis` to answer. */
+/**
+ * `ask` gives one witness's vote, and `askMajority` the vote of most witnesses, of which each has `timeoutMillis` to
+ * answer.
+ */
 export const makeWitnesses = (place: RedisPlace, connect: Connect, timeoutMillis: number) => {
   const { addresses, login, sentinel } = place
   const who = sentinel === undefined ? "the Cluster's primaries" : "the Sentinels"
@@ -76,7 +76,10 @@ export const makeWitnesses = (place: RedisPlace, connect: Connect, timeoutMillis
   return { ask, askMajority }
 }
 
-/** A node redirects unless the key is its own. A Sentinel that was taken for a server does not know the command, and discovery says so. */
+/**
+ * A node redirects unless the key is its own. A Sentinel that was taken for a server does not know the command, and
+ * discovery says so.
+ */
 const askNode = (send: Send, node: string, key: string): Effect.Effect<Vote, Failure> =>
   send("EXISTS", key).pipe(
     Effect.as(node),
@@ -87,7 +90,10 @@ const askNode = (send: Send, node: string, key: string): Effect.Effect<Vote, Fai
     Effect.map((address) => ({ address, configEpoch: 0 }))
   )
 
-/** A replica redirects too, but has no vote in a failover. The primary that lists it may be cut off, and not know of the change. */
+/**
+ * A replica redirects too, but has no vote in a failover. The primary that lists it may be cut off, and not know of the
+ * change.
+ */
 const mustBePrimary = (send: Send, node: string): Effect.Effect<unknown, Failure> =>
   Effect.filterOrFail(
     send("INFO", "replication"),
@@ -106,8 +112,7 @@ const askSentinel = Effect.fnUntraced(function* (
     [send("SENTINEL", "get-master-addr-by-name", name), Effect.result(send("SENTINEL", "master", name))],
     { concurrency: 2 }
   )
-  if (!Array.isArray(address))
-    return yield* new Unavailable({ detail: `${sentinel} knows no primary named ${name}` })
+  if (!Array.isArray(address)) return yield* new Unavailable({ detail: `${sentinel} knows no primary named ${name}` })
   if (state._tag === "Failure") {
     if (!isRefusal(state.failure)) return yield* state.failure
     const { detail } = state.failure

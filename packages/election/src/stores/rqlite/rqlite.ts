@@ -1,5 +1,6 @@
 /**
- * `LeaseStore` in rqlite 8.41 or newer. Each change is one conditional statement in one request, and each read is linearizable.
+ * `LeaseStore` in rqlite 8.41 or newer. Each change is one conditional statement in one request, and each read is
+ * linearizable.
  *
  * The user needs the permissions `execute` and `query`.
  */
@@ -8,13 +9,7 @@ import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
-import {
-  type HttpAnswer,
-  IsUrgent,
-  makeEngineHttp,
-  passwordsIn,
-  type Silence
-} from "../../engines/EngineHttp.ts"
+import { type HttpAnswer, IsUrgent, makeEngineHttp, passwordsIn, type Silence } from "../../engines/EngineHttp.ts"
 import { EngineOrigin, EngineTls } from "../../engines/optionFields.ts"
 import { rqliteHeaders } from "../../engines/rqlite/RqliteClient.ts"
 import { RqliteAuth } from "../../engines/rqlite/RqliteOptions.ts"
@@ -40,14 +35,11 @@ export const RqliteLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Keeps leases in the rqlite table `coterie_lease`, and creates it on first use. An invalid option is a defect (`OptionInvalid`). The layer starts even
- * if the cluster is down.
+ * Keeps leases in the rqlite table `coterie_lease`, and creates it on first use. An invalid option is a defect
+ * (`OptionInvalid`). The layer starts even if the cluster is down.
  */
 export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(
-    LeaseStore,
-    Effect.flatMap(checkLayerOptions("store/rqlite", RqliteLeaseOptions, options), make)
-  )
+  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/rqlite", RqliteLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)
@@ -115,8 +107,8 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
 })
 
 /**
- * After a change of members, rqlite's linearizable read waits for a log entry that the database never applies, until the next write. A strong
- * read goes through the log, so it succeeds, and it ends the wait for later reads too.
+ * After a change of members, rqlite's linearizable read waits for a log entry that the database never applies, until
+ * the next write. A strong read goes through the log, so it succeeds, and it ends the wait for later reads too.
  */
 const awaitsNextWrite = (failure: Failure): boolean =>
   failure._tag === "Unavailable" && failure.detail.includes("timeout waiting for fsm")
@@ -151,14 +143,11 @@ const readResult = (
   const reply = decodeReply(body)
   if (Result.isFailure(reply)) return Effect.fail(new ProtocolViolation({ detail: reply.failure.message }))
   const { error, results } = reply.success
-  if (error !== undefined)
-    return Effect.fail(new Unavailable({ detail: excerpt(hidePasswords(error, passwords)) }))
+  if (error !== undefined) return Effect.fail(new Unavailable({ detail: excerpt(hidePasswords(error, passwords)) }))
   const [result] = results
   if (result?.error !== undefined)
     return Effect.fail(new ProtocolViolation({ detail: excerpt(hidePasswords(result.error, passwords)) }))
-  return result === undefined
-    ? Effect.fail(new ProtocolViolation({ detail: "no result" }))
-    : Effect.succeed(result)
+  return result === undefined ? Effect.fail(new ProtocolViolation({ detail: "no result" })) : Effect.succeed(result)
 }
 
 const excerpt = (text: string): string => text.slice(0, 200).trim()

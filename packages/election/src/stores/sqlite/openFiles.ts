@@ -1,11 +1,13 @@
-/** Which files this process has open. It opens none of them, because closing a descriptor drops all locks of the process on that file. */
+/**
+ * Which files this process has open. It opens none of them, because closing a descriptor drops all locks of the process
+ * on that file.
+ */
 import { fstatSync, readdirSync, type Stats, statSync } from "node:fs"
 
 /** Undefined if there is no such file. */
 export const fileAt = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
 
-export const isSame = (one: Stats, other: Stats | undefined): boolean =>
-  one.ino === other?.ino && one.dev === other.dev
+export const isSame = (one: Stats, other: Stats | undefined): boolean => one.ino === other?.ino && one.dev === other.dev
 
 /** How many of the descriptors refer to this file. */
 export const timesOpen = (file: Stats | undefined, among = descriptors()): number =>

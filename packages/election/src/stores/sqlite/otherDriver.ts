@@ -1,8 +1,9 @@
 /**
  * Gives a file up once a second copy of SQLite in this process uses it, such as that of `better-sqlite3`.
  *
- * File locks belong to a process, so two copies in one process do not see each other's locks. Each may write beside the other, and the first
- * to close deletes the write-ahead log that the other still uses (sqlite.org, "How To Corrupt An SQLite Database File", section 2.2).
+ * File locks belong to a process, so two copies in one process do not see each other's locks. Each may write beside the
+ * other, and the first to close deletes the write-ahead log that the other still uses (sqlite.org, "How To Corrupt An
+ * SQLite Database File", section 2.2).
  */
 import { existsSync, realpathSync, type Stats, statSync } from "node:fs"
 import { performance } from "node:perf_hooks"
@@ -35,7 +36,10 @@ const remedy = "give Coterie a file of its own, or use this file only through no
 const openElsewhere =
   "this process also has the file open through another SQLite driver, whose locks Coterie cannot see"
 
-/** Throws if another driver has the file open. Call it before opening the file: even a read could undo that driver's open transaction. */
+/**
+ * Throws if another driver has the file open. Call it before opening the file: even a read could undo that driver's
+ * open transaction.
+ */
 export const refuseOtherDriver = (path: string): void => {
   const problem = existsSync(path) ? findOtherDriver(realpathSync(path)) : undefined
   if (problem !== undefined) throw new Error(`${path}: ${problem}`)
@@ -52,7 +56,10 @@ const findOtherDriver = (path: string): string | undefined => {
     : undefined
 }
 
-/** Whether our copy of SQLite is the only one that has the log's index open. A connection that may write to the index would reset it. */
+/**
+ * Whether our copy of SQLite is the only one that has the log's index open. A connection that may write to the index
+ * would reset it.
+ */
 const sharesIndex = (path: string, index: Stats | undefined): boolean => {
   const reader = new DatabaseSync(new URL("?readonly_shm=1", pathToFileURL(path)), { readOnly: true })
   try {
@@ -107,7 +114,10 @@ export const guardFile = (database: DatabaseSync): SqliteFile => {
   }
 }
 
-/** Counting takes long in a process with many sockets. With more descriptors than this, it gets only a share of the time. */
+/**
+ * Counting takes long in a process with many sockets. With more descriptors than this, it gets only a share of the
+ * time.
+ */
 const counting = { descriptorsMax: 500, timeShare: 0.01 }
 
 /** Each function says what has happened to the file, if anything. */

@@ -1,8 +1,8 @@
 /**
  * `LeaseStore` in a SQLite file (WAL, synchronous = FULL), shared by processes on one machine.
  *
- * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the middle of a write
- * keeps the file locked, and no process leads until it resumes or exits.
+ * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the
+ * middle of a write keeps the file locked, and no process leads until it resumes or exits.
  */
 import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Schema } from "effect"
@@ -18,20 +18,23 @@ export { leaseGuard } from "../leaseSql.ts"
 
 /** Options of the store in `@coterie/election/store/sqlite`. */
 export const SqliteLeaseOptions = Schema.Struct({
-  /** The database file. Leases are in the table `coterie_lease`, and your own tables may be beside it if you use them through `node:sqlite`. */
+  /**
+   * The database file. Leases are in the table `coterie_lease`, and your own tables may be beside it if you use them
+   * through `node:sqlite`.
+   */
   path: Schema.NonEmptyString,
   /** The timeout of a call to the store, including retries while the file is locked. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Keeps leases in a SQLite file, and fails if the file cannot be opened. An invalid option is a defect (`OptionInvalid`). */
+/**
+ * Keeps leases in a SQLite file, and fails if the file cannot be opened. An invalid option is a defect
+ * (`OptionInvalid`).
+ */
 export const layerSqlite = (
   options: (typeof SqliteLeaseOptions)["~type.make.in"]
 ): Layer.Layer<LeaseStore, LeaseStoreError> =>
-  Layer.effect(
-    LeaseStore,
-    Effect.flatMap(checkLayerOptions("store/sqlite", SqliteLeaseOptions, options), make)
-  )
+  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/sqlite", SqliteLeaseOptions, options), make))
 
 /** A store that cannot open its file is not tried again, so opening waits longer than a short `timeout`. */
 const openTimeMin = Duration.seconds(2)

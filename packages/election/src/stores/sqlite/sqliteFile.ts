@@ -9,15 +9,20 @@ import { ProtocolViolation, TimedOut, Unavailable } from "../../ConsensusGroups.
 import type { SqlStatement, SqlValue } from "../leaseSql.ts"
 import { guardFile, refuseOtherDriver, type SqliteFile, unguarded } from "./otherDriver.ts"
 
-/** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
+/**
+ * Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in
+ * SQLite.
+ */
 const busyTimeoutMillis = 20
 
-/** Opens a file that other processes write too, and runs the statements that make its tables. Without those, it is opened only to read. */
+/**
+ * Opens a file that other processes write too, and runs the statements that make its tables. Without those, it is
+ * opened only to read.
+ */
 export const openDatabase = (path: string, createTables: string | undefined): SqliteFile => {
   let database: DatabaseSync | undefined
   try {
-    if (createTables === undefined)
-      return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
+    if (createTables === undefined) return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
     refuseOtherDriver(path)
     database = new DatabaseSync(path)
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
@@ -34,15 +39,16 @@ export const openDatabase = (path: string, createTables: string | undefined): Sq
 }
 
 /**
- * Without a write-ahead log, no process has the file open, and it is read as it is. Otherwise even a reader creates the log: that fails in
- * a directory of another user, or leaves files that the owner cannot write.
+ * Without a write-ahead log, no process has the file open, and it is read as it is. Otherwise even a reader creates the
+ * log: that fails in a directory of another user, or leaves files that the owner cannot write.
  */
 const leavingNoTrace = (path: string): string | URL =>
-  existsSync(path) && !existsSync(`${realpathSync(path)}-wal`)
-    ? new URL("?immutable=1", pathToFileURL(path))
-    : path
+  existsSync(path) && !existsSync(`${realpathSync(path)}-wal`) ? new URL("?immutable=1", pathToFileURL(path)) : path
 
-/** The parameters of a statement by their names `?1`, `?2`. Node 22.19 and 24.6 cannot bind numbered parameters by position. */
+/**
+ * The parameters of a statement by their names `?1`, `?2`. Node 22.19 and 24.6 cannot bind numbered parameters by
+ * position.
+ */
 export const numbered = (parameters: SqlStatement["parameters"]): Record<string, SqlValue> =>
   Object.fromEntries(parameters.map((value, index) => [`?${index + 1}`, value]))
 
@@ -62,8 +68,7 @@ export const attempt = <A>(
     Effect.timeoutOrElse({
       duration: timeout,
       // Statements are synchronous, so only a lock can make one wait.
-      orElse: () =>
-        Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout), detail: "database is locked" }))
+      orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout), detail: "database is locked" }))
     })
   )
 
@@ -75,8 +80,7 @@ class SqliteFailed extends Data.TaggedError("SqliteFailed")<{
 }> {}
 
 const sqliteFailed = (cause: unknown): SqliteFailed => {
-  const code =
-    cause instanceof Error && "errcode" in cause && typeof cause.errcode === "number" ? cause.errcode : 0
+  const code = cause instanceof Error && "errcode" in cause && typeof cause.errcode === "number" ? cause.errcode : 0
   return new SqliteFailed({
     code: code & 0xff,
     detail: cause instanceof Error ? cause.message : String(cause)

@@ -9,14 +9,7 @@ import { explainCall } from "../../leadership/clusterLeader.ts"
 import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import type { LeadershipExplanation } from "../../leadership/LeadershipExplanation.ts"
 import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
-import {
-  answerAfterReset,
-  bestAnswer,
-  calmMillis,
-  isSure,
-  restMillis,
-  type VoterAnswer
-} from "./core/following.ts"
+import { answerAfterReset, bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
 
 /** What is followed. */
 export interface FollowOptions {
@@ -25,7 +18,10 @@ export interface FollowOptions {
   readonly interval: Duration.Duration
   /** How long all voters may be unreachable before this node knows no leader. */
   readonly deadAfter: Duration.Duration
-  /** Terms are fencing tokens, so a response with a smaller term is out of date, unless a majority has given only such for `deadAfter`. */
+  /**
+   * Terms are fencing tokens, so a response with a smaller term is out of date, unless a majority has given only such
+   * for `deadAfter`.
+   */
   readonly termsFence: boolean
 }
 
@@ -37,16 +33,13 @@ const Options = Schema.Struct({
 })
 
 /**
- * Provides `Election` for a node that has no vote, and only learns from the voters who leads. `LeasedQuorumElection` and `QuorumElection`
- * do this by themselves on such a node.
+ * Provides `Election` for a node that has no vote, and only learns from the voters who leads. `LeasedQuorumElection`
+ * and `QuorumElection` do this by themselves on such a node.
  */
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
-    Layer.effect(
-      Election,
-      Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), makeFollower)
-    )
+    Layer.effect(Election, Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), makeFollower))
 }
 
 /** What a node without a vote was told last. */
@@ -66,9 +59,7 @@ export const makeFollower = Effect.fnUntraced(function* (options: FollowOptions)
   const askVoters = makeAskVoters(options, yield* PeerCalls)
   yield* follow(options, { membership, told, askVoters })
 
-  const notLeading = Effect.flatMap(leadership, ({ leader }) =>
-    Effect.fail(new NotLeading({ node: self, leader }))
-  )
+  const notLeading = Effect.flatMap(leadership, ({ leader }) => Effect.fail(new NotLeading({ node: self, leader })))
   return Election.of({
     self,
     leadership,
@@ -102,7 +93,10 @@ interface Following {
   readonly askVoters: ReturnType<typeof makeAskVoters>
 }
 
-/** Asks round after round, and forgets the leader when nobody has answered for long, also in the middle of a round, until the scope closes. */
+/**
+ * Asks round after round, and forgets the leader when nobody has answered for long, also in the middle of a round,
+ * until the scope closes.
+ */
 const follow = Effect.fnUntraced(function* (
   options: FollowOptions,
   { askVoters, membership: { members, self }, told }: Following
@@ -170,8 +164,8 @@ const makeOnceItLasts = (duration: Duration.Duration) => {
 }
 
 /**
- * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So does any change of
- * membership, because a voter that is dead or cut off sends no hint.
+ * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So
+ * does any change of membership, because a voter that is dead or cut off sends no hint.
  */
 const makeCalm = Effect.gen(function* () {
   let calm = { untilMillis: -Infinity }
@@ -186,7 +180,10 @@ const makeCalm = Effect.gen(function* () {
     lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
     /** Whether nothing has happened since the last calm began. */
     isUnbroken: (): boolean => calm.untilMillis > -Infinity,
-    /** Starts a question; pass the calm that its answer allows to the returned function. If a hint comes first, the answer starts no calm. */
+    /**
+     * Starts a question; pass the calm that its answer allows to the returned function. If a hint comes first, the
+     * answer starts no calm.
+     */
     ask: (nowMillis: number) => {
       const asked = calm
       return (millis: number | undefined): void => {

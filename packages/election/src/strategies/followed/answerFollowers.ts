@@ -27,7 +27,10 @@ export const leadershipCall = PeerCall.make({
 /** A voter makes a follower ask again. */
 export const hintCall = PeerCall.make({ name: "leader.changed" })
 
-/** Tells followers who leads, or that this node follows too, until the scope closes. `votes` is a function where it may change. */
+/**
+ * Tells followers who leads, or that this node follows too, until the scope closes. `votes` is a function where it may
+ * change.
+ */
 export const answerFollowers = Effect.fnUntraced(function* (
   election: Election["Service"],
   calls: PeerCalls["Service"],

@@ -1,11 +1,13 @@
 /**
  * Lets every node run the same election layer, whether it votes or not.
  *
- * Say that a, b and c vote, and d joins to take load. Votes travel only between voters, so the election's own rules would never tell d who
- * leads. Worse, d would count itself as a fourth voter, and all nodes would warn of different settings. So d asks the voters instead, and
- * each voter answers. d still announces its settings, because a follower with another list of voters may see another leader.
+ * Say that a, b and c vote, and d joins to take load. Votes travel only between voters, so the election's own rules
+ * would never tell d who leads. Worse, d would count itself as a fourth voter, and all nodes would warn of different
+ * settings. So d asks the voters instead, and each voter answers. d still announces its settings, because a follower
+ * with another list of voters may see another leader.
  *
- * A voter's handlers are only defaults: a program that calls `answerFollowers` or `makeClusterLeader` itself takes them over.
+ * A voter's handlers are only defaults: a program that calls `answerFollowers` or `makeClusterLeader` itself takes them
+ * over.
  */
 import { type Heartbeats, Membership, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Scope } from "effect"
@@ -24,7 +26,10 @@ interface Strategy {
   readonly failOver?: Duration.Duration
 }
 
-/** Runs `vote` on a voter, and follows the voters on any other node. Following needs the `peers` of the heartbeats: without them, every node votes. */
+/**
+ * Runs `vote` on a voter, and follows the voters on any other node. Following needs the `peers` of the heartbeats:
+ * without them, every node votes.
+ */
 export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   heartbeats: Heartbeats["Service"],
   vote: Effect.Effect<Election["Service"], E, R>,

@@ -1,9 +1,10 @@
 /**
- * `Election` by a lease in a store that all nodes can reach. The holder of the lease leads. Without the store no node leads, unless
- * `storeOutage` is set.
+ * `Election` by a lease in a store that all nodes can reach. The holder of the lease leads. Without the store no node
+ * leads, unless `storeOutage` is set.
  *
- * It is safe under pauses, lost responses, clock jumps, and clock drift up to `drift`, and it is as available as the store. The term is the
- * lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The rules are in `core/leaseContender.ts`.
+ * It is safe under pauses, lost responses, clock jumps, and clock drift up to `drift`, and it is as available as the
+ * store. The term is the lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The
+ * rules are in `core/leaseContender.ts`.
  *
  * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
  */
@@ -27,26 +28,19 @@ import {
 import { countLeader } from "./countLeader.ts"
 import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
-import {
-  failOverOf,
-  LeaseElectionOptions,
-  type LeaseElectionOptionsInput,
-  timingOf
-} from "./LeaseElectionOptions.ts"
+import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
 import { withEpochsAbove } from "./withEpochsAbove.ts"
 
 /** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
 export const LeaseElection = {
   /**
-   * Campaigns until its scope closes. It then releases the lease if it holds it, so that the next leader need not wait for it to expire.
-   * That takes as long as running work takes to stop, and at most `ttl`. An invalid option is a defect (`OptionInvalid`).
+   * Campaigns until its scope closes. It then releases the lease if it holds it, so that the next leader need not wait
+   * for it to expire. That takes as long as running work takes to stop, and at most `ttl`. An invalid option is a
+   * defect (`OptionInvalid`).
    */
   layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
-    Layer.effect(
-      Election,
-      Effect.flatMap(checkLayerOptions("LeaseElection", LeaseElectionOptions, options), make)
-    )
+    Layer.effect(Election, Effect.flatMap(checkLayerOptions("LeaseElection", LeaseElectionOptions, options), make))
 }
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
@@ -58,8 +52,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
   const confirmed = yield* makeLeadershipNews
-  const announceAll = (leadership: Leadership) =>
-    Effect.andThen(announce(leadership), confirmed.announce(leadership))
+  const announceAll = (leadership: Leadership) => Effect.andThen(announce(leadership), confirmed.announce(leadership))
   const timeOf = (millis: (state: ContenderState, now: number) => number): Effect.Effect<Duration.Duration> =>
     Effect.suspend(() => Effect.map(node.query(millis), Duration.millis))
   const work = yield* makeLeaderWork(self, changes, {
@@ -118,8 +111,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
 
 const hasNoClaim = ({ pending }: ContenderState): boolean => pending?.call._tag !== "TakeOver"
 
-const vacancyMillis = ({ role }: ContenderState): number =>
-  role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0
+const vacancyMillis = ({ role }: ContenderState): number => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0)
 
 /** Names this run of the node; 53 random bits, so that no two runs of one node are taken for one. */
 const randomRun = Effect.map(Random.nextInt, (bits) => Math.abs(bits).toString(36))

@@ -1,8 +1,10 @@
 /**
- * Counts the leaders of a lease election, for tokens that have room for a small number only: epochs may be as large as etcd's revisions.
+ * Counts the leaders of a lease election, for tokens that have room for a small number only: epochs may be as large as
+ * etcd's revisions.
  *
- * The count is the version of a note beside the lease, or the number in its text if that is higher: a leader skips numbers when the store has
- * forgotten some. Only the holder of the lease changes notes, so a later leader always draws a higher number.
+ * The count is the version of a note beside the lease, or the number in its text if that is higher: a leader skips
+ * numbers when the store has forgotten some. Only the holder of the lease changes notes, so a later leader always draws
+ * a higher number.
  */
 import { Effect } from "effect"
 
@@ -10,7 +12,10 @@ import type { Holder, LeaseStore } from "../../stores/LeaseStore.ts"
 
 const leadersNote = "leaders"
 
-/** Draws the next number above `floor` for this holder; undefined when the store did not confirm it. In stores without notes it is the epoch. */
+/**
+ * Draws the next number above `floor` for this holder; undefined when the store did not confirm it. In stores without
+ * notes it is the epoch.
+ */
 export const countLeader = (
   { notes }: LeaseStore["Service"],
   name: string,

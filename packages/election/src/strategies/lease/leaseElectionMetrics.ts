@@ -10,8 +10,9 @@ import type { LeaseAnswer } from "./core/leaseContenderState.ts"
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")
 
 /**
- * Counts failed calls, and logs an outage when it begins, seldom while it lasts, and when it ends. A store that is full or read-only still
- * answers reads, so only a write ends an outage of writes. An outage ends after `ttlMillis` without a failure, so that a flapping store is one outage.
+ * Counts failed calls, and logs an outage when it begins, seldom while it lasts, and when it ends. A store that is full
+ * or read-only still answers reads, so only a write ends an outage of writes. An outage ends after `ttlMillis` without
+ * a failure, so that a flapping store is one outage.
  */
 export const makeStoreReporter = (name: string, ttlMillis: number) => {
   let outage: { readonly id: number; lastMillis: number; awaitsWrite: boolean } | undefined
@@ -38,7 +39,10 @@ export const makeStoreReporter = (name: string, ttlMillis: number) => {
 
 const failing = "calls to the lease store are failing, so this node cannot take or renew the lease"
 
-/** The lease has connections of its own. Where they wait or are turned away, the program's other connections have often filled a pool. */
+/**
+ * The lease has connections of its own. Where they wait or are turned away, the program's other connections have often
+ * filled a pool.
+ */
 const likelyCause = ({ message, reason, store }: LeaseStoreError) =>
   store === "postgres" && (reason._tag === "TimedOut" || turnedAway.test(message))
     ? {

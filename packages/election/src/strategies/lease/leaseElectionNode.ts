@@ -153,7 +153,10 @@ const perform = (
   }
 }
 
-/** The length of a claim, and its cover on the store's clock. That clock is read first, so a delay only shortens the cover. */
+/**
+ * The length of a claim, and its cover on the store's clock. That clock is read first, so a delay only shortens the
+ * cover.
+ */
 const claimTerms = Effect.fnUntraced(function* (
   timing: ContenderTiming,
   cover: TakeOver["cover"],
@@ -166,16 +169,15 @@ const claimTerms = Effect.fnUntraced(function* (
 })
 
 /** The result only explains a wait, so a defect here must not stop the election. */
-const storeWait = (
-  store: LeaseStore["Service"],
-  name: string,
-  terms: Pick<TakeOver, "cover" | "ttlMillis">
-) =>
+const storeWait = (store: LeaseStore["Service"], name: string, terms: Pick<TakeOver, "cover" | "ttlMillis">) =>
   Effect.suspend(() => store.waitMillis?.(name, terms) ?? Effect.succeed(0)).pipe(
     Effect.catchCause((cause) => Effect.as(reportDefect("election", cause), 0))
   )
 
-/** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
+/**
+ * Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be
+ * retried.
+ */
 const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
   const timeoutMillis = timing.ttlMillis / 3

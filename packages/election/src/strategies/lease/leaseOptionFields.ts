@@ -10,8 +10,8 @@ export const guardMillisOf = (lease: Duration.Duration, guard: Duration.Duration
   Duration.toMillis(guard ?? Duration.times(lease, 0.05))
 
 /**
- * Checks the lease option of this name and its guard. A slow clock at the holder and a fast clock elsewhere drift apart by 2 x drift / (1 + drift) of
- * the lease, so the holder must stop that much earlier.
+ * Checks the lease option of this name and its guard. A slow clock at the holder and a fast clock elsewhere drift apart
+ * by 2 x drift / (1 + drift) of the lease, so the holder must stop that much earlier.
  */
 export const leaseProblem = <Name extends string>(
   name: Name,

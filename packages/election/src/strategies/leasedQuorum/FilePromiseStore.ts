@@ -1,4 +1,7 @@
-/** `PromiseStore` in a small file that is replaced atomically: write a temporary file, sync it, rename it, and sync the directory. */
+/**
+ * `PromiseStore` in a small file that is replaced atomically: write a temporary file, sync it, rename it, and sync the
+ * directory.
+ */
 import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
@@ -16,7 +19,10 @@ const fileMode = 0o666
 
 /** Keeps the epoch that this node has promised in a file of its own. */
 export const FilePromiseStore = {
-  /** Stores the promise in the file at `path`, and creates its directory if necessary. Only one process may use the file. */
+  /**
+   * Stores the promise in the file at `path`, and creates its directory if necessary. Only one process may use the
+   * file.
+   */
   layer: (path: string): Layer.Layer<PromiseStore> =>
     Layer.effect(
       PromiseStore,

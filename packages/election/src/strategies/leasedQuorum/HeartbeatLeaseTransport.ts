@@ -1,6 +1,6 @@
 /**
- * Carries lease messages over heartbeats. Renewals and their responses are piggybacked on the regular heartbeats. A bid or a release is
- * sent immediately, as a separate call.
+ * Carries lease messages over heartbeats. Renewals and their responses are piggybacked on the regular heartbeats. A bid
+ * or a release is sent immediately, as a separate call.
  */
 import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/closingTimeout"
@@ -77,7 +77,10 @@ const leaseCall = PeerCall.make({ name: channel, request: Schema.Json, reply: Sc
 /** How long messages in progress may hold up the end of a node, in ms, if a round is shorter. */
 const closingMillis = 1000
 
-/** A beat and its reply are given up after one round. That costs a renewal little, but a bid or a release would leave votes lent in vain. */
+/**
+ * A beat and its reply are given up after one round. That costs a renewal little, but a bid or a release would leave
+ * votes lent in vain.
+ */
 const needsOwnCall = (message: LeaseMessage): boolean =>
   message._tag === "Release" || (message._tag === "Request" && message.kind === "bid")
 
@@ -95,7 +98,10 @@ const make = Effect.fnUntraced(function* () {
   const exchange = yield* makeExchange(heartbeats)
   let begun = false
 
-  /** The first beat of a round begins it; the renewals and queries that the election sends then wait for the beats that follow at once. */
+  /**
+   * The first beat of a round begins it; the renewals and queries that the election sends then wait for the beats that
+   * follow at once.
+   */
   const beginRound = Effect.suspend(() => {
     if (begun) return Effect.void
     begun = true
@@ -135,8 +141,7 @@ const make = Effect.fnUntraced(function* () {
     deadAfterMillis: heartbeats.deadAfterMillis,
     send: exchange.send,
     attach: Effect.fnUntraced(function* (handlers) {
-      if (exchange.handlers !== undefined)
-        return yield* Effect.die("an election is attached to this transport already")
+      if (exchange.handlers !== undefined) return yield* Effect.die("an election is attached to this transport already")
       exchange.handlers = handlers
       yield* piggybackConfig(
         heartbeats,
@@ -149,10 +154,7 @@ const make = Effect.fnUntraced(function* () {
 })
 
 /** The messages that wait, and the calls and answers that carry them. */
-const makeExchange = Effect.fnUntraced(function* ({
-  deadAfterMillis,
-  intervalMillis
-}: Heartbeats["Service"]) {
+const makeExchange = Effect.fnUntraced(function* ({ deadAfterMillis, intervalMillis }: Heartbeats["Service"]) {
   const calls = yield* PeerCalls
   const inFlight = yield* FiberSet.make()
   // What a leader that closes hands over still goes out, also to a peer that is slow, but not for as long as a dead one may take.

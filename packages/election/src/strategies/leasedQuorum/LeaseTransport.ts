@@ -1,8 +1,8 @@
 /**
  * The port that carries the messages of a leased quorum between its members.
  *
- * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from nodes of the cluster. Only
- * members get votes; other nodes may get a response that says who leads.
+ * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from nodes of the
+ * cluster. Only members get votes; other nodes may get a response that says who leads.
  */
 import type { Heartbeats, NodeId } from "@coterie/membership"
 import { Context, type Effect, type Scope } from "effect"
@@ -15,7 +15,10 @@ export interface LeaseHandlers {
   readonly onRound: Effect.Effect<void>
   /** A message has arrived. Messages to its sender may be piggybacked on the reply if they are sent before this returns. */
   onMessage(from: NodeId, message: LeaseMessage): Effect.Effect<void>
-  /** This node's configuration, which is sent to every node that the transport reaches, member or not. It changes with the list of voters. */
+  /**
+   * This node's configuration, which is sent to every node that the transport reaches, member or not. It changes with
+   * the list of voters.
+   */
   readonly config: string
   /** A node, member or not, has sent its configuration. */
   onConfig(from: NodeId, config: string): Effect.Effect<void>

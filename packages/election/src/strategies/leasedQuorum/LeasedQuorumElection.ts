@@ -1,13 +1,13 @@
 /**
- * `Election` by leased votes. The live member with the smallest id leads while a majority grants it their votes, and two members never lead
- * at once.
+ * `Election` by leased votes. The live member with the smallest id leads while a majority grants it their votes, and
+ * two members never lead at once.
  *
- * It is safe under partitions, pauses, crashes, and clock drift up to `drift`. The term is the epoch. It increases and belongs to only one
- * leader, so it is a fencing token. It also increases under the same leader after another node's failed bid; work then restarts with the
- * new token. The rules are in `core/leasedQuorum.ts`.
+ * It is safe under partitions, pauses, crashes, and clock drift up to `drift`. The term is the epoch. It increases and
+ * belongs to only one leader, so it is a fencing token. It also increases under the same leader after another node's
+ * failed bid; work then restarts with the new token. The rules are in `core/leasedQuorum.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended. Change the members one at a time, by restarts or
- * through `ChangingVoters`. A handover takes three round trips and two disk writes.
+ * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended. Change the members one at a time,
+ * by restarts or through `ChangingVoters`. A handover takes three round trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
@@ -39,9 +39,10 @@ import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
 /** Elects the live member with the smallest id that gets a majority of the votes. The term is a fencing token. */
 export const LeasedQuorumElection = {
   /**
-   * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work takes to stop, and at
-   * most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because voting without it could elect two leaders.
-   * On a node that is not among the voters, it only learns who leads. An invalid option is a defect (`OptionInvalid`).
+   * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work
+   * takes to stop, and at most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because
+   * voting without it could elect two leaders. On a node that is not among the voters, it only learns who leads. An
+   * invalid option is a defect (`OptionInvalid`).
    */
   layer: (
     options: LeasedQuorumOptionsInput = {}
@@ -69,9 +70,7 @@ const followVoters = Effect.fnUntraced(function* (node: Node) {
   if (Option.isNone(voters)) return
   yield* voters.value.changes.pipe(
     Stream.filter((listed) => listed !== undefined),
-    Stream.runForEach(({ ids, version }) =>
-      node.apply({ _tag: "Relisted", members: ids, listVersion: version })
-    ),
+    Stream.runForEach(({ ids, version }) => node.apply({ _tag: "Relisted", members: ids, listVersion: version })),
     keepRunning("election"),
     Effect.forkScoped
   )
@@ -114,10 +113,7 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
   const stepDown = (to: NodeId | undefined) =>
-    Effect.andThen(
-      node.apply({ _tag: "StepDown", to }),
-      until(node.query(({ role }) => role._tag !== "Holder"))
-    )
+    Effect.andThen(node.apply({ _tag: "StepDown", to }), until(node.query(({ role }) => role._tag !== "Holder")))
   const resign = Effect.andThen(mustLead(view), stepDown(undefined))
   yield* stepDownAtClose(resign, { scope, leadership: view.leadership, announce, within: options.lease })
 

@@ -1,4 +1,7 @@
-/** Options of `LeasedQuorumElection`. All nodes of a cluster must use the same ones, and nodes with different leases reject each other. */
+/**
+ * Options of `LeasedQuorumElection`. All nodes of a cluster must use the same ones, and nodes with different leases
+ * reject each other.
+ */
 import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Schema } from "effect"
 
@@ -8,19 +11,23 @@ import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 /** Give every node the same options. Nodes with different leases don't vote for each other. */
 export const LeasedQuorumOptions = Schema.Struct({
   /**
-   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, a network cut
-   * during that deploy can cause two leaders, unless each node stays down for the old lease. Default 4 s.
+   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it,
+   * a network cut during that deploy can cause two leaders, unless each node stays down for the old lease. Default 4
+   * s.
    */
   lease: duration(4000),
-  /** How long before its votes expire a leader stops. At least `lease` × 2 × `drift` / (1 + `drift`). Default 5 % of `lease`. */
+  /**
+   * How long before its votes expire a leader stops. At least `lease` × 2 × `drift` / (1 + `drift`). Default 5 % of
+   * `lease`.
+   */
   guard: Schema.optionalKey(Time),
   /** How fast or slow any clock may run, as a fraction from 0 to 0.1. Default 0.025. */
   drift,
   /** How long a candidate waits for each live member with a smaller id. Default 500 ms. */
   defer: duration(500),
   /**
-   * How long a member with a smaller id must be alive before it takes over. A leader that has resigned also waits this long before it
-   * campaigns again. Default 120 s.
+   * How long a member with a smaller id must be alive before it takes over. A leader that has resigned also waits this
+   * long before it campaigns again. Default 120 s.
    */
   cooldown: duration(120_000),
   /** How long a leader that resigns keeps renewing its lease while its work is ending. Default 10 s. */
@@ -33,8 +40,7 @@ export const LeasedQuorumOptions = Schema.Struct({
     const guardMillis = guardMillisOf(options.lease, options.guard)
     const problem = leaseProblem("lease", options)
     if (problem !== undefined) return problem
-    if (guardMillis * 2 >= leaseMillis)
-      return wrongOption(options, "guard", "must be less than half of lease")
+    if (guardMillis * 2 >= leaseMillis) return wrongOption(options, "guard", "must be less than half of lease")
     return Duration.toMillis(options.poll) * 2 >= leaseMillis
       ? wrongOption(options, "poll", "must be less than half of lease")
       : undefined
@@ -43,10 +49,16 @@ export const LeasedQuorumOptions = Schema.Struct({
 /** Options of `LeasedQuorumElection`. */
 export type LeasedQuorumOptionsInput = (typeof LeasedQuorumOptions)["~type.make.in"]
 
-/** How long acceptors reserve their vote for the successor that a leader names, in ms. Enough for several round trips on any network. */
+/**
+ * How long acceptors reserve their vote for the successor that a leader names, in ms. Enough for several round trips on
+ * any network.
+ */
 const reserveMillis = 2000
 
-/** A lease must last from one renewal to the next: dies unless it is longer than a round of the transport plus the guard. */
+/**
+ * A lease must last from one renewal to the next: dies unless it is longer than a round of the transport plus the
+ * guard.
+ */
 export const outlastsRound = (
   options: typeof LeasedQuorumOptions.Type,
   { intervalMillis }: { readonly intervalMillis: number }
@@ -64,7 +76,10 @@ export const outlastsRound = (
       )
 }
 
-/** How long nobody leads after a leader died: its votes end, the first candidate may wait for one that is preferred, and its bid takes a round. */
+/**
+ * How long nobody leads after a leader died: its votes end, the first candidate may wait for one that is preferred, and
+ * its bid takes a round.
+ */
 export const failOverOf = (
   { defer, lease }: typeof LeasedQuorumOptions.Type,
   { intervalMillis }: { readonly intervalMillis: number }

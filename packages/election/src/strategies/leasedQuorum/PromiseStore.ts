@@ -1,5 +1,6 @@
 /**
- * The port that stores the one thing that an acceptor of a leased quorum must never forget: the highest epoch that it has promised.
+ * The port that stores the one thing that an acceptor of a leased quorum must never forget: the highest epoch that it
+ * has promised.
  *
  * A node that lost it could vote twice in one epoch, so `save` returns only once the promise would survive a power cut.
  */
@@ -20,7 +21,10 @@ export class PromiseStoreFailed extends Schema.TaggedError<PromiseStoreFailed>()
 export class PromiseStore extends Context.Service<
   PromiseStore,
   {
-    /** The highest saved epoch, or 0 if none was ever saved. A damaged store fails, because returning 0 would allow a second vote. */
+    /**
+     * The highest saved epoch, or 0 if none was ever saved. A damaged store fails, because returning 0 would allow a
+     * second vote.
+     */
     readonly load: Effect.Effect<number, PromiseStoreFailed>
     /** Saves an epoch, unless the saved one is higher. */
     save(promised: number): Effect.Effect<void, PromiseStoreFailed>
@@ -28,7 +32,10 @@ export class PromiseStore extends Context.Service<
     readonly survivesRestarts?: boolean
   }
 >()("@coterie/election/PromiseStore") {
-  /** For tests and demos only. The promise is lost when the process ends, so a restarted node may vote for two leaders at once. */
+  /**
+   * For tests and demos only. The promise is lost when the process ends, so a restarted node may vote for two leaders
+   * at once.
+   */
   static readonly layerMemory: Layer.Layer<PromiseStore> = Layer.effect(
     PromiseStore,
     Effect.map(Ref.make(0), (ref) => ({

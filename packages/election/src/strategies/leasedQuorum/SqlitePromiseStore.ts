@@ -1,4 +1,7 @@
-/** `PromiseStore` in a SQLite database (WAL, synchronous = FULL), which several elections and several processes may share. */
+/**
+ * `PromiseStore` in a SQLite database (WAL, synchronous = FULL), which several elections and several processes may
+ * share.
+ */
 import type { DatabaseSync } from "node:sqlite"
 
 import { checkLayerOptions } from "@coterie/membership/options"
@@ -14,33 +17,24 @@ const busyMillisMax = 200
 /** Keeps the epoch that this node has promised in a row of a SQLite table. */
 export const SqlitePromiseStore = {
   /**
-   * Keeps the promise of `node` in the database file at `path`, in table `lease_promise`. Fails with `PromiseStoreFailed` when the file
-   * cannot be opened; a call fails if another writer locks the database for more than 200 ms.
+   * Keeps the promise of `node` in the database file at `path`, in table `lease_promise`. Fails with
+   * `PromiseStoreFailed` when the file cannot be opened; a call fails if another writer locks the database for more
+   * than 200 ms.
    */
-  layer: (options: {
-    readonly path: string
-    readonly node: string
-  }): Layer.Layer<PromiseStore, PromiseStoreFailed> =>
-    Layer.effect(
-      PromiseStore,
-      Effect.flatMap(checkLayerOptions("SqlitePromiseStore", Options, options), make)
-    )
+  layer: (options: { readonly path: string; readonly node: string }): Layer.Layer<PromiseStore, PromiseStoreFailed> =>
+    Layer.effect(PromiseStore, Effect.flatMap(checkLayerOptions("SqlitePromiseStore", Options, options), make))
 }
 
 const Options = Schema.Struct({ path: Schema.String, node: Schema.String })
 
 const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
   if (path === "")
-    yield* Effect.logWarning(
-      "SqlitePromiseStore: path is empty, so a restart loses this node's promises; name a file"
-    )
+    yield* Effect.logWarning("SqlitePromiseStore: path is empty, so a restart loses this node's promises; name a file")
   const attempt = <A>(operation: "load" | "save", run: () => A) =>
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.
   const sqlite = yield* Effect.promise(() => import("node:sqlite"))
-  const { guardFile, refuseOtherDriver } = yield* Effect.promise(
-    () => import("../../stores/sqlite/otherDriver.ts")
-  )
+  const { guardFile, refuseOtherDriver } = yield* Effect.promise(() => import("../../stores/sqlite/otherDriver.ts"))
   yield* attempt("load", () => refuseOtherDriver(path))
   const connection = yield* attempt("load", () => new sqlite.DatabaseSync(path, { timeout: busyMillisMax }))
   yield* Effect.addFinalizer(() => Effect.sync(() => connection.isOpen && connection.close()))
@@ -58,9 +52,7 @@ const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
 
 const prepare = (database: DatabaseSync) => {
   database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL")
-  database.exec(
-    "CREATE TABLE IF NOT EXISTS lease_promise(node TEXT PRIMARY KEY, promised INTEGER NOT NULL) STRICT"
-  )
+  database.exec("CREATE TABLE IF NOT EXISTS lease_promise(node TEXT PRIMARY KEY, promised INTEGER NOT NULL) STRICT")
   return {
     select: database.prepare("SELECT promised FROM lease_promise WHERE node = ?"),
     upsert: database.prepare(

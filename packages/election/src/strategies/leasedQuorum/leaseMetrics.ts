@@ -69,9 +69,7 @@ export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Ef
 export const countSaveFailure = (cause: unknown): Effect.Effect<void> =>
   Effect.andThen(
     Metric.update(metrics.saveFailures, 1),
-    Effect.logError("this node cannot save its vote, so it does not vote", cause).pipe(
-      logSeldom("promise not saved")
-    )
+    Effect.logError("this node cannot save its vote, so it does not vote", cause).pipe(logSeldom("promise not saved"))
   )
 
 /** Counts a message that was not sent or not accepted. `epoch` means that its epoch is implausibly high. */

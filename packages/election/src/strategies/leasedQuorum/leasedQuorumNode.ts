@@ -49,10 +49,7 @@ const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
   })
 })
 
-export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
-  timing: LeasedQuorumTiming,
-  owner: LeasedQuorumOwner
-) {
+export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQuorumTiming, owner: LeasedQuorumOwner) {
   yield* reportStart
   const transport = yield* LeaseTransport
   const store = yield* PromiseStore
@@ -67,8 +64,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
 
   /** The new state takes effect only after its promise is on disk. A step whose promise cannot be saved is discarded. */
   const take = Effect.fnUntraced(function* (event: UndatedEvent, nowMillis: number) {
-    const moment =
-      event._tag === "Poll" ? { ...event, nowMillis, random: yield* Random.next } : { ...event, nowMillis }
+    const moment = event._tag === "Poll" ? { ...event, nowMillis, random: yield* Random.next } : { ...event, nowMillis }
     const [next, effects] = stepLeasedQuorum(state, moment)
     const promise = effects.find(({ _tag }) => _tag === "Persist")
     if (promise?._tag === "Persist") yield* saveIn(store, promise.promised)
@@ -92,8 +88,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
     tick: { _tag: "Poll" },
     perform: (effect) => {
       if (effect._tag === "Send") return transport.send(effect.to, effect.message)
-      if (effect._tag === "StopLeading")
-        return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
+      if (effect._tag === "StopLeading") return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
       return reportLease(self, effect)
     },
     settled: announce

@@ -1,10 +1,10 @@
 /**
- * `Election` by a deterministic rule over heartbeats: the live member with the smallest id leads, if a majority of the configured members
- * is alive.
+ * `Election` by a deterministic rule over heartbeats: the live member with the smallest id leads, if a majority of the
+ * configured members is alive.
  *
- * It needs no votes, leases or disk, and elects within two heartbeats of reaching a quorum. Each node decides from its own view, so a
- * one-way or partial network fault can cause two leaders at once. `term` is local: never use it as a fencing token. The rule is in
- * `core/quorumElection.ts`.
+ * It needs no votes, leases or disk, and elects within two heartbeats of reaching a quorum. Each node decides from its
+ * own view, so a one-way or partial network fault can cause two leaders at once. `term` is local: never use it as a
+ * fencing token. The rule is in `core/quorumElection.ts`.
  */
 import { type HeartbeatPiggyback, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/closingTimeout"
@@ -24,14 +24,15 @@ import { explainQuorum } from "./core/quorumReasons.ts"
 /** Options of `QuorumElection`; every node of a cluster must use the same. */
 export const QuorumElectionOptions = Schema.Struct({
   /**
-   * How long a member with a smaller id than the leader's must have been alive before it takes over; also how long a leader that resigned
-   * stands back. Zero lets it take over at once. Default 120 s.
+   * How long a member with a smaller id than the leader's must have been alive before it takes over; also how long a
+   * leader that resigned stands back. Zero lets it take over at once. Default 120 s.
    */
   masterCooldown: duration("120 seconds"),
   /**
-   * `strict` (the default) counts only configured members, and a node that starts follows the incumbent. A leader that loses its quorum
-   * stops leading immediately, and its work stops at the next heartbeat. `exact` reproduces the original rule with its quirks: every node
-   * that is heard from counts, a node that starts elects at once, and a leader leads until its next decision.
+   * `strict` (the default) counts only configured members, and a node that starts follows the incumbent. A leader that
+   * loses its quorum stops leading immediately, and its work stops at the next heartbeat. `exact` reproduces the
+   * original rule with its quirks: every node that is heard from counts, a node that starts elects at once, and a
+   * leader leads until its next decision.
    */
   mode: withDefault(Schema.Literals(["exact", "strict"]), "strict")
 })
@@ -62,9 +63,9 @@ const reporter = makeElectionReporter("quorum")
 /** Elects the live member with the smallest id over `Heartbeats`. `term` is not a fencing token. */
 export const QuorumElection = {
   /**
-   * Takes part in the election until its scope closes. A leader then stops its work and announces that it is stepping down, so that a
-   * successor takes over immediately. That takes as long as the work takes to stop, and at most the heartbeats' `deadAfter`. An invalid
-   * option is a defect (`OptionInvalid`).
+   * Takes part in the election until its scope closes. A leader then stops its work and announces that it is stepping
+   * down, so that a successor takes over immediately. That takes as long as the work takes to stop, and at most the
+   * heartbeats' `deadAfter`. An invalid option is a defect (`OptionInvalid`).
    */
   layer: (options: QuorumElectionOptions = {}): Layer.Layer<Election, never, Heartbeats> =>
     Layer.effect(
@@ -146,9 +147,7 @@ const makeNode = Effect.fnUntraced(function* (rules: Core.QuorumRules) {
   const ref = yield* SubscriptionRef.make(Core.initial(rules))
 
   const query = <A>(ask: (state: Core.QuorumElectionState, nowMillis: number) => A): Effect.Effect<A> =>
-    Clock.clockWith((clock) =>
-      Effect.map(SubscriptionRef.get(ref), (state) => ask(state, monotonicMillisOf(clock)))
-    )
+    Clock.clockWith((clock) => Effect.map(SubscriptionRef.get(ref), (state) => ask(state, monotonicMillisOf(clock))))
 
   const measure = Effect.gen(function* () {
     yield* reporter.set("isLeader", (yield* query(Core.isLeader)) ? 1 : 0)
@@ -205,14 +204,10 @@ const riderOf = (node: Node): HeartbeatPiggyback => {
 }
 
 /**
- * Returns whether the peer stands back, and whom it names as the leader; undefined when it does not say, as after the end of its election. A
- * payload that cannot be read is counted, and the contact still counts as contact.
+ * Returns whether the peer stands back, and whom it names as the leader; undefined when it does not say, as after the
+ * end of its election. A payload that cannot be read is counted, and the contact still counts as contact.
  */
-const readPayload = Effect.fnUntraced(function* (
-  node: Node,
-  from: NodeId,
-  received: Schema.Json | undefined
-) {
+const readPayload = Effect.fnUntraced(function* (node: Node, from: NodeId, received: Schema.Json | undefined) {
   if (received === undefined) return undefined
   const payload = decodePayload(received)
   if (Option.isNone(payload)) {

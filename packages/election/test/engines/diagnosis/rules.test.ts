@@ -24,8 +24,7 @@ describe("a rule that must last", () => {
     page
   })
 
-  const levels = (millisAgo) =>
-    applyRules([paused], ["a", "b"], { facts: ["a"], millisAgo }).map(({ level }) => level)
+  const levels = (millisAgo) => applyRules([paused], ["a", "b"], { facts: ["a"], millisAgo }).map(({ level }) => level)
 
   it("has its level only where an earlier look, long enough ago, shows the same case", () => {
     assert.deepStrictEqual(levels(1000), ["outage", "note"])

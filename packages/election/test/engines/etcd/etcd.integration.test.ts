@@ -106,9 +106,7 @@ const leaderOf = Effect.fnUntraced(function* <A extends Member>(members: Readonl
   )
   const [first, ...others] = views.map(({ body }) => body["leader"])
   const leader = members.find(({ memberId }) => memberId === first)
-  return leader === undefined || others.some((other) => other !== first)
-    ? yield* Effect.fail("no leader yet")
-    : leader
+  return leader === undefined || others.some((other) => other !== first) ? yield* Effect.fail("no leader yet") : leader
 })
 
 for (const { available, name, program } of requireVersions("etcd", "the etcd driver")) {
@@ -161,16 +159,14 @@ for (const { available, name, program } of requireVersions("etcd", "the etcd dri
         })
       )
 
-      it.effect(
-        "a list of members that need not be linearizable is no error in a release that knows no other",
-        () =>
-          Effect.gen(function* () {
-            const { leader } = yield* roles
-            const { status } = yield* Effect.promise(() =>
-              post(leader.url, "/v3/cluster/member/list", { linearizable: false })
-            )
-            assert.strictEqual(status, 200)
-          })
+      it.effect("a list of members that need not be linearizable is no error in a release that knows no other", () =>
+        Effect.gen(function* () {
+          const { leader } = yield* roles
+          const { status } = yield* Effect.promise(() =>
+            post(leader.url, "/v3/cluster/member/list", { linearizable: false })
+          )
+          assert.strictEqual(status, 200)
+        })
       )
 
       it.effect("one call moves leadership, and a hung target stops it before anything is sent", () =>

@@ -18,8 +18,7 @@ const beside = Effect.fnUntraced(function* (options: EtcdFakeOptions = {}, drive
   return { ...started, groups: yield* driverAt(started.fake.url(one), driverOptions) }
 })
 
-const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
-  Effect.map(Effect.flip(call), ({ reason }) => reason)
+const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) => Effect.map(Effect.flip(call), ({ reason }) => reason)
 
 const transferPath = "/v3/maintenance/transfer-leadership"
 const statusPath = "/v3/maintenance/status"

@@ -1,11 +1,5 @@
 /** Members whose JSON gateway cannot be used: HTTP is served elsewhere, or the gateway refuses the client's certificate. */
-import {
-  httpAnswer,
-  requireVersions,
-  selfSigned,
-  startEtcdCluster,
-  type TlsFiles
-} from "@coterie/tools-engines"
+import { httpAnswer, requireVersions, selfSigned, startEtcdCluster, type TlsFiles } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Redacted, Schedule } from "effect"
 
@@ -44,8 +38,7 @@ describe.skipIf(!isAbleTo)(`${newest.name}, asked over gRPC where its gateway do
       const { nodes } = yield* startEtcdCluster({ program, nodes: 1, tls: files, separateHttp: true })
       const tls = { ca: certificate, cert: certificate, key: Redacted.make(key) }
       const groups = yield* driverAt(present(nodes[0]).clientUrl, { ...timing, tls })
-      for (let reading = 0; reading < 1000; reading++)
-        assert.lengthOf((yield* groups.status("default")).voters, 1)
+      for (let reading = 0; reading < 1000; reading++) assert.lengthOf((yield* groups.status("default")).voters, 1)
     }).pipe(Effect.scoped)
   )
 

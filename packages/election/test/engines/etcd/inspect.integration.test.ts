@@ -1,13 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import {
-  EngineProcess,
-  freePorts,
-  pollUntil,
-  requireVersions,
-  startEtcdCluster
-} from "@coterie/tools-engines"
+import { EngineProcess, freePorts, pollUntil, requireVersions, startEtcdCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Redacted } from "effect"
 

@@ -16,8 +16,7 @@ const planFor = (flags: string, host = "10.0.0.4") => {
 describe("a new etcd replica", () => {
   it("gets every shared flag, however it is written", () =>
     expect(
-      planFor("--quota-backend-bytes -1 -snapshot-count=5 --enable-pprof --pre-vote=false --new-flag x")
-        .copied
+      planFor("--quota-backend-bytes -1 -snapshot-count=5 --enable-pprof --pre-vote=false --new-flag x").copied
     ).toEqual([
       "--quota-backend-bytes=-1 basic",
       "--snapshot-count=5 other",
@@ -36,11 +35,7 @@ describe("a new etcd replica", () => {
   it("listens only at its own two addresses, and the other listeners are named", () => {
     const flags =
       "--listen-client-urls=http://127.0.0.1:2379,http://10.0.0.1:2379 --listen-metrics-urls http://10.0.0.1:2381 --listen-client-http-urls=http://10.0.0.1:2382"
-    const leftOut = [
-      "the further URLs of --listen-client-urls",
-      "--listen-metrics-urls",
-      "--listen-client-http-urls"
-    ]
+    const leftOut = ["the further URLs of --listen-client-urls", "--listen-metrics-urls", "--listen-client-http-urls"]
     expect(planFor(flags)).toEqual({
       copied: [],
       listens: ["--listen-peer-urls=http://10.0.0.4:2480", "--listen-client-urls=http://10.0.0.4:2479"],

@@ -37,9 +37,7 @@ it("the driver knows nine paths of etcd and two methods: none changes a cluster'
   ])
   const methods = new Set(all.filter((text) => /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(text)))
   assert.deepStrictEqual([...methods].toSorted(), ["GET", "POST"])
-  assert.isFalse(
-    all.some((text) => /member\/(add|remove|update|promote)|\/kv\/(?!range)|\/lease\//.test(text))
-  )
+  assert.isFalse(all.some((text) => /member\/(add|remove|update|promote)|\/kv\/(?!range)|\/lease\//.test(text)))
 })
 
 it("requests leave through the shared client only", () => {
@@ -51,9 +49,7 @@ it("the driver does not import the one that changes members", () => {
     sources()
       .flatMap(literals)
       .some((text) =>
-        /(admin|adminCalls|storage|members|memberCalls|startCommand|replicaCommand)\.ts$|\/members\//.test(
-          text
-        )
+        /(admin|adminCalls|storage|members|memberCalls|startCommand|replicaCommand)\.ts$|\/members\//.test(text)
       )
   )
 })

@@ -35,8 +35,7 @@ const answering = (
 
 const closed = () => Effect.fail(new Unavailable({ detail: "other side closed" }))
 const plain = (code: number, body: string) => () => Effect.succeed({ status: code, body })
-const grpc = () =>
-  Effect.succeed({ status: 200, body: "", grpc: { code: 0, message: "", frame: new Uint8Array(5) } })
+const grpc = () => Effect.succeed({ status: 200, body: "", grpc: { code: 0, message: "", frame: new Uint8Array(5) } })
 
 it.effect("a member without a gateway is asked over gRPC, at once from the second question on", () =>
   Effect.gen(function* () {

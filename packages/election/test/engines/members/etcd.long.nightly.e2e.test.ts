@@ -53,52 +53,46 @@ const send = (members: GroupMembers["Service"], change: MemberChange) =>
 
 for (const { available, name, program } of requireVersions("etcd", "members with authentication or gRPC")) {
   describe.skipIf(!available)(`members of ${name}`, () => {
-    it.live(
-      "with authentication, root replaces a member from beside a follower, and another user is refused",
-      () =>
-        Effect.gen(function* () {
-          const cluster = yield* startChangingCluster("etcd", { program })
-          const { leader, members } = (yield* (yield* membersAt("etcd", cluster.node("n1").url)).read(
-            "default"
-          )).reading
-          const [local, old] = members.filter(({ id }) => id !== leader)
-          const { url } = cluster.node(present(local).name)
-          yield* Effect.promise(async () => {
-            for (const user of ["root", "reader"])
-              await post(url, "/v3/auth/user/add", { name: user, password: user })
-            await post(url, "/v3/auth/user/grant", { user: "root", role: "root" })
-            await post(url, "/v3/auth/enable", {})
-          })
-          const replacement = { ...(yield* cluster.place), wasListed: false }
-          const reader = yield* membersAt("etcd", url, as("reader"))
-          const refusal = yield* Effect.match(send(reader, { _tag: "Admit", newcomer: replacement }), {
-            onFailure: ({ reason }) => reason._tag,
-            onSuccess: ({ _tag }) => _tag
-          })
-          // Newer versions refuse the reading already.
-          assert.oneOf(refusal, ["Refused", "Unauthorized"])
-          const plan = yield* Effect.match(reader.read("default"), {
-            onFailure: ({ reason }) => reason._tag,
-            onSuccess: ({ reading }) =>
-              JSON.stringify(nextRemovalStep({ old: present(old), replacement }, reading))
-          })
-          assert.match(plan, /Blocked.*grant it the role root|^Unauthorized$/)
-
-          const root = yield* membersAt("etcd", url, as("root"))
-          const step = Effect.gen(function* () {
-            const view = yield* root.read("default")
-            const next = nextRemovalStep({ old: present(old), replacement }, view.reading)
-            if (next._tag === "Change") yield* view.send(next.change)
-            if (next._tag === "Start" && !cluster.nodes.has(replacement.name)) {
-              const { command, notes } = view.startCommand(replacement)
-              // It has read a member's command line, so nothing is left to add.
-              assert.deepStrictEqual(notes, ["The data directory must be empty."])
-              yield* cluster.start(replacement, command)
-            }
-            if (next._tag !== "Done") return yield* Effect.fail(said(next))
-          })
-          yield* Effect.retry(step, patiently)
+    it.live("with authentication, root replaces a member from beside a follower, and another user is refused", () =>
+      Effect.gen(function* () {
+        const cluster = yield* startChangingCluster("etcd", { program })
+        const { leader, members } = (yield* (yield* membersAt("etcd", cluster.node("n1").url)).read("default")).reading
+        const [local, old] = members.filter(({ id }) => id !== leader)
+        const { url } = cluster.node(present(local).name)
+        yield* Effect.promise(async () => {
+          for (const user of ["root", "reader"]) await post(url, "/v3/auth/user/add", { name: user, password: user })
+          await post(url, "/v3/auth/user/grant", { user: "root", role: "root" })
+          await post(url, "/v3/auth/enable", {})
         })
+        const replacement = { ...(yield* cluster.place), wasListed: false }
+        const reader = yield* membersAt("etcd", url, as("reader"))
+        const refusal = yield* Effect.match(send(reader, { _tag: "Admit", newcomer: replacement }), {
+          onFailure: ({ reason }) => reason._tag,
+          onSuccess: ({ _tag }) => _tag
+        })
+        // Newer versions refuse the reading already.
+        assert.oneOf(refusal, ["Refused", "Unauthorized"])
+        const plan = yield* Effect.match(reader.read("default"), {
+          onFailure: ({ reason }) => reason._tag,
+          onSuccess: ({ reading }) => JSON.stringify(nextRemovalStep({ old: present(old), replacement }, reading))
+        })
+        assert.match(plan, /Blocked.*grant it the role root|^Unauthorized$/)
+
+        const root = yield* membersAt("etcd", url, as("root"))
+        const step = Effect.gen(function* () {
+          const view = yield* root.read("default")
+          const next = nextRemovalStep({ old: present(old), replacement }, view.reading)
+          if (next._tag === "Change") yield* view.send(next.change)
+          if (next._tag === "Start" && !cluster.nodes.has(replacement.name)) {
+            const { command, notes } = view.startCommand(replacement)
+            // It has read a member's command line, so nothing is left to add.
+            assert.deepStrictEqual(notes, ["The data directory must be empty."])
+            yield* cluster.start(replacement, command)
+          }
+          if (next._tag !== "Done") return yield* Effect.fail(said(next))
+        })
+        yield* Effect.retry(step, patiently)
+      })
     )
 
     it.live("without a JSON gateway, a learner is admitted, refused its promotion and removed", () =>
@@ -120,10 +114,7 @@ for (const { available, name, program } of requireVersions("etcd", "members with
         yield* send(members, { _tag: "Admit", newcomer })
         const { id: member, peerAddress } = present(yield* learner)
         assert.strictEqual(peerAddress, newcomer.peerAddress)
-        assert.strictEqual(
-          (yield* (yield* members.read("default")).send({ _tag: "Promote", member }))._tag,
-          "NotYet"
-        )
+        assert.strictEqual((yield* (yield* members.read("default")).send({ _tag: "Promote", member }))._tag, "NotYet")
         yield* send(members, { _tag: "Remove", member })
         assert.isUndefined(yield* learner)
       })

@@ -21,8 +21,8 @@ const asking =
 type Ask = ReturnType<typeof asking>
 
 /**
- * Messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. Returns their number: ten, or more when an
- * answer came late and a message was sent again.
+ * Messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. Returns their
+ * number: ten, or more when an answer came late and a message was sent again.
  */
 const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied?: boolean) {
   yield* ask(`$JS.API.STREAM.CREATE.${name}`, {
@@ -38,10 +38,7 @@ const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: st
 const untie = (ask: Ask, name: string) => ask(`$JS.API.STREAM.UPDATE.${name}`, { name, num_replicas: 1 })
 
 const messagesIn = (ask: Ask, name: string) =>
-  Effect.map(
-    ask<{ state: { messages: number } }>(`$JS.API.STREAM.INFO.${name}`),
-    ({ state }) => state.messages
-  )
+  Effect.map(ask<{ state: { messages: number } }>(`$JS.API.STREAM.INFO.${name}`), ({ state }) => state.messages)
 
 /** A request that was repeated finds the stream gone. */
 const remove = (ask: Ask, name: string) =>
@@ -58,10 +55,7 @@ const reconfigure = ({ cluster }: Operator) =>
       const path = join(cluster.directory, `${id}.conf`)
       const text = readFileSync(path, "utf8")
         .replace("server_tags: []", `server_tags: ["node:${id}"]`)
-        .replace(
-          "accounts {",
-          "accounts {\n  OTHER { jetstream: enabled, users: [{ user: other, password: other }] }"
-        )
+        .replace("accounts {", "accounts {\n  OTHER { jetstream: enabled, users: [{ user: other, password: other }] }")
       writeFileSync(path, text)
       process.kill(present(pid), "SIGHUP")
     }
@@ -96,10 +90,7 @@ describeFaults("nats", [
       yield* untie(app, "TIED")
       yield* drive(removal, { until: /^remove / })
       const late = yield* streamOn(app, "LATE", old.name)
-      assert.deepStrictEqual((yield* drive(removal)).changes, [
-        `move APP/LATE off ${old.name}`,
-        `remove ${old.name}`
-      ])
+      assert.deepStrictEqual((yield* drive(removal)).changes, [`move APP/LATE off ${old.name}`, `remove ${old.name}`])
       yield* operator.cluster.node(old.name).kill
 
       const counts = [messagesIn(other, "FOREIGN"), messagesIn(app, "TIED"), messagesIn(app, "LATE")]
@@ -130,10 +121,7 @@ describeFaults("nats", [
       yield* hang(replacement.name)
       if (step._tag !== "Change") return assert.fail(last)
       yield* view.send(step.change)
-      assert.include(
-        (yield* drive(removal, { until: /./ })).last,
-        `${replacement.name} has a vote and does not answer`
-      )
+      assert.include((yield* drive(removal, { until: /./ })).last, `${replacement.name} has a vote and does not answer`)
       yield* resume(replacement.name)
       yield* drive(removal)
     })
@@ -167,10 +155,7 @@ describeFaults("nats", [
       yield* Fiber.interrupt(starting)
       yield* cluster.node(old.name).kill
       const { last } = yield* drive({ ...removal, isDead: true }, { until: /./ })
-      assert.match(
-        last,
-        /destroys .*: APP\/ONLY, APP\/ONLY\/worker; and .* of account OTHER, .*--accept-loss/
-      )
+      assert.match(last, /destroys .*: APP\/ONLY, APP\/ONLY\/worker; and .* of account OTHER, .*--accept-loss/)
       yield* drive({ ...removal, isDead: true, acceptsLoss: true })
     })
   ]

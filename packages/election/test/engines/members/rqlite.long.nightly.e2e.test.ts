@@ -55,10 +55,7 @@ describeFaults("rqlite", [
     Effect.fnUntraced(function* ({ cluster, drive, plan }) {
       const { old, replacement: elsewhere } = yield* plan("follower")
       const replacement = { ...elsewhere, peerAddress: old.peerAddress }
-      assert.include(
-        (yield* drive({ old, replacement }, { until: /./ })).last,
-        `is the address of ${old.name}`
-      )
+      assert.include((yield* drive({ old, replacement }, { until: /./ })).last, `is the address of ${old.name}`)
       yield* cluster.node(old.name).kill
       yield* drive({ old, replacement, isDead: true })
     })

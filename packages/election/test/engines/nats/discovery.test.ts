@@ -106,24 +106,18 @@ it.live("a consumer without a leader stays in the list, while the others of its 
   }).pipe(withoutStalls)
 )
 
-it.live(
-  "groups without a leader are listed from the start, where a replica says that the server is one too",
-  () =>
-    Effect.gen(function* () {
-      const { fake, groups } = yield* beside()
-      show(fake, [stream("ORDERS", replicated, 1)], ["LEADERLESS", "ELSEWHERE", "MUTE", "A.B"])
-      fake.replies.set("$JS.API.CONSUMER.LIST.ORDERS", { total: 1, consumers: [], missing: ["worker"] })
-      const leaderless = { cluster: clusterOf(undefined, { n1: {}, n2: {}, n3: {} }) }
-      fake.replies.set("$JS.API.STREAM.INFO.LEADERLESS", leaderless)
-      fake.replies.set("$JS.API.CONSUMER.INFO.ORDERS.worker", leaderless)
-      fake.replies.set("$JS.API.STREAM.INFO.ELSEWHERE", { cluster: clusterOf(undefined, { n2: {}, n3: {} }) })
-      fake.replies.set("$JS.API.STREAM.INFO.MUTE", silence)
-      assert.deepStrictEqual(yield* groups.list, [
-        "stream/ORDERS",
-        "stream/LEADERLESS",
-        "consumer/ORDERS/worker"
-      ])
-    }).pipe(withoutStalls)
+it.live("groups without a leader are listed from the start, where a replica says that the server is one too", () =>
+  Effect.gen(function* () {
+    const { fake, groups } = yield* beside()
+    show(fake, [stream("ORDERS", replicated, 1)], ["LEADERLESS", "ELSEWHERE", "MUTE", "A.B"])
+    fake.replies.set("$JS.API.CONSUMER.LIST.ORDERS", { total: 1, consumers: [], missing: ["worker"] })
+    const leaderless = { cluster: clusterOf(undefined, { n1: {}, n2: {}, n3: {} }) }
+    fake.replies.set("$JS.API.STREAM.INFO.LEADERLESS", leaderless)
+    fake.replies.set("$JS.API.CONSUMER.INFO.ORDERS.worker", leaderless)
+    fake.replies.set("$JS.API.STREAM.INFO.ELSEWHERE", { cluster: clusterOf(undefined, { n2: {}, n3: {} }) })
+    fake.replies.set("$JS.API.STREAM.INFO.MUTE", silence)
+    assert.deepStrictEqual(yield* groups.list, ["stream/ORDERS", "stream/LEADERLESS", "consumer/ORDERS/worker"])
+  }).pipe(withoutStalls)
 )
 
 it.live("consumers that cannot be listed hide no other stream, and stay if they were there", () =>
@@ -161,24 +155,22 @@ it.live("streams that say nothing count for the page that they are on", () =>
   }).pipe(withoutStalls)
 )
 
-it.live(
-  "a stream that says nothing holds up nobody: the server waits 4 s for it, callers give up before",
-  () =>
-    Effect.gen(function* () {
-      const { fake, groups } = yield* beside()
-      show(fake, [stream("ORDERS", replicated)])
-      const before = yield* groups.list
-      const late = Promise.withResolvers<object>()
-      fake.replies.set("$JS.API.STREAM.LIST", () => late.promise)
-      assert.deepStrictEqual(yield* groups.list.pipe(Effect.timeout("2900 millis")), before)
-      late.resolve({ total: 2, streams: [stream("NEW", replicated)], missing: ["ORDERS"] })
-      const after = groups.list.pipe(
-        Effect.filterOrFail(({ length }) => length === 2),
-        Effect.retry({ times: 50, schedule: Schedule.spaced("20 millis") })
-      )
-      show(fake, [stream("NEW", replicated)], ["ORDERS"])
-      assert.deepStrictEqual(yield* after, ["stream/NEW", "stream/ORDERS"])
-    }).pipe(withoutStalls)
+it.live("a stream that says nothing holds up nobody: the server waits 4 s for it, callers give up before", () =>
+  Effect.gen(function* () {
+    const { fake, groups } = yield* beside()
+    show(fake, [stream("ORDERS", replicated)])
+    const before = yield* groups.list
+    const late = Promise.withResolvers<object>()
+    fake.replies.set("$JS.API.STREAM.LIST", () => late.promise)
+    assert.deepStrictEqual(yield* groups.list.pipe(Effect.timeout("2900 millis")), before)
+    late.resolve({ total: 2, streams: [stream("NEW", replicated)], missing: ["ORDERS"] })
+    const after = groups.list.pipe(
+      Effect.filterOrFail(({ length }) => length === 2),
+      Effect.retry({ times: 50, schedule: Schedule.spaced("20 millis") })
+    )
+    show(fake, [stream("NEW", replicated)], ["ORDERS"])
+    assert.deepStrictEqual(yield* after, ["stream/NEW", "stream/ORDERS"])
+  }).pipe(withoutStalls)
 )
 
 it.live("a group that is not there is UnknownGroup, with the known ones", () =>
@@ -195,10 +187,7 @@ it.live("a group that is not there is UnknownGroup, with the known ones", () =>
 it.live("what is too much or cannot be named is left out, counted and reported", () =>
   Effect.gen(function* () {
     const { fake, groups } = yield* beside({ groupsMax: 2 })
-    show(fake, [
-      stream("A.B", replicated),
-      ...["A", "B", "C", "D", "E", "F"].map((name) => stream(name, replicated))
-    ])
+    show(fake, [stream("A.B", replicated), ...["A", "B", "C", "D", "E", "F"].map((name) => stream(name, replicated))])
     assert.deepStrictEqual(yield* groups.list, ["stream/A", "stream/B"])
     assert.strictEqual(yield* skipped("malformed"), 1)
     assert.isAbove(yield* skipped("over_limit"), 0)
@@ -215,10 +204,7 @@ it.live("what is too much or cannot be named is left out, counted and reported",
 it.live("streams that are no groups don't count against the limit", () =>
   Effect.gen(function* () {
     const { fake, groups } = yield* beside({ groupsMax: 2 })
-    show(fake, [
-      ...["A", "B", "C", "D", "E"].map((name) => stream(name, { leader: "n1" })),
-      stream("Z", replicated)
-    ])
+    show(fake, [...["A", "B", "C", "D", "E"].map((name) => stream(name, { leader: "n1" })), stream("Z", replicated)])
     assert.deepStrictEqual(yield* groups.list, ["stream/Z"])
     assert.isEmpty(yield* groups.skipped)
   }).pipe(withoutStalls)

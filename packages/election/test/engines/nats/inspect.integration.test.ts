@@ -31,8 +31,7 @@ const placements = [1, 2, 3].map((index) => ({
   tags: [`az:z${index}`, `n${index}`]
 }))
 
-const inspect = (driver: ConsensusGroups["Service"]) =>
-  present(driver.inspect)({ timeout: Duration.seconds(8) })
+const inspect = (driver: ConsensusGroups["Service"]) => present(driver.inspect)({ timeout: Duration.seconds(8) })
 
 /** Inspects until the assertions hold. */
 const eventually = (driver: ConsensusGroups["Service"], check: (reading: EngineReading) => void) =>
@@ -117,9 +116,7 @@ const findsFullLimits = Effect.fnUntraced(function* ({ nats, ordinary, url }: Wo
   yield* askUntilDone(nats, "$JS.API.STREAM.CREATE.Q", { name: "Q", max_msgs: 1, discard: "new" })
   yield* askUntilDone(nats, "Q", {})
   assert.isDefined((yield* ask(nats, "Q", "two")).error)
-  yield* eventually(yield* ordinary(), (reading) =>
-    assert.deepStrictEqual(codes(reading), ["nats.streamFull"])
-  )
+  yield* eventually(yield* ordinary(), (reading) => assert.deepStrictEqual(codes(reading), ["nats.streamFull"]))
   yield* ask(nats, "$JS.API.STREAM.DELETE.Q")
 
   const small = yield* connection(url, { username: "small", password: "small" })
@@ -136,10 +133,7 @@ const isDead = (cause: string) => (reading: EngineReading) => {
   assert.deepStrictEqual(silences(reading), ["n1 answers", "n2 answers", `n3 ${cause}`])
   assert.strictEqual(states(reading)["stream S"], "current,current,down")
   assert.strictEqual(states(reading)["group meta"], "current,current,down")
-  assert.match(
-    `${states(reading)["stream SOLO"]} ${reading.findings[0]?.summary}`,
-    /^down|SOLO is not answering/
-  )
+  assert.match(`${states(reading)["stream SOLO"]} ${reading.findings[0]?.summary}`, /^down|SOLO is not answering/)
 }
 
 /** JetStream chooses a consumer's server at random. */
@@ -192,20 +186,16 @@ const namesAStranger = Effect.fnUntraced(function* (
 
 for (const { available, name, program } of requireVersions("nats", "inspecting NATS")) {
   describe.skipIf(!available).concurrent(`inspecting ${name}`, () => {
-    it.live(
-      "reads a healthy cluster, finds limits that are reached, and tells a hung server from a dead one",
-      () =>
-        Effect.gen(function* () {
-          const world = yield* start(program)
-          yield* readsAHealthyCluster(world)
-          yield* savesItsAnswers(world)
-          const refused = yield* Effect.flip(
-            inspect(yield* driverAt(world.url, { auth: login("app", "wrong") }))
-          )
-          assert.strictEqual(refused.reason._tag, "Unauthorized")
-          yield* findsFullLimits(world)
-          yield* namesAStranger(world, yield* namesADeadServer(world), present(program))
-        })
+    it.live("reads a healthy cluster, finds limits that are reached, and tells a hung server from a dead one", () =>
+      Effect.gen(function* () {
+        const world = yield* start(program)
+        yield* readsAHealthyCluster(world)
+        yield* savesItsAnswers(world)
+        const refused = yield* Effect.flip(inspect(yield* driverAt(world.url, { auth: login("app", "wrong") })))
+        assert.strictEqual(refused.reason._tag, "Unauthorized")
+        yield* findsFullLimits(world)
+        yield* namesAStranger(world, yield* namesADeadServer(world), present(program))
+      })
     )
 
     it.live("names a consumer whose only server is down, also with the system account", () =>

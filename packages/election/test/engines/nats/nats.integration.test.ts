@@ -65,13 +65,15 @@ const natsWorld = (group: string, options: Partial<Options>) =>
             Effect.sync(() => dead.add(replica)),
             node(replica).kill
           ),
-        revive: (replica) =>
-          dead.delete(replica) ? Effect.orDie(node(replica).restart) : node(replica).resume
+        revive: (replica) => (dead.delete(replica) ? Effect.orDie(node(replica).restart) : node(replica).resume)
       })
     })
   )
 
-/** The whole contract runs on each kind of group on the newest version; on the oldest, where streams need their account asked for, on a stream. */
+/**
+ * The whole contract runs on each kind of group on the newest version; on the oldest, where streams need their account
+ * asked for, on a stream.
+ */
 const contractGroups = (isNewest: boolean): ReadonlyArray<readonly [string, string, Partial<Options>]> =>
   isNewest
     ? [
@@ -126,29 +128,25 @@ for (const { available, name, program } of versions) {
         })
       )
 
-      it.effect(
-        "a target that leads, one that nobody knows and a place without servers are 10005, in words",
-        () =>
-          Effect.gen(function* () {
-            const { leader, nats } = yield* roles
-            for (const [body, words] of [
-              [preferred(leader), "is already leader"],
-              [preferred("nobody"), "not known"],
-              [{ placement: { tags: ["nowhere"] } }, "no replacement peer connected"]
-            ] as const) {
-              const { error } = yield* ask(nats, `${stepDown}.S`, body)
-              assert.strictEqual(error?.err_code, 10_005)
-              assert.include(error?.description, words)
-            }
-          })
+      it.effect("a target that leads, one that nobody knows and a place without servers are 10005, in words", () =>
+        Effect.gen(function* () {
+          const { leader, nats } = yield* roles
+          for (const [body, words] of [
+            [preferred(leader), "is already leader"],
+            [preferred("nobody"), "not known"],
+            [{ placement: { tags: ["nowhere"] } }, "no replacement peer connected"]
+          ] as const) {
+            const { error } = yield* ask(nats, `${stepDown}.S`, body)
+            assert.strictEqual(error?.err_code, 10_005)
+            assert.include(error?.description, words)
+          }
+        })
       )
 
       it.effect("the meta group's step-down gets no answer without the system account", () =>
         Effect.gen(function* () {
           const { nats } = yield* roles
-          const answer = Effect.tryPromise(() =>
-            nats.request("$JS.API.META.LEADER.STEPDOWN", "", { timeout: 1000 })
-          )
+          const answer = Effect.tryPromise(() => nats.request("$JS.API.META.LEADER.STEPDOWN", "", { timeout: 1000 }))
           assert.isTrue(yield* Effect.isFailure(answer))
         })
       )
@@ -184,9 +182,7 @@ for (const { available, name, program } of versions) {
             ask(nats, infoSubject),
             ({ cluster }) => cluster?.replicas?.every(({ current }) => current) === true
           )
-          const ids = new Map(
-            connections.map(({ info }) => [present(info).server_name, present(info).server_id])
-          )
+          const ids = new Map(connections.map(({ info }) => [present(info).server_name, present(info).server_id]))
           const text = yield* record(nats, system, ids)
           yield* Effect.promise(() => expect(text).toMatchFileSnapshot(recordingPath))
         })
@@ -217,62 +213,51 @@ for (const { available, name, program } of versions) {
         })
       )
 
-      it.effect(
-        "a target that has been silent for 3 s is a success, and another one leads: the driver refuses",
-        () =>
-          Effect.gen(function* () {
-            const { follower, leader, nats } = yield* roles
-            const { nodes } = yield* Cluster
-            const beside = yield* driverAt(present(nodes.find(({ id }) => id === leader)).url, timing)
-            freeze(present(follower.pid))
-            yield* until(ask(nats, infoSubject), ({ cluster }) =>
-              present(cluster?.replicas).some(({ active, name }) => name === follower.id && active > 3.2e9)
-            )
-            const refused = beside.transferLeadership("stream/S", follower.id)
-            assert.strictEqual(yield* reasonOf(refused), "NotEligible")
-            assert.isTrue((yield* ask(nats, `${stepDown}.S`, preferred(follower.id))).success)
-            const view = yield* driverAt(present(nodes[0]).url, timing)
-            const after = yield* until(view.status("stream/S"), ({ electing }) => !electing)
-            assert.notStrictEqual(after.leader, follower.id)
-            yield* follower.resume
-            yield* until(
-              view.reachability("stream/S"),
-              (replicas) => present(replicas.get(follower.id)).reachable
-            )
-          })
+      it.effect("a target that has been silent for 3 s is a success, and another one leads: the driver refuses", () =>
+        Effect.gen(function* () {
+          const { follower, leader, nats } = yield* roles
+          const { nodes } = yield* Cluster
+          const beside = yield* driverAt(present(nodes.find(({ id }) => id === leader)).url, timing)
+          freeze(present(follower.pid))
+          yield* until(ask(nats, infoSubject), ({ cluster }) =>
+            present(cluster?.replicas).some(({ active, name }) => name === follower.id && active > 3.2e9)
+          )
+          const refused = beside.transferLeadership("stream/S", follower.id)
+          assert.strictEqual(yield* reasonOf(refused), "NotEligible")
+          assert.isTrue((yield* ask(nats, `${stepDown}.S`, preferred(follower.id))).success)
+          const view = yield* driverAt(present(nodes[0]).url, timing)
+          const after = yield* until(view.status("stream/S"), ({ electing }) => !electing)
+          assert.notStrictEqual(after.leader, follower.id)
+          yield* follower.resume
+          yield* until(view.reachability("stream/S"), (replicas) => present(replicas.get(follower.id)).reachable)
+        })
       )
     })
 
-    it.live(
-      "one call moves leadership, and one to a target that hangs at that moment does not say Moved",
-      () =>
-        Effect.gen(function* () {
-          const { nodes } = yield* startThree({ program })
-          const first = yield* driverAt(present(nodes[0]).url, timing)
-          const { leader } = yield* until(first.status("stream/S"), ({ electing }) => !electing)
-          const [one, two] = nodes.filter(({ id }) => id !== leader).map((node) => present(node))
-          const sent: Array<string> = []
-          const stepDowns = () => sent.filter((subject) => subject.includes("STEPDOWN")).length
-          const onRequest = (subject: string) => void sent.push(subject)
-          const leading = present(nodes.find(({ id }) => id === leader))
+    it.live("one call moves leadership, and one to a target that hangs at that moment does not say Moved", () =>
+      Effect.gen(function* () {
+        const { nodes } = yield* startThree({ program })
+        const first = yield* driverAt(present(nodes[0]).url, timing)
+        const { leader } = yield* until(first.status("stream/S"), ({ electing }) => !electing)
+        const [one, two] = nodes.filter(({ id }) => id !== leader).map((node) => present(node))
+        const sent: Array<string> = []
+        const stepDowns = () => sent.filter((subject) => subject.includes("STEPDOWN")).length
+        const onRequest = (subject: string) => void sent.push(subject)
+        const leading = present(nodes.find(({ id }) => id === leader))
 
-          const groups = yield* driverAt(leading.url, { ...timing, system: systemUser }, { onRequest })
-          const moved = yield* groups.transferLeadership("stream/S", present(one).id)
-          assert.strictEqual(moved._tag, "Moved")
-          assert.strictEqual(stepDowns(), 1)
+        const groups = yield* driverAt(leading.url, { ...timing, system: systemUser }, { onRequest })
+        const moved = yield* groups.transferLeadership("stream/S", present(one).id)
+        assert.strictEqual(moved._tag, "Moved")
+        assert.strictEqual(stepDowns(), 1)
 
-          const hang = (subject: string) => {
-            if (subject.includes("STEPDOWN")) freeze(present(present(two).pid))
-          }
-          const again = yield* driverAt(
-            present(one).url,
-            { ...timing, system: systemUser },
-            { onRequest: hang }
-          )
-          const outcome = yield* again.transferLeadership("stream/S", present(two).id)
-          assert.include(["MovedElsewhere", "Unchanged"], outcome._tag)
-          yield* present(two).resume
-        }).pipe(Effect.scoped)
+        const hang = (subject: string) => {
+          if (subject.includes("STEPDOWN")) freeze(present(present(two).pid))
+        }
+        const again = yield* driverAt(present(one).url, { ...timing, system: systemUser }, { onRequest: hang })
+        const outcome = yield* again.transferLeadership("stream/S", present(two).id)
+        assert.include(["MovedElsewhere", "Unchanged"], outcome._tag)
+        yield* present(two).resume
+      }).pipe(Effect.scoped)
     )
 
     it.live("a group without a quorum is being elected, and its step-down is refused", () =>

@@ -25,10 +25,7 @@ const healthy = clusterOf("n1", { n2: {}, n3: {} })
 const system = { username: "sys", password: Redacted.make("s3cret") }
 
 /** A server `n1` that leads the stream `S`, two servers that follow, and the driver beside the first one. */
-const beside = Effect.fnUntraced(function* (
-  options: NatsFakeOptions = {},
-  driverOptions: Partial<Options> = {}
-) {
+const beside = Effect.fnUntraced(function* (options: NatsFakeOptions = {}, driverOptions: Partial<Options> = {}) {
   const { fake } = yield* startNatsFake(options)
   const followers = yield* Effect.forEach(["n2", "n3"], (name) => startNatsFake({ ...options, name }))
   fake.advertised = followers.map(({ fake: { address } }) => address)
@@ -41,12 +38,10 @@ const beside = Effect.fnUntraced(function* (
   }
 })
 
-const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
-  Effect.map(Effect.flip(call), ({ reason }) => reason)
+const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) => Effect.map(Effect.flip(call), ({ reason }) => reason)
 
 /** A part of a credentials file. */
-const part = (label: string, text: string) =>
-  `-----BEGIN ${label}-----\n${text}\n------END ${label}------\n\n`
+const part = (label: string, text: string) => `-----BEGIN ${label}-----\n${text}\n------END ${label}------\n\n`
 
 /** What `n1`, which is `p1`, says about the stream's Raft group. */
 const raftState = (term: number, leader: string) => ({
@@ -87,17 +82,15 @@ describe.concurrent("what the NATS driver sends", () => {
     }).pipe(withoutStalls)
   )
 
-  it.live(
-    "a target that nobody advertises gets the group only if it replies by way of the local server",
-    () =>
-      Effect.gen(function* () {
-        const { fake, groups } = yield* beside()
-        fake.advertised = []
-        fake.replies.set(stepDownSubject, moving(fake, clusterOf("n2", { n1: {}, n3: {} })))
-        assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "NotEligible")
-        fake.replies.set("$SYS.REQ.ACCOUNT.PING.STATZ", { server: { name: "n2" } })
-        assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "Moved")
-      }).pipe(withoutStalls)
+  it.live("a target that nobody advertises gets the group only if it replies by way of the local server", () =>
+    Effect.gen(function* () {
+      const { fake, groups } = yield* beside()
+      fake.advertised = []
+      fake.replies.set(stepDownSubject, moving(fake, clusterOf("n2", { n1: {}, n3: {} })))
+      assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "NotEligible")
+      fake.replies.set("$SYS.REQ.ACCOUNT.PING.STATZ", { server: { name: "n2" } })
+      assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "Moved")
+    }).pipe(withoutStalls)
   )
 
   it.live("servers are asked who they are without credentials, and only those of the group get some", () =>
@@ -148,15 +141,7 @@ describe.concurrent("what the NATS driver sends", () => {
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.replies.set("$JS.API.STREAM.LIST", { total: 0, streams: [] })
-      for (const name of [
-        "stream/>",
-        "stream/S.x",
-        "stream/*",
-        "stream/",
-        "consumer/S",
-        "consumer/S/a.b",
-        "S"
-      ]) {
+      for (const name of ["stream/>", "stream/S.x", "stream/*", "stream/", "consumer/S", "consumer/S/a.b", "S"]) {
         assert.strictEqual((yield* reasonOf(groups.status(name)))._tag, "UnknownGroup", name)
       }
       assert.deepStrictEqual([...new Set(fake.subjects)], ["$JS.API.STREAM.LIST"])
@@ -334,10 +319,7 @@ describe.concurrent("round trips of the servers", () => {
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({}, { system })
       fake.replies.set(raftSubject, raftState(3, "p1"))
-      fake.replies.set(
-        routesSubject("n1"),
-        routes("n1", { n2: ["20.9ms", "20.4ms"], n3: ["1.5s"], n9: ["1ms"] })
-      )
+      fake.replies.set(routesSubject("n1"), routes("n1", { n2: ["20.9ms", "20.4ms"], n3: ["1.5s"], n9: ["1ms"] }))
       fake.replies.set(routesSubject("n2"), routes("n2", { n1: ["20.5ms"], n3: [""] }))
       fake.replies.set(routesSubject("n9"), routes("n9", { n1: ["1ms"] }))
       assert.strictEqual(groups.capabilities.ownRtt, "matrix")

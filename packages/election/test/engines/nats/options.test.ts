@@ -19,11 +19,7 @@ it("a URL is required, and the defaults are those of the documentation", () => {
 })
 
 it("credentials of each kind decode to secrets that do not print", () => {
-  for (const auth of [
-    { username: "app", password: "s3cret" },
-    { token: "s3cret" },
-    { credentials: "s3cret" }
-  ]) {
+  for (const auth of [{ username: "app", password: "s3cret" }, { token: "s3cret" }, { credentials: "s3cret" }]) {
     const options = Result.getOrThrow(decode({ url, auth, system: auth }))
     assert.notInclude(JSON.stringify(options), "s3cret")
     assert.isTrue(Object.values(options.auth ?? {}).some((value) => Redacted.isRedacted(value)))

@@ -9,7 +9,10 @@ import { askUntilDone, connection } from "../../support/natsRequests.ts"
 const eventually = <A, E>(check: Effect.Effect<A, E>) =>
   Effect.retry(check, { schedule: Schedule.spaced("200 millis"), times: 60 })
 
-/** Reads all groups at once, until that agrees with a reading of each. Returns their number, and the requests that it took. */
+/**
+ * Reads all groups at once, until that agrees with a reading of each. Returns their number, and the requests that it
+ * took.
+ */
 const readAll = Effect.fnUntraced(function* (url: string, options: object) {
   let requests = 0
   const driver = yield* driverAt(url, options, { onRequest: () => requests++ })
@@ -19,12 +22,8 @@ const readAll = Effect.fnUntraced(function* (url: string, options: object) {
     const statuses = new Map(yield* driver.statuses)
     const cost = requests
     const listed = yield* driver.list
-    const each = yield* Effect.forEach(listed, (group) =>
-      group === "meta" ? Effect.undefined : driver.status(group)
-    )
-    yield* Effect.try(() =>
-      assert.deepStrictEqual([[...statuses.keys()], [...statuses.values()]], [listed, each])
-    )
+    const each = yield* Effect.forEach(listed, (group) => (group === "meta" ? Effect.undefined : driver.status(group)))
+    yield* Effect.try(() => assert.deepStrictEqual([[...statuses.keys()], [...statuses.values()]], [listed, each]))
     return { groups: listed.length, requests: cost }
   }).pipe(eventually)
 })

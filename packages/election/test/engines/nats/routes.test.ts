@@ -3,7 +3,10 @@ import { fileURLToPath } from "node:url"
 
 import { assert, it } from "@effect/vitest"
 
-/** The driver's sources: the folder, the file beside it, and the core that makes the subjects. `members` is another driver. */
+/**
+ * The driver's sources: the folder, the file beside it, and the core that makes the subjects. `members` is another
+ * driver.
+ */
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engines/nats/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })

@@ -17,19 +17,13 @@ it.effect(
     Effect.gen(function* () {
       const [{ certificate: cert, key }, other] = [yield* selfSigned, yield* selfSigned]
       const server = yield* Effect.acquireRelease(
-        Effect.sync(() =>
-          createServer({ cert, key }, (socket) => socket.on("error", () => undefined).resume())
-        ),
+        Effect.sync(() => createServer({ cert, key }, (socket) => socket.on("error", () => undefined).resume())),
         (open) => Effect.sync(() => open.close())
       )
       yield* Effect.promise(() => new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve)))
       const origin = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
       const found = Effect.fnUntraced(function* (ca: string) {
-        const [outcome] = (yield* readChains(
-          [origin],
-          { ca, rejectUnauthorized: true },
-          Duration.minutes(1)
-        )).values()
+        const [outcome] = (yield* readChains([origin], { ca, rejectUnauthorized: true }, Duration.minutes(1))).values()
         const handshake = "cause" in outcome ? { chain: [], failure: outcome } : { chain: outcome }
         const facts = {
           handshakes: [{ name: "n1", ...handshake }],

@@ -8,7 +8,10 @@ import { makeSurveyCluster } from "../../../src/engines/raft/surveyCluster.ts"
 const ids = ["n1", "n2", "n3"]
 const originOf = (id) => `http://${id}:4001`
 
-/** Like rqlite's, these nodes list a member's origin only while it runs. n3 is the local node, and dies just after its first answer. */
+/**
+ * Like rqlite's, these nodes list a member's origin only while it runs. n3 is the local node, and dies just after its
+ * first answer.
+ */
 const makeReader = () => {
   const running = new Set(ids)
   const stateAt = (origin) =>

@@ -5,8 +5,7 @@ import { TestClock } from "effect/testing"
 import { atOnePosition } from "../../../src/engines/rqlite/atOnePosition.ts"
 
 /** Each node applies a write every 100 ms, `delay` ms after the first node. */
-const position = (delay: number) =>
-  Effect.map(Clock.currentTimeMillis, (now) => Math.floor((1000 + now - delay) / 100))
+const position = (delay: number) => Effect.map(Clock.currentTimeMillis, (now) => Math.floor((1000 + now - delay) / 100))
 
 const status = (delay: number) =>
   Effect.map(position(delay), (index) => ({

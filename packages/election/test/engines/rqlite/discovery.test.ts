@@ -109,10 +109,7 @@ it.effect("a record that cannot be used is counted by its reason and skipped, th
       ({ detail, path }) => `${path.slice(folder.length, folder.length + 2)} ${detail}`
     )
     assert.lengthOf(details, 8)
-    assert.includeMembers(details, [
-      "/b it is not valid JSON",
-      "/g an earlier file names the group orders too"
-    ])
+    assert.includeMembers(details, ["/b it is not valid JSON", "/g an earlier file names the group orders too"])
   }).pipe(isolated, withVirtualTime)
 )
 

@@ -58,9 +58,7 @@ type World = Effect.Success<typeof start>
 
 const healthyUnderWrites = Effect.fnUntraced(function* ({ execute, groups, n2 }: World) {
   yield* execute("create table t (x)")
-  yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(execute("insert into t values (1)"), execute("nonsense")))
-  )
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(execute("insert into t values (1)"), execute("nonsense"))))
   const { members, unchecked } = yield* untilFaults(groups, [])
   const whileWriting = yield* present(groups.inspect)({ timeout: Duration.seconds(2), readsData: true })
   assert.notMatch(faultsIn(whileWriting).join(), /corrupt|diverged/)
@@ -71,8 +69,7 @@ const healthyUnderWrites = Effect.fnUntraced(function* ({ execute, groups, n2 }:
   )
 }, Effect.scoped)
 
-const leaderIn = ({ groups }: World) =>
-  Effect.map(untilFaults(groups, []), (reading) => reading.groups[0]?.leader)
+const leaderIn = ({ groups }: World) => Effect.map(untilFaults(groups, []), (reading) => reading.groups[0]?.leader)
 
 const openTransaction = Effect.fnUntraced(function* (world: World) {
   const leader = yield* leaderIn(world)
@@ -81,8 +78,7 @@ const openTransaction = Effect.fnUntraced(function* (world: World) {
   yield* world.execute("COMMIT")
 })
 
-const endless =
-  "insert into t with recursive c(x) as (select 1 union all select x+1 from c) select max(x) from c"
+const endless = "insert into t with recursive c(x) as (select 1 union all select x+1 from c) select max(x) from c"
 
 /** On a busy machine the write may miss the inspection, so both are repeated. */
 const longWrite = Effect.fnUntraced(function* ({ execute, groups }: World) {
@@ -135,10 +131,7 @@ const announcesAnotherHost = Effect.fnUntraced(function* ({ n2, rqlited, tls }: 
     `-join=${n2.raftAddress}`
   ])
   const beside = yield* driverAt(`https://127.0.0.1:${http}`, { tls })
-  const inspect = Effect.orElseSucceed(
-    present(beside.inspect)({ timeout: Duration.seconds(3) }),
-    () => undefined
-  )
+  const inspect = Effect.orElseSucceed(present(beside.inspect)({ timeout: Duration.seconds(3) }), () => undefined)
   yield* Effect.repeat(Effect.delay(inspect, "200 millis"), {
     until: (reading) => reading?.findings.some(({ code }) => code === "rqlite.wrongAddress") === true
   })
@@ -174,9 +167,7 @@ describe.skipIf(!available)("the inspection of rqlite", () => {
           database.exec(sql)
         }
         const reading = (...faults: ReadonlyArray<string>) => untilFaults(groups, faults, { readsData: true })
-        yield* execute(
-          'create table "a ""b"" & c" (x); create table lost (x); insert into lost values (\'abc\')'
-        )
+        yield* execute('create table "a ""b"" & c" (x); create table lost (x); insert into lost values (\'abc\')')
         yield* execute("create virtual table words using fts5(x); insert into words values ('first')")
         yield* Effect.repeat(reading(), {
           until: ({ unchecked }) => /beyond a checksum/.test(unchecked[0]?.what ?? ""),

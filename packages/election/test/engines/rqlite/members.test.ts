@@ -56,9 +56,7 @@ it.live.each([
   ["follows another leader", { index: () => 500, leader: "n3", term: 3 }, "not caught up"],
   ["has refilled, and lists only itself", { index: atRest, voters: ["n3"] }, "not caught up"]
 ] as const)("a member that $0 is not caught up, and the others are", ([, n3, expected]) =>
-  Effect.map(judged(atRest, n3), (states) =>
-    assert.deepStrictEqual(states, ["caught up", "caught up", expected])
-  )
+  Effect.map(judged(atRest, n3), (states) => assert.deepStrictEqual(states, ["caught up", "caught up", expected]))
 )
 
 it.live("no member seems ahead while every response shows a further write", () => {

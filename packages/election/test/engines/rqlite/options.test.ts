@@ -27,11 +27,7 @@ it("text decodes to durations and secrets that do not print", () => {
 
 for (const [name, options, expected] of [
   ["a URL with a path", { groups: [{ name: "g", url: "http://127.0.0.1:4001/db" }] }, "http or https origin"],
-  [
-    "a URL with a password",
-    { groups: [{ name: "g", url: "http://a:b@127.0.0.1:4001" }] },
-    "http or https origin"
-  ],
+  ["a URL with a password", { groups: [{ name: "g", url: "http://a:b@127.0.0.1:4001" }] }, "http or https origin"],
   ["another scheme", { groups: [{ name: "g", url: "ftp://127.0.0.1" }] }, "http or https origin"],
   ["a bare address", { groups: [{ name: "g", url: "127.0.0.1:4001" }] }, "http or https origin"],
   ["an empty name", { groups: [{ name: "", url: "http://127.0.0.1:4001" }] }, "name"],

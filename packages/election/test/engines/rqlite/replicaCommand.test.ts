@@ -38,10 +38,7 @@ describe("the flags of a new rqlite replica", () => {
   })
 
   it("do not come from voters that joined with only the basic flags", () => {
-    expect(copied("-fk n1.rqlite", "-fk n2.rqlite", "-fk -auto-backup=b data")).toEqual([
-      "-fk",
-      "-auto-backup=b"
-    ])
+    expect(copied("-fk n1.rqlite", "-fk n2.rqlite", "-fk -auto-backup=b data")).toEqual(["-fk", "-auto-backup=b"])
     expect(copied("-fk n1.rqlite")).toEqual(["-fk"])
   })
 

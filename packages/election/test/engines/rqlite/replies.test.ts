@@ -8,10 +8,11 @@ const lacksWal = (status: string) => Effect.runSync(decodeStatus("", status)).he
 
 it("misses a WAL only if the file alone is smaller than the database", () => {
   const [[withWal], [checkpointed]] = [recorded("rqlite-8"), recorded("rqlite-10")]
-  assert.deepStrictEqual(
-    [withWal, checkpointed, withWal.replace(/"wal_size":\d+/, '"wal_size":0')].map(lacksWal),
-    [false, false, true]
-  )
+  assert.deepStrictEqual([withWal, checkpointed, withWal.replace(/"wal_size":\d+/, '"wal_size":0')].map(lacksWal), [
+    false,
+    false,
+    true
+  ])
 })
 
 it.each([

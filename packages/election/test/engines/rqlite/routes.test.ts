@@ -7,9 +7,7 @@ import { assert, it } from "@effect/vitest"
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engines/rqlite/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter(
-      (name) => name.endsWith(".ts") && !/(members|memberCalls|startCommand|replicaCommand)\.ts$/.test(name)
-    )
+    .filter((name) => name.endsWith(".ts") && !/(members|memberCalls|startCommand|replicaCommand)\.ts$/.test(name))
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
 

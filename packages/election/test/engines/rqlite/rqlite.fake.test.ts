@@ -37,9 +37,7 @@ describe.concurrent("the fake of rqlite behaves as the server does", () => {
       const fake = yield* startRqliteFake()
       yield* fake.kill("2")
       const url = fake.url("2")
-      assert.isTrue(
-        yield* Effect.isFailure(Effect.tryPromise({ try: () => fetch(`${url}/status`), catch: String }))
-      )
+      assert.isTrue(yield* Effect.isFailure(Effect.tryPromise({ try: () => fetch(`${url}/status`), catch: String })))
       yield* fake.revive("2")
       assert.strictEqual((yield* Effect.promise(() => fetch(`${url}/status`))).status, 200)
     }).pipe(Effect.scoped)

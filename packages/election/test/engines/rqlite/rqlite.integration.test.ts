@@ -58,140 +58,128 @@ const rqliteWorld = Layer.effect(
   })
 )
 
-describe.skipIf(!requireEngine("rqlite", "the rqlite driver").available)(
-  "the rqlite driver on rqlited",
-  () => {
-    layer(rqliteWorld.pipe(Layer.provideMerge(cluster)), {
-      timeout: "60 seconds",
-      excludeTestServices: true
-    })("ConsensusGroups", (it) => {
-      for (const { name, run } of consensusGroupsContract) it.effect(name, ({ skip }) => skippable(run, skip))
-    })
+describe.skipIf(!requireEngine("rqlite", "the rqlite driver").available)("the rqlite driver on rqlited", () => {
+  layer(rqliteWorld.pipe(Layer.provideMerge(cluster)), {
+    timeout: "60 seconds",
+    excludeTestServices: true
+  })("ConsensusGroups", (it) => {
+    for (const { name, run } of consensusGroupsContract) it.effect(name, ({ skip }) => skippable(run, skip))
+  })
 
-    layer(cluster, { timeout: "60 seconds", excludeTestServices: true })(
-      "the server behaves as the fake does",
-      (it) => {
-        for (const { name, run } of rqliteTraps) {
-          it.effect(name, () =>
-            Effect.flatMap(Cluster, ({ nodes }) =>
-              run({ urls: new Map(nodes.map(({ id, url }) => [id, url])), nonVoter: "4" })
-            )
-          )
-        }
-
-        // The last one: it leaves the group broken.
-        it.effect("the server answers what its recording says, field by field", ({ expect }) =>
-          Effect.gen(function* () {
-            const { nodes } = yield* Cluster
-            const node = (id: string) => present(nodes.find((candidate) => candidate.id === id))
-            const hang = (id: string) => Effect.sync(() => freeze(present(node(id).pid)))
-            const { text, version } = yield* record({
-              urls: new Map(nodes.map(({ id, url }) => [id, url])),
-              nonVoter: "4",
-              hang,
-              wake: (id) => node(id).resume,
-              kill: (id) => node(id).kill,
-              loseLeader: Effect.andThen(hang("2"), hang("3"))
-            })
-            yield* Effect.promise(() => expect(text).toMatchFileSnapshot(recordingOf(version)))
-          })
+  layer(cluster, { timeout: "60 seconds", excludeTestServices: true })("the server behaves as the fake does", (it) => {
+    for (const { name, run } of rqliteTraps) {
+      it.effect(name, () =>
+        Effect.flatMap(Cluster, ({ nodes }) =>
+          run({ urls: new Map(nodes.map(({ id, url }) => [id, url])), nonVoter: "4" })
         )
-      }
-    )
+      )
+    }
 
-    it.live("one call moves leadership, and a hung target stops it before anything is sent", () =>
+    // The last one: it leaves the group broken.
+    it.effect("the server answers what its recording says, field by field", ({ expect }) =>
       Effect.gen(function* () {
-        const { nodes, one, two, three } = yield* startThree()
-        const sent: Array<string> = []
-        const onRequest = (method: string, path: string) => void sent.push(`${method} ${path}`)
-        const groups = yield* driverAt(one.url, timing, { onRequest })
-
-        freeze(present(two.pid))
-        const error = yield* Effect.flip(groups.transferLeadership("default", two.id))
-        assert.strictEqual(error.reason._tag, "NotEligible")
-        assert.notInclude(sent, "POST /leader")
-        yield* two.resume
-
-        const outcome = yield* groups.transferLeadership("default", three.id)
-        assert.strictEqual(outcome._tag, "Moved")
-        assert.strictEqual(sent.filter((request) => request === "POST /leader").length, 1)
-        const { leader } = yield* agreed({
+        const { nodes } = yield* Cluster
+        const node = (id: string) => present(nodes.find((candidate) => candidate.id === id))
+        const hang = (id: string) => Effect.sync(() => freeze(present(node(id).pid)))
+        const { text, version } = yield* record({
           urls: new Map(nodes.map(({ id, url }) => [id, url])),
-          nonVoter: ""
+          nonVoter: "4",
+          hang,
+          wake: (id) => node(id).resume,
+          kill: (id) => node(id).kill,
+          loseLeader: Effect.andThen(hang("2"), hang("3"))
         })
-        assert.strictEqual(leader, three.id)
-      }).pipe(Effect.scoped)
+        yield* Effect.promise(() => expect(text).toMatchFileSnapshot(recordingOf(version)))
+      })
     )
+  })
 
-    it.live(
-      "a transfer whose target hangs after it was probed fails, and says that the target did not answer",
-      () =>
-        Effect.gen(function* () {
-          const { one, two } = yield* startThree()
+  it.live("one call moves leadership, and a hung target stops it before anything is sent", () =>
+    Effect.gen(function* () {
+      const { nodes, one, two, three } = yield* startThree()
+      const sent: Array<string> = []
+      const onRequest = (method: string, path: string) => void sent.push(`${method} ${path}`)
+      const groups = yield* driverAt(one.url, timing, { onRequest })
 
-          // The last request before the transfer is a second look at the local node: hang the target there.
-          let looks = 0
-          const hang = (method: string, path: string) => {
-            if (`${method} ${path}` === "GET /status" && ++looks === 2) freeze(present(two.pid))
-          }
-          const groups = yield* driverAt(
-            one.url,
-            { ...timing, verifyWindow: Duration.seconds(3) },
-            { onRequest: hang }
-          )
-          const error = yield* Effect.flip(groups.transferLeadership("default", two.id))
-          assert.strictEqual(error.reason._tag, "TimedOut")
-          yield* two.resume
-        }).pipe(Effect.scoped)
-    )
+      freeze(present(two.pid))
+      const error = yield* Effect.flip(groups.transferLeadership("default", two.id))
+      assert.strictEqual(error.reason._tag, "NotEligible")
+      assert.notInclude(sent, "POST /leader")
+      yield* two.resume
 
-    it.live("credentials: all is well with the permissions, and Unauthorized without", () =>
-      Effect.gen(function* () {
-        const { one, two } = yield* startThree({
-          users: [
-            { username: "admin", password: "a", perms: ["all"] },
-            { username: "agent", password: "s3cret:ü", perms: ["status", "ready", "leader-ops"] },
-            { username: "reader", password: "r", perms: ["status", "ready"] }
-          ]
-        })
+      const outcome = yield* groups.transferLeadership("default", three.id)
+      assert.strictEqual(outcome._tag, "Moved")
+      assert.strictEqual(sent.filter((request) => request === "POST /leader").length, 1)
+      const { leader } = yield* agreed({
+        urls: new Map(nodes.map(({ id, url }) => [id, url])),
+        nonVoter: ""
+      })
+      assert.strictEqual(leader, three.id)
+    }).pipe(Effect.scoped)
+  )
 
-        const as = (username: string, password: string) =>
-          driverAt(one.url, { ...timing, auth: { username, password: Redacted.make(password) } })
+  it.live("a transfer whose target hangs after it was probed fails, and says that the target did not answer", () =>
+    Effect.gen(function* () {
+      const { one, two } = yield* startThree()
 
-        const nobody = yield* driverAt(one.url, timing)
-        assert.strictEqual(yield* reasonOf(nobody.status("default")), "Unauthorized")
-        const stranger = yield* as("agent", "wrong")
-        assert.strictEqual(yield* reasonOf(stranger.reachability("default")), "Unauthorized")
-        const reader = yield* as("reader", "r")
-        assert.strictEqual(yield* reasonOf(reader.transferLeadership("default", two.id)), "Unauthorized")
-        const agent = yield* as("agent", "s3cret:ü")
-        assert.strictEqual((yield* agent.transferLeadership("default", two.id))._tag, "Moved")
-      }).pipe(Effect.scoped)
-    )
+      // The last request before the transfer is a second look at the local node: hang the target there.
+      let looks = 0
+      const hang = (method: string, path: string) => {
+        if (`${method} ${path}` === "GET /status" && ++looks === 2) freeze(present(two.pid))
+      }
+      const groups = yield* driverAt(one.url, { ...timing, verifyWindow: Duration.seconds(3) }, { onRequest: hang })
+      const error = yield* Effect.flip(groups.transferLeadership("default", two.id))
+      assert.strictEqual(error.reason._tag, "TimedOut")
+      yield* two.resume
+    }).pipe(Effect.scoped)
+  )
 
-    it.live("TLS: works with the right authority and client certificate, and is Unavailable without", () =>
-      Effect.gen(function* () {
-        const { certificate, files, key } = yield* selfSigned
-        const { one, two } = yield* startThree({
-          tls: { ...files, authority: files.certificate, verifyClient: true }
-        })
+  it.live("credentials: all is well with the permissions, and Unauthorized without", () =>
+    Effect.gen(function* () {
+      const { one, two } = yield* startThree({
+        users: [
+          { username: "admin", password: "a", perms: ["all"] },
+          { username: "agent", password: "s3cret:ü", perms: ["status", "ready", "leader-ops"] },
+          { username: "reader", password: "r", perms: ["status", "ready"] }
+        ]
+      })
 
-        const tls = { ca: certificate, cert: certificate, key: Redacted.make(key) }
+      const as = (username: string, password: string) =>
+        driverAt(one.url, { ...timing, auth: { username, password: Redacted.make(password) } })
 
-        const strict = yield* driverAt(one.url, timing)
-        assert.strictEqual((yield* Effect.flip(strict.status("default"))).reason._tag, "Unavailable")
-        const anonymous = yield* driverAt(one.url, { ...timing, tls: { ca: certificate } })
-        assert.strictEqual((yield* Effect.flip(anonymous.status("default"))).reason._tag, "Unavailable")
-        const groups = yield* driverAt(one.url, { ...timing, tls })
-        assert.isAbove(Duration.toMillis(yield* groups.probe("default", two.id)), 0)
-        assert.strictEqual((yield* groups.transferLeadership("default", two.id))._tag, "Moved")
-        // Plain HTTP to a TLS port is an answer, but none of rqlite's.
-        const plain = yield* driverAt(one.url.replace("https:", "http:"), timing)
-        assert.strictEqual((yield* Effect.flip(plain.status("default"))).reason._tag, "ProtocolViolation")
-      }).pipe(Effect.scoped)
-    )
-  }
-)
+      const nobody = yield* driverAt(one.url, timing)
+      assert.strictEqual(yield* reasonOf(nobody.status("default")), "Unauthorized")
+      const stranger = yield* as("agent", "wrong")
+      assert.strictEqual(yield* reasonOf(stranger.reachability("default")), "Unauthorized")
+      const reader = yield* as("reader", "r")
+      assert.strictEqual(yield* reasonOf(reader.transferLeadership("default", two.id)), "Unauthorized")
+      const agent = yield* as("agent", "s3cret:ü")
+      assert.strictEqual((yield* agent.transferLeadership("default", two.id))._tag, "Moved")
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("TLS: works with the right authority and client certificate, and is Unavailable without", () =>
+    Effect.gen(function* () {
+      const { certificate, files, key } = yield* selfSigned
+      const { one, two } = yield* startThree({
+        tls: { ...files, authority: files.certificate, verifyClient: true }
+      })
+
+      const tls = { ca: certificate, cert: certificate, key: Redacted.make(key) }
+
+      const strict = yield* driverAt(one.url, timing)
+      assert.strictEqual((yield* Effect.flip(strict.status("default"))).reason._tag, "Unavailable")
+      const anonymous = yield* driverAt(one.url, { ...timing, tls: { ca: certificate } })
+      assert.strictEqual((yield* Effect.flip(anonymous.status("default"))).reason._tag, "Unavailable")
+      const groups = yield* driverAt(one.url, { ...timing, tls })
+      assert.isAbove(Duration.toMillis(yield* groups.probe("default", two.id)), 0)
+      assert.strictEqual((yield* groups.transferLeadership("default", two.id))._tag, "Moved")
+      // Plain HTTP to a TLS port is an answer, but none of rqlite's.
+      const plain = yield* driverAt(one.url.replace("https:", "http:"), timing)
+      assert.strictEqual((yield* Effect.flip(plain.status("default"))).reason._tag, "ProtocolViolation")
+    }).pipe(Effect.scoped)
+  )
+})
 
 /** A cluster of three voters. */
 const startThree = (options: RqliteClusterOptions = {}) =>

@@ -15,25 +15,22 @@ const beside = Effect.fnUntraced(function* (options: RqliteFakeOptions = {}, dri
   return { fake, groups: yield* driverAt(fake.url("1"), driverOptions) }
 })
 
-const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
-  Effect.map(Effect.flip(call), ({ reason }) => reason)
+const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) => Effect.map(Effect.flip(call), ({ reason }) => reason)
 
 const html: Misbehaviour = { _tag: "Answers", status: 200, body: "<html><body>It works!</body></html>" }
 
 describe.concurrent("what the driver sends", () => {
-  it.effect(
-    "a transfer waits, names its target in JSON of known length, and its content type has no charset",
-    () =>
-      Effect.gen(function* () {
-        const { fake, groups } = yield* beside()
-        yield* groups.transferLeadership("default", "2")
-        const [post, ...more] = (yield* fake.requests).filter(({ method }) => method === "POST")
-        assert.strictEqual(more.length, 0)
-        assert.include(post, { node: "1", path: "/leader", query: "wait", body: '{"id":"2"}' })
-        assert.strictEqual(post?.headers["content-type"], "application/json")
-        assert.strictEqual(post?.headers["content-length"], "10")
-        assert.isUndefined(post?.headers["transfer-encoding"])
-      }).pipe(withVirtualTime)
+  it.effect("a transfer waits, names its target in JSON of known length, and its content type has no charset", () =>
+    Effect.gen(function* () {
+      const { fake, groups } = yield* beside()
+      yield* groups.transferLeadership("default", "2")
+      const [post, ...more] = (yield* fake.requests).filter(({ method }) => method === "POST")
+      assert.strictEqual(more.length, 0)
+      assert.include(post, { node: "1", path: "/leader", query: "wait", body: '{"id":"2"}' })
+      assert.strictEqual(post?.headers["content-type"], "application/json")
+      assert.strictEqual(post?.headers["content-length"], "10")
+      assert.isUndefined(post?.headers["transfer-encoding"])
+    }).pipe(withVirtualTime)
   )
 
   it.effect("GET /nodes always says how long to wait, less than the driver itself does", () =>
@@ -132,10 +129,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
 
   it.effect("the window is at least twice rqlite's election timeout", () =>
     Effect.gen(function* () {
-      const { fake, move } = yield* transfer(
-        { electionTimeout: "300 millis" },
-        { verifyWindow: Duration.millis(1) }
-      )
+      const { fake, move } = yield* transfer({ electionTimeout: "300 millis" }, { verifyWindow: Duration.millis(1) })
       yield* fake.misbehave("/leader", { _tag: "Answers", status: 200, body: "" })
       const [took] = yield* Effect.timed(move)
       assert.isAtLeast(Duration.toMillis(took), 600)
@@ -199,21 +193,12 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
     [{ _tag: "Answers", status: 401, body: "remote stepdown not authorized" }, "Unauthorized"],
     [{ _tag: "Answers", status: 403, body: "" }, "Unauthorized"],
     [{ _tag: "Answers", status: 405, body: "" }, "Unsupported"],
-    [
-      { _tag: "Answers", status: 301, body: "", headers: { location: "http://127.0.0.1:9/leader" } },
-      "NotLeader"
-    ],
+    [{ _tag: "Answers", status: 301, body: "", headers: { location: "http://127.0.0.1:9/leader" } }, "NotLeader"],
     [{ _tag: "Answers", status: 500, body: "leader address: leader not found" }, "Unavailable"],
     [{ _tag: "Answers", status: 500, body: "stepdown: not leader" }, "NotLeader"],
     [{ _tag: "Answers", status: 500, body: "stepdown: node not found in cluster" }, "UnknownTarget"],
-    [
-      { _tag: "Answers", status: 500, body: "stepdown: cannot step down to the current Leader" },
-      "AlreadyLeader"
-    ],
-    [
-      { _tag: "Answers", status: 500, body: "stepdown: cannot transfer leadership to itself" },
-      "AlreadyLeader"
-    ],
+    [{ _tag: "Answers", status: 500, body: "stepdown: cannot step down to the current Leader" }, "AlreadyLeader"],
+    [{ _tag: "Answers", status: 500, body: "stepdown: cannot transfer leadership to itself" }, "AlreadyLeader"],
     [{ _tag: "Answers", status: 500, body: "stepdown: leadership transfer timeout" }, "TimedOut"],
     [{ _tag: "Answers", status: 500, body: "stepdown: something new" }, "ProtocolViolation"],
     [{ _tag: "Answers", status: 503, body: "leader not found" }, "Unavailable"],

@@ -43,9 +43,7 @@ it("runs no tick twice, and skips none that a leader holds within a period, whoe
     fc.property(fc.tuple(replica, replica, replica), turns, (replicas, turns) => {
       let record: ReadonlyArray<Tick> = [at(-1000)]
       const [ran, claimed] = [[] as Array<number>, new Set<string>()]
-      for (const { leader, realMillis } of turns.toSorted(
-        (one, other) => one.realMillis - other.realMillis
-      )) {
+      for (const { leader, realMillis } of turns.toSorted((one, other) => one.realMillis - other.realMillis)) {
         const { delays, skew }: { delays: Array<number>; skew: number } = replicas[leader]
         const nowMillis = realMillis - skew
         const round = delays.findLastIndex((delay, index) => 1000 * index + delay <= nowMillis)

@@ -28,16 +28,12 @@ class Server extends Context.Service<Server, Kubernetes>()(
   "@coterie/election/test/store/kubernetes.integration.test/Server"
 ) {}
 
-const storeOf = (options: Partial<KubernetesAccount>) =>
-  layerKubernetes({ ...options, timeout: "60 seconds" })
-const open = (options: Partial<KubernetesAccount>) =>
-  Effect.map(Layer.build(storeOf(options)), Context.get(LeaseStore))
+const storeOf = (options: Partial<KubernetesAccount>) => layerKubernetes({ ...options, timeout: "60 seconds" })
+const open = (options: Partial<KubernetesAccount>) => Effect.map(Layer.build(storeOf(options)), Context.get(LeaseStore))
 const account = (namespace: string, leases?: Array<string>) =>
   Server.use((server) => Effect.promise(() => server.account(namespace, leases)))
 const kubectl = (namespace: string, words: string, input?: string) =>
-  Server.use((server) =>
-    Effect.promise(() => server.kubectl([`--namespace=${namespace}`, ...words.split(" ")], input))
-  )
+  Server.use((server) => Effect.promise(() => server.kubectl([`--namespace=${namespace}`, ...words.split(" ")], input)))
 
 const notesOf = ({ notes }: LeaseStore["Service"]) => notes ?? assert.fail("the store keeps no notes")
 
@@ -53,9 +49,7 @@ const take = Effect.fnUntraced(function* (store: LeaseStore["Service"], holder: 
 })
 
 const until = (condition: () => boolean) =>
-  Effect.promise(() =>
-    pollUntil(() => (condition() ? undefined : String(condition)), { timeoutMillis: 100_000 })
-  )
+  Effect.promise(() => pollUntil(() => (condition() ? undefined : String(condition)), { timeoutMillis: 100_000 }))
 
 const server = Layer.effect(Server, Effect.orDie(startKubernetes({ addresses: ["::1"] })))
 const shared = Layer.unwrap(Effect.map(account("contract"), storeOf))
@@ -72,19 +66,12 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
       Effect.gen(function* () {
         const store = yield* open(yield* account("least", ["jobs"]))
         const by = yield* take(store, "a#1")
-        assert.strictEqual(
-          (yield* store.read("jobs"))?.seq,
-          1,
-          "a fresh takeover confirms its holder at once"
-        )
+        assert.strictEqual((yield* store.read("jobs"))?.seq, 1, "a fresh takeover confirms its holder at once")
         assert.isTrue(yield* store.renew("jobs", by))
         assert.match(yield* kubectl("least", "get lease jobs"), /jobs +a#1/)
         const { message, reason } = yield* Effect.flip(store.read("other"))
         assert.strictEqual(reason._tag, "Unauthorized")
-        assert.match(
-          message,
-          /403.*serviceaccount:least:app.*Role with get, create and update on the Lease other/
-        )
+        assert.match(message, /403.*serviceaccount:least:app.*Role with get, create and update on the Lease other/)
       })
     )
 
@@ -144,21 +131,19 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
       })
     )
 
-    it.effect(
-      "epochs skip further than leaseTransitions can count, as after the restore of an old backup",
-      () =>
-        Effect.gen(function* () {
-          const options = yield* account("restored")
-          const store = yield* open(options)
-          let { epoch } = yield* take(store, "a#1")
-          for (const step of [30 * 86_400_000, 1, 2e9 - 4, 1, 1, 2 ** 31]) {
-            epoch += step
-            const by = yield* take(store, "b#1", epoch)
-            assert.strictEqual(by.epoch, epoch)
-            assert.isTrue(yield* store.renew("jobs", by))
-          }
-          assert.strictEqual((yield* (yield* open(options)).read("jobs"))?.epoch, epoch)
-        })
+    it.effect("epochs skip further than leaseTransitions can count, as after the restore of an old backup", () =>
+      Effect.gen(function* () {
+        const options = yield* account("restored")
+        const store = yield* open(options)
+        let { epoch } = yield* take(store, "a#1")
+        for (const step of [30 * 86_400_000, 1, 2e9 - 4, 1, 1, 2 ** 31]) {
+          epoch += step
+          const by = yield* take(store, "b#1", epoch)
+          assert.strictEqual(by.epoch, epoch)
+          assert.isTrue(yield* store.renew("jobs", by))
+        }
+        assert.strictEqual((yield* (yield* open(options)).read("jobs"))?.epoch, epoch)
+      })
     )
 
     it.effect("a refusal that no Role would mend has the server's reason, and asks for no Role", () =>
@@ -190,8 +175,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
           const empty = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name: "jobs" } }
           yield* kubectl("full", "create --filename=-", JSON.stringify(empty))
           const by = yield* take(store, "a#1")
-          const write = (note: string) =>
-            notesOf(store).write("jobs", note, { by, from: 0, text: "<".repeat(32_768) })
+          const write = (note: string) => notesOf(store).write("jobs", note, { by, from: 0, text: "<".repeat(32_768) })
           for (const note of "abcdefg") assert.isTrue(yield* write(note))
           assert.match((yield* Effect.flip(write("h"))).message, /422.*262144 bytes/)
           assert.isTrue(yield* store.renew("jobs", by))
@@ -218,10 +202,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
       Effect.gen(function* () {
         const options = yield* account("wide")
         yield* kubectl("wide", "create clusterrole leases --verb=get,create,update --resource=leases")
-        yield* kubectl(
-          "wide",
-          "create clusterrolebinding leases --clusterrole=leases --serviceaccount=wide:app"
-        )
+        yield* kubectl("wide", "create clusterrolebinding leases --clusterrole=leases --serviceaccount=wide:app")
         const store = yield* open({ ...options, namespace: "misspelt" })
         assert.isUndefined(yield* Effect.eventually(store.read("jobs")))
         assert.include((yield* Effect.flip(take(store, "a#1"))).message, 'namespaces "misspelt" not found')
@@ -266,9 +247,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
             leading.delete(self)
           })
         )
-        yield* Effect.addFinalizer(() =>
-          Effect.promise(() => (stops.a.abort(), stops.b.abort(), Promise.all(runs)))
-        )
+        yield* Effect.addFinalizer(() => Effect.promise(() => (stops.a.abort(), stops.b.abort(), Promise.all(runs))))
         const after = Effect.fnUntraced(function* (fault: Effect.Effect<unknown, never, Server>) {
           yield* until(() => leading.size > 0)
           const before = tokens.length

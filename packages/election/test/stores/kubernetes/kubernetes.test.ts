@@ -42,10 +42,7 @@ it.each([
   ["kubernetes:?namespac=prod", /namespac is not an option; the options are namespace, tokenFile, caFile/],
   ["kubernetes:?namespace=../prod", /namespace.*lower-case letters/],
   ["kubernetes:http://127.0.0.1:1?namespace=a&tokenFile=token", /url must begin with https/],
-  [
-    "kubernetes:https://127.0.0.1:1?namespace=a&tokenFile=no+such&caFile=ca",
-    /cannot read no\+such \(ENOENT\)/
-  ]
+  ["kubernetes:https://127.0.0.1:1?namespace=a&tokenFile=no+such&caFile=ca", /cannot read no\+such \(ENOENT\)/]
 ])("%s is refused in one sentence", (store, sentence) =>
   expect(lead({ store, signal: new AbortController().signal }, () => {})).rejects.toThrow(sentence)
 )
@@ -92,28 +89,26 @@ it.live("another kind of server is not taken for an API server without the Lease
   })
 )
 
-it.live(
-  "the pod's own API server is never asked through a proxy, though its address may be a public one",
-  () =>
-    Effect.gen(function* () {
-      // No real resolver is asked: the name counts as public, and leads to loopback.
-      vi.spyOn(dns.promises, "lookup").mockRejectedValue(new Error("ENOTFOUND"))
-      const { lookup } = dns
-      vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
-      const { certificate: cert, files, key } = yield* selfSigned
-      const reached: Array<string> = []
-      const server = createTlsServer({ cert, key }).on("connection", () => reached.push("server"))
-      const proxy = createServer().on("connect", (_, socket) => {
-        reached.push("proxy")
-        socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n")
-      })
-      const proxyUrl = `http://127.0.0.1:${yield* portOf(proxy)}`
-      for (const name of ["https_proxy", "HTTPS_PROXY"]) vi.stubEnv(name, proxyUrl)
-      vi.stubEnv("KUBERNETES_SERVICE_HOST", "api.example")
-      vi.stubEnv("KUBERNETES_SERVICE_PORT", String(yield* portOf(server)))
-      const tokenFile = join(yield* temporaryFolder, "token")
-      writeFileSync(tokenFile, "token")
-      yield* Effect.flip((yield* open({ tokenFile, caFile: files.certificate })).read("jobs"))
-      assert.deepStrictEqual(reached, ["server"])
+it.live("the pod's own API server is never asked through a proxy, though its address may be a public one", () =>
+  Effect.gen(function* () {
+    // No real resolver is asked: the name counts as public, and leads to loopback.
+    vi.spyOn(dns.promises, "lookup").mockRejectedValue(new Error("ENOTFOUND"))
+    const { lookup } = dns
+    vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
+    const { certificate: cert, files, key } = yield* selfSigned
+    const reached: Array<string> = []
+    const server = createTlsServer({ cert, key }).on("connection", () => reached.push("server"))
+    const proxy = createServer().on("connect", (_, socket) => {
+      reached.push("proxy")
+      socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n")
     })
+    const proxyUrl = `http://127.0.0.1:${yield* portOf(proxy)}`
+    for (const name of ["https_proxy", "HTTPS_PROXY"]) vi.stubEnv(name, proxyUrl)
+    vi.stubEnv("KUBERNETES_SERVICE_HOST", "api.example")
+    vi.stubEnv("KUBERNETES_SERVICE_PORT", String(yield* portOf(server)))
+    const tokenFile = join(yield* temporaryFolder, "token")
+    writeFileSync(tokenFile, "token")
+    yield* Effect.flip((yield* open({ tokenFile, caFile: files.certificate })).read("jobs"))
+    assert.deepStrictEqual(reached, ["server"])
+  })
 )

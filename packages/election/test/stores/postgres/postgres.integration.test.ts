@@ -1,12 +1,6 @@
 import { skippable } from "@coterie/membership/testing"
 /** Leases in a real PostgreSQL: whose table it is, what a crash may not undo, and what stands in between. */
-import {
-  type Postgres,
-  requireEngine,
-  selfSigned,
-  startPgBouncer,
-  startPostgres
-} from "@coterie/tools-engines"
+import { type Postgres, requireEngine, selfSigned, startPgBouncer, startPostgres } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
@@ -29,7 +23,10 @@ class Server extends Context.Service<Server, Postgres>()(
   "@coterie/election/test/store/postgres.integration.test/Server"
 ) {}
 
-/** A database of this name on the server that tests share, and its superuser's SQL; answers the last statement's first value. */
+/**
+ * A database of this name on the server that tests share, and its superuser's SQL; answers the last statement's first
+ * value.
+ */
 const database = Effect.fnUntraced(function* (name: string) {
   const server = yield* Server
   yield* server.query(`CREATE DATABASE ${name}`)
@@ -115,11 +112,7 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
         const server = yield* database("reader")
         yield* (yield* openAs(server)).takeOver("x", claim)
         yield* server.query("CREATE ROLE monitor LOGIN; GRANT SELECT ON coterie_lease TO monitor")
-        const reader = yield* Effect.provideService(
-          openAs(server, "monitor", { schema: "app" }),
-          ReadOnly,
-          true
-        )
+        const reader = yield* Effect.provideService(openAs(server, "monitor", { schema: "app" }), ReadOnly, true)
         assert.strictEqual((yield* warnings(reader.read("x"))).value?.holder, "a#1")
       })
     )
@@ -138,33 +131,27 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
         assert.lengthOf(said, 1)
         assert.isTrue(yield* carol.renew("x", { holder: "old#1", epoch: 7 }))
 
-        yield* server.query(
-          "DROP TABLE public.coterie_lease; ALTER TABLE carol.coterie_lease SET SCHEMA public"
-        )
+        yield* server.query("DROP TABLE public.coterie_lease; ALTER TABLE carol.coterie_lease SET SCHEMA public")
         const after = yield* warnings(carol.read("x").pipe(Effect.retry({ times: 1 })))
         assert.strictEqual(after.value?.epoch, 7)
         assert.deepStrictEqual(after.said, [])
       })
     )
 
-    it.effect(
-      "is made by several contenders at once, of which one wins, also where serializable is the default",
-      () =>
-        Effect.gen(function* () {
-          const server = yield* database("together")
-          yield* server.query("ALTER DATABASE together SET default_transaction_isolation = serializable")
-          for (let round = 0; round < 8; round++) {
-            yield* server.query(`CREATE SCHEMA round${round}`)
-            const contend = Effect.flatMap(
-              openAs(server, "coterie", { schema: `round${round}`, timeout: "30 seconds" }),
-              (store) => store.takeOver("x", claim)
-            )
-            const epochs = yield* Effect.scoped(
-              Effect.replicateEffect(contend, 4, { concurrency: "unbounded" })
-            )
-            assert.deepStrictEqual(epochs.filter(Boolean), [1])
-          }
-        })
+    it.effect("is made by several contenders at once, of which one wins, also where serializable is the default", () =>
+      Effect.gen(function* () {
+        const server = yield* database("together")
+        yield* server.query("ALTER DATABASE together SET default_transaction_isolation = serializable")
+        for (let round = 0; round < 8; round++) {
+          yield* server.query(`CREATE SCHEMA round${round}`)
+          const contend = Effect.flatMap(
+            openAs(server, "coterie", { schema: `round${round}`, timeout: "30 seconds" }),
+            (store) => store.takeOver("x", claim)
+          )
+          const epochs = yield* Effect.scoped(Effect.replicateEffect(contend, 4, { concurrency: "unbounded" }))
+          assert.deepStrictEqual(epochs.filter(Boolean), [1])
+        }
+      })
     )
 
     it.effect.each([
@@ -238,32 +225,25 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
   })
 })
 
-describe.skipIf(!requireEngine("postgres", "crashes of PostgreSQL").available)(
-  "a crash of PostgreSQL",
-  () => {
-    it.live("takes back no token, where the server commits without waiting for its disk", () =>
-      Effect.gen(function* () {
-        const server = yield* startPostgres({ extraArguments: ["-c", "synchronous_commit=off"] })
-        const store = yield* openAs(server)
-        yield* store.takeOver("x", claim)
-        const from = yield* store.read("x")
-        // The process that would write the log a moment later does not get to it.
-        const writer = yield* server.query(
-          "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'"
-        )
-        freeze(Number(writer))
-        assert.strictEqual(yield* store.takeOver("x", { ...claim, from, holder: "b#1", epochMin: 2 }), 2)
-        yield* server.node.kill
-        process.kill(Number(writer), "SIGKILL")
-        yield* server.node.restart
-        const lease = yield* store
-          .read("x")
-          .pipe(Effect.retry({ times: 20, schedule: Schedule.spaced("50 millis") }))
-        assert.deepStrictEqual([lease?.holder, lease?.epoch], ["b#1", 2])
-      })
-    )
-  }
-)
+describe.skipIf(!requireEngine("postgres", "crashes of PostgreSQL").available)("a crash of PostgreSQL", () => {
+  it.live("takes back no token, where the server commits without waiting for its disk", () =>
+    Effect.gen(function* () {
+      const server = yield* startPostgres({ extraArguments: ["-c", "synchronous_commit=off"] })
+      const store = yield* openAs(server)
+      yield* store.takeOver("x", claim)
+      const from = yield* store.read("x")
+      // The process that would write the log a moment later does not get to it.
+      const writer = yield* server.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")
+      freeze(Number(writer))
+      assert.strictEqual(yield* store.takeOver("x", { ...claim, from, holder: "b#1", epochMin: 2 }), 2)
+      yield* server.node.kill
+      process.kill(Number(writer), "SIGKILL")
+      yield* server.node.restart
+      const lease = yield* store.read("x").pipe(Effect.retry({ times: 20, schedule: Schedule.spaced("50 millis") }))
+      assert.deepStrictEqual([lease?.holder, lease?.epoch], ["b#1", 2])
+    })
+  )
+})
 
 describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("PostgreSQL over TLS", () => {
   it.live("names the two settings that help with a private authority, and both do", () =>
@@ -273,11 +253,7 @@ describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("Po
       const read = (query: string, options = {}) =>
         Effect.flatMap(openAs({ url: `${url}${query}` }, "coterie", options), (store) => store.read("x"))
       // With `system` the server is reached and verified; it is the certificate that no public authority signed.
-      for (const query of [
-        "?sslmode=require",
-        "?sslrootcert=system",
-        "?sslrootcert=system&sslmode=verify-full"
-      ]) {
+      for (const query of ["?sslmode=require", "?sslrootcert=system", "?sslrootcert=system&sslmode=verify-full"]) {
         const { message } = yield* Effect.flip(read(query))
         assert.match(message, /self-signed certificate.*sslrootcert=FILE.*sslmode=no-verify/)
       }
@@ -297,11 +273,7 @@ describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("Po
         }).pipe(Effect.flatMap((store) => store.read("x")))
       yield* read("127.0.0.1")
       yield* read("localhost", "127.0.0.1")
-      for (const [host, name] of [
-        ["localhost"],
-        ["localhost", "db.example"],
-        ["127.0.0.1", "db.example"]
-      ] as const) {
+      for (const [host, name] of [["localhost"], ["localhost", "db.example"], ["127.0.0.1", "db.example"]] as const) {
         const { reason } = yield* Effect.flip(read(host, name))
         assert.include(reason.message, "does not match certificate's altnames")
       }
@@ -309,8 +281,7 @@ describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("Po
   )
 })
 
-const pooled =
-  requireEngine("postgres", "PgBouncer").available && requireEngine("pgbouncer", "PgBouncer").available
+const pooled = requireEngine("postgres", "PgBouncer").available && requireEngine("pgbouncer", "PgBouncer").available
 
 describe.skipIf(!pooled).each(["transaction", "statement"] as const)(
   "leases through PgBouncer in %s mode",

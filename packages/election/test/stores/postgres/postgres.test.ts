@@ -81,9 +81,7 @@ describe("the URL of a store", () => {
     "postgres://me@%2Fnowhere/app",
     "socket:/nowhere?db=app",
     "/nowhere app"
-  ])("is taken in every form that pg knows: %s", (url) =>
-    Layer.build(layerPostgres({ url: Redacted.make(url) }))
-  )
+  ])("is taken in every form that pg knows: %s", (url) => Layer.build(layerPostgres({ url: Redacted.make(url) })))
 })
 
 describe("the statement that locks a lease", () => {

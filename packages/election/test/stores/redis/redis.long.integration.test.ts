@@ -4,13 +4,7 @@ import { connect, createServer } from "node:net"
 import { pipeline } from "node:stream"
 
 import { skippable } from "@coterie/membership/testing"
-import {
-  freePorts,
-  type RedisSetup,
-  requireEngine,
-  selfSigned,
-  startRedisSetup
-} from "@coterie/tools-engines"
+import { freePorts, type RedisSetup, requireEngine, selfSigned, startRedisSetup } from "@coterie/tools-engines"
 import { assert, describe, it, layer, vi } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Redacted, Schedule } from "effect"
 
@@ -50,16 +44,12 @@ const problemOf = (url: string) =>
 /** The lines that an effect logs. */
 const logOf = Effect.fnUntraced(function* <E, R>(effect: Effect.Effect<unknown, E, R>) {
   const logged: Array<string> = []
-  yield* Effect.provide(
-    effect,
-    Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))])
-  )
+  yield* Effect.provide(effect, Logger.layer([Logger.make(({ message }) => void logged.push(String(message)))]))
   return logged
 })
 
 /** What a new process logs while it takes a lease. */
-const logAt = (url: string, name: string) =>
-  logOf(Effect.flatMap(open(url), (store) => take(store, name, "a")))
+const logAt = (url: string, name: string) => logOf(Effect.flatMap(open(url), (store) => take(store, name, "a")))
 
 /** Takes a command away from a server's users until the scope ends. */
 const forbid = (server: RedisSetup["servers"][number], command: string) =>
@@ -67,8 +57,7 @@ const forbid = (server: RedisSetup["servers"][number], command: string) =>
     server.command("ACL", "SETUSER", "default", `+${command}`)
   )
 
-const start = (extraConfiguration = "") =>
-  startRedisSetup({ engine: "redis", topology: "single", extraConfiguration })
+const start = (extraConfiguration = "") => startRedisSetup({ engine: "redis", topology: "single", extraConfiguration })
 
 /** One address, as a managed service has it: new connections go to `target()`, and open ones stay where they are. */
 const addressFor = Effect.fnUntraced(function* (target: () => string) {
@@ -104,169 +93,146 @@ const setups = [
 for (const [engine, topology] of setups) {
   const started = Layer.effect(Setup, Effect.orDie(startRedisSetup({ engine, topology })))
   const store = Layer.unwrap(Effect.map(Setup, ({ url }) => storeAt(url)))
-  describe.skipIf(!requireEngine(engine, "leases in Redis").available)(
-    `leases in ${engine}, ${topology}`,
-    () => {
-      layer(Layer.provideMerge(store, started), { timeout: "60 seconds", excludeTestServices: true })(
-        (it) => {
-          for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
+  describe.skipIf(!requireEngine(engine, "leases in Redis").available)(`leases in ${engine}, ${topology}`, () => {
+    layer(Layer.provideMerge(store, started), { timeout: "60 seconds", excludeTestServices: true })((it) => {
+      for (const { name, run } of leaseStoreContract) it.effect(name, ({ skip }) => skippable(run, skip))
 
-          it.effect("a lease that has vanished is waited out for its own time, and its notes come back", () =>
-            Effect.gen(function* () {
-              const { settled, url } = yield* Setup
-              const [a, b] = [yield* LeaseStore, yield* open(url)]
-              const first = yield* take(a, "lost", "a", 1500)
-              yield* a.notes.write("lost", "text", { by: first, from: 0, text: "n1 is drained" })
-              yield* b.read("lost")
-              yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
-              const lostAt = performance.now()
-              assert.isFalse(yield* a.renew("lost", first))
-              assert.isAbove((yield* take(b, "lost", "b", 1)).epoch, first.epoch)
-              assert.isAtLeast(performance.now() - lostAt, 1500)
-              const note = yield* (yield* open(url)).notes.read("lost", "text")
-              assert.deepStrictEqual(note, { version: 1, text: "n1 is drained" })
-            }).pipe(Effect.scoped)
-          )
-
-          it.effect("tokens go on rising when no process remembers", () =>
-            Effect.gen(function* () {
-              const { settled, url } = yield* Setup
-              const first = yield* take(yield* open(url), "new", "a")
-              yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
-              assert.isAbove((yield* take(yield* open(url), "new", "b")).epoch, first.epoch)
-            }).pipe(Effect.scoped)
-          )
-
-          if (topology !== "single")
-            it.effect("waits for the replicas, but leads with a warning where WAIT is refused", () =>
-              Effect.gen(function* () {
-                const { primary } = yield* (yield* Setup).settled("{coterie}")
-                const store = yield* LeaseStore
-                const by = yield* take(store, "no wait", "a")
-                assert.include(yield* primary.command("INFO", "commandstats"), "cmdstat_wait:")
-                yield* forbid(primary, "wait")
-                const renew = Effect.map(store.renew("no wait", by), (isDone) => assert.isTrue(isDone))
-                const logged = yield* logOf(Effect.andThen(renew, renew))
-                assert.lengthOf(logged, 1)
-                assert.include(logged[0], "the server refuses WAIT")
-              }).pipe(Effect.scoped)
-            )
-
-          if (topology === "sentinel") {
-            it.effect("warns if the URL leaves out a Sentinel, or one refuses to tell", () =>
-              Effect.gen(function* () {
-                const { sentinels, url } = yield* Setup
-                assert.deepStrictEqual(yield* logAt(url, "all"), [])
-                const [only, ...others] = yield* logAt(url.replace(/,[^,]*/, ""), "two")
-                assert.include(only, "the URL leaves out Sentinels")
-                assert.deepStrictEqual(others, [])
-                yield* Effect.forEach(sentinels, (sentinel) => forbid(sentinel, "sentinel|master"))
-                assert.match((yield* logAt(url, "refused")).join(), /refuses SENTINEL master/)
-              }).pipe(Effect.scoped)
-            )
-
-            it.effect(
-              "a write counts only if most Sentinels name the server, however many replicas have it",
-              () =>
-                Effect.gen(function* () {
-                  const { sentinels, settled } = yield* Setup
-                  const store = yield* LeaseStore
-                  const by = yield* take(store, "confirmed", "a")
-                  const [replica] = (yield* settled("{coterie}")).replicas
-                  yield* sentinels[1].node.kill
-                  assert.isTrue(yield* store.renew("confirmed", by))
-                  yield* sentinels[2].node.pause
-                  assert.match(
-                    (yield* Effect.flip(store.renew("confirmed", by))).message,
-                    /no majority of the Sentinels .* names .*ECONNREFUSED.* does not answer/
-                  )
-                  yield* replica.node.kill
-                  yield* sentinels[1].node.restart
-                  assert.isTrue(yield* Effect.retry(store.renew("confirmed", by), often))
-                })
-            )
-          }
-
-          if (topology === "cluster")
-            it.effect(
-              "a renewal needs most primaries, and the first use of a server most of the others",
-              () =>
-                Effect.gen(function* () {
-                  const { servers, settled, url } = yield* Setup
-                  const { primary } = yield* settled("{coterie}")
-                  const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
-                  const by = yield* take(yield* LeaseStore, "most", "a")
-                  yield* forbid(one, "exists")
-                  assert.match(yield* problemOf(url), /no majority of the Cluster's primaries/)
-                  const store = yield* open(url)
-                  assert.isTrue(yield* store.renew("most", by))
-                  yield* forbid(other, "exists")
-                  assert.match((yield* Effect.flip(store.renew("most", by))).message, /no majority/)
-                }).pipe(Effect.scoped)
-            )
-
-          if (topology === "cluster")
-            it.effect(
-              "the witnesses are the primaries of the moment, not those that a process first saw",
-              () =>
-                Effect.gen(function* () {
-                  const { servers, settled, url } = yield* Setup
-                  const store = yield* open(url)
-                  const by = yield* take(store, "reshaped", "a")
-                  const { primary } = yield* settled("{coterie}")
-                  const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
-                  const { replicas } = yield* settled((yield* settled("b")).primary === one ? "b" : "c")
-                  const failOverTo = (server: RedisSetup["servers"][number]) =>
-                    Effect.andThen(
-                      Effect.ignoreCause(server.command("CLUSTER", "FAILOVER")),
-                      primary.command("CLUSTER", "SLOTS")
-                    ).pipe(
-                      Effect.filterOrFail((ranges) =>
-                        ranges.some(([, , [, port]]) => port === server.node.ports.client)
-                      ),
-                      Effect.retry({ schedule: Schedule.spaced(500), times: 60 })
-                    )
-                  yield* Effect.acquireRelease(failOverTo(replicas[0]), () => Effect.orDie(failOverTo(one)))
-                  yield* forbid(other, "exists")
-                  yield* forbid(replicas[0], "exists")
-                  assert.match((yield* Effect.flip(store.renew("reshaped", by))).message, /no majority/)
-                }).pipe(Effect.scoped)
-            )
-
-          if (topology === "cluster")
-            it.effect("a lease is renewed while its slot moves to another primary, and after that", () =>
-              Effect.gen(function* () {
-                const { servers, settled } = yield* Setup
-                const { primary: from } = yield* settled("{coterie}")
-                const to = present(servers[servers.indexOf(from) === 0 ? 1 : 0])
-                const store = yield* open(from.node.url.replace("127.0.0.1", "localhost"))
-                const by = yield* take(store, "moving", "a")
-                const slot = String(yield* from.command("CLUSTER", "KEYSLOT", "{coterie}"))
-                const fromId = yield* from.command("CLUSTER", "MYID")
-                const toId = yield* to.command("CLUSTER", "MYID")
-                yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String(fromId))
-                yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", String(toId))
-                const keys = yield* from.command("CLUSTER", "GETKEYSINSLOT", slot, "1000")
-                yield* from.command(
-                  "MIGRATE",
-                  "127.0.0.1",
-                  String(to.node.ports.client),
-                  "",
-                  "0",
-                  "5000",
-                  "KEYS",
-                  ...keys
-                )
-                assert.isTrue(yield* store.renew("moving", by))
-                for (const server of [to, from])
-                  yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", String(toId))
-                assert.isTrue(yield* store.renew("moving", by))
-              }).pipe(Effect.scoped)
-            )
-        }
+      it.effect("a lease that has vanished is waited out for its own time, and its notes come back", () =>
+        Effect.gen(function* () {
+          const { settled, url } = yield* Setup
+          const [a, b] = [yield* LeaseStore, yield* open(url)]
+          const first = yield* take(a, "lost", "a", 1500)
+          yield* a.notes.write("lost", "text", { by: first, from: 0, text: "n1 is drained" })
+          yield* b.read("lost")
+          yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
+          const lostAt = performance.now()
+          assert.isFalse(yield* a.renew("lost", first))
+          assert.isAbove((yield* take(b, "lost", "b", 1)).epoch, first.epoch)
+          assert.isAtLeast(performance.now() - lostAt, 1500)
+          const note = yield* (yield* open(url)).notes.read("lost", "text")
+          assert.deepStrictEqual(note, { version: 1, text: "n1 is drained" })
+        }).pipe(Effect.scoped)
       )
-    }
-  )
+
+      it.effect("tokens go on rising when no process remembers", () =>
+        Effect.gen(function* () {
+          const { settled, url } = yield* Setup
+          const first = yield* take(yield* open(url), "new", "a")
+          yield* (yield* settled("{coterie}")).primary.command("FLUSHALL")
+          assert.isAbove((yield* take(yield* open(url), "new", "b")).epoch, first.epoch)
+        }).pipe(Effect.scoped)
+      )
+
+      if (topology !== "single")
+        it.effect("waits for the replicas, but leads with a warning where WAIT is refused", () =>
+          Effect.gen(function* () {
+            const { primary } = yield* (yield* Setup).settled("{coterie}")
+            const store = yield* LeaseStore
+            const by = yield* take(store, "no wait", "a")
+            assert.include(yield* primary.command("INFO", "commandstats"), "cmdstat_wait:")
+            yield* forbid(primary, "wait")
+            const renew = Effect.map(store.renew("no wait", by), (isDone) => assert.isTrue(isDone))
+            const logged = yield* logOf(Effect.andThen(renew, renew))
+            assert.lengthOf(logged, 1)
+            assert.include(logged[0], "the server refuses WAIT")
+          }).pipe(Effect.scoped)
+        )
+
+      if (topology === "sentinel") {
+        it.effect("warns if the URL leaves out a Sentinel, or one refuses to tell", () =>
+          Effect.gen(function* () {
+            const { sentinels, url } = yield* Setup
+            assert.deepStrictEqual(yield* logAt(url, "all"), [])
+            const [only, ...others] = yield* logAt(url.replace(/,[^,]*/, ""), "two")
+            assert.include(only, "the URL leaves out Sentinels")
+            assert.deepStrictEqual(others, [])
+            yield* Effect.forEach(sentinels, (sentinel) => forbid(sentinel, "sentinel|master"))
+            assert.match((yield* logAt(url, "refused")).join(), /refuses SENTINEL master/)
+          }).pipe(Effect.scoped)
+        )
+
+        it.effect("a write counts only if most Sentinels name the server, however many replicas have it", () =>
+          Effect.gen(function* () {
+            const { sentinels, settled } = yield* Setup
+            const store = yield* LeaseStore
+            const by = yield* take(store, "confirmed", "a")
+            const [replica] = (yield* settled("{coterie}")).replicas
+            yield* sentinels[1].node.kill
+            assert.isTrue(yield* store.renew("confirmed", by))
+            yield* sentinels[2].node.pause
+            assert.match(
+              (yield* Effect.flip(store.renew("confirmed", by))).message,
+              /no majority of the Sentinels .* names .*ECONNREFUSED.* does not answer/
+            )
+            yield* replica.node.kill
+            yield* sentinels[1].node.restart
+            assert.isTrue(yield* Effect.retry(store.renew("confirmed", by), often))
+          })
+        )
+      }
+
+      if (topology === "cluster")
+        it.effect("a renewal needs most primaries, and the first use of a server most of the others", () =>
+          Effect.gen(function* () {
+            const { servers, settled, url } = yield* Setup
+            const { primary } = yield* settled("{coterie}")
+            const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
+            const by = yield* take(yield* LeaseStore, "most", "a")
+            yield* forbid(one, "exists")
+            assert.match(yield* problemOf(url), /no majority of the Cluster's primaries/)
+            const store = yield* open(url)
+            assert.isTrue(yield* store.renew("most", by))
+            yield* forbid(other, "exists")
+            assert.match((yield* Effect.flip(store.renew("most", by))).message, /no majority/)
+          }).pipe(Effect.scoped)
+        )
+
+      if (topology === "cluster")
+        it.effect("the witnesses are the primaries of the moment, not those that a process first saw", () =>
+          Effect.gen(function* () {
+            const { servers, settled, url } = yield* Setup
+            const store = yield* open(url)
+            const by = yield* take(store, "reshaped", "a")
+            const { primary } = yield* settled("{coterie}")
+            const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
+            const { replicas } = yield* settled((yield* settled("b")).primary === one ? "b" : "c")
+            const failOverTo = (server: RedisSetup["servers"][number]) =>
+              Effect.andThen(
+                Effect.ignoreCause(server.command("CLUSTER", "FAILOVER")),
+                primary.command("CLUSTER", "SLOTS")
+              ).pipe(
+                Effect.filterOrFail((ranges) => ranges.some(([, , [, port]]) => port === server.node.ports.client)),
+                Effect.retry({ schedule: Schedule.spaced(500), times: 60 })
+              )
+            yield* Effect.acquireRelease(failOverTo(replicas[0]), () => Effect.orDie(failOverTo(one)))
+            yield* forbid(other, "exists")
+            yield* forbid(replicas[0], "exists")
+            assert.match((yield* Effect.flip(store.renew("reshaped", by))).message, /no majority/)
+          }).pipe(Effect.scoped)
+        )
+
+      if (topology === "cluster")
+        it.effect("a lease is renewed while its slot moves to another primary, and after that", () =>
+          Effect.gen(function* () {
+            const { servers, settled } = yield* Setup
+            const { primary: from } = yield* settled("{coterie}")
+            const to = present(servers[servers.indexOf(from) === 0 ? 1 : 0])
+            const store = yield* open(from.node.url.replace("127.0.0.1", "localhost"))
+            const by = yield* take(store, "moving", "a")
+            const slot = String(yield* from.command("CLUSTER", "KEYSLOT", "{coterie}"))
+            const fromId = yield* from.command("CLUSTER", "MYID")
+            const toId = yield* to.command("CLUSTER", "MYID")
+            yield* to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String(fromId))
+            yield* from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", String(toId))
+            const keys = yield* from.command("CLUSTER", "GETKEYSINSLOT", slot, "1000")
+            yield* from.command("MIGRATE", "127.0.0.1", String(to.node.ports.client), "", "0", "5000", "KEYS", ...keys)
+            assert.isTrue(yield* store.renew("moving", by))
+            for (const server of [to, from]) yield* server.command("CLUSTER", "SETSLOT", slot, "NODE", String(toId))
+            assert.isTrue(yield* store.renew("moving", by))
+          }).pipe(Effect.scoped)
+        )
+    })
+  })
 }
 
 it.live.skipIf(!requireEngine("valkey", "failovers by Sentinel").available)(
@@ -295,20 +261,18 @@ it.live.skipIf(!requireEngine("valkey", "failovers by Sentinel").available)(
 )
 
 describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a store in one Redis", () => {
-  it.live(
-    "waits out a free lease that was restored from a snapshot, also in a process that has just started",
-    () =>
-      Effect.gen(function* () {
-        const { servers, url } = yield* start()
-        const a = yield* open(url)
-        yield* a.release("old", yield* take(a, "old", "a"))
-        yield* servers[0].command("SAVE")
-        yield* take(a, "old", "a")
-        yield* servers[0].node.restart
-        const b = yield* open(url)
-        assert.isUndefined(yield* tryTaking(b, "old", "b", 60_000))
-        yield* take(b, "old", "b")
-      }).pipe(Effect.scoped)
+  it.live("waits out a free lease that was restored from a snapshot, also in a process that has just started", () =>
+    Effect.gen(function* () {
+      const { servers, url } = yield* start()
+      const a = yield* open(url)
+      yield* a.release("old", yield* take(a, "old", "a"))
+      yield* servers[0].command("SAVE")
+      yield* take(a, "old", "a")
+      yield* servers[0].node.restart
+      const b = yield* open(url)
+      assert.isUndefined(yield* tryTaking(b, "old", "b", 60_000))
+      yield* take(b, "old", "b")
+    }).pipe(Effect.scoped)
   )
 
   it.live("waits out a restored lease also if its earlier holder releases it again", () =>
@@ -343,27 +307,25 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
       }).pipe(Effect.scoped)
   )
 
-  it.live(
-    "takes a released lease at once after a new replica, but waits if the server has been a replica",
-    () =>
-      Effect.gen(function* () {
-        const { servers, url } = yield* start("repl-diskless-sync-delay 0")
-        const other = yield* start("repl-diskless-sync-delay 0")
-        const waitMillis = Effect.flatMap(open(url), (store) =>
-          Effect.andThen(store.read("kept"), store.waitMillis("kept", { ttlMillis: 60_000 }))
-        )
-        const a = yield* open(url)
-        yield* a.release("kept", yield* take(a, "kept", "a"))
-        yield* follow(other.servers, url)
-        assert.strictEqual(yield* waitMillis, 0)
-        yield* a.release("kept", yield* take(a, "kept", "a"))
-        assert.strictEqual(yield* a.waitMillis("kept", { ttlMillis: 60_000 }), 0)
-        // Earlier releases wait unless this field has the current id.
-        const written = yield* servers[0].command("HGET", "{coterie}:kept", "server")
-        assert.include(yield* servers[0].command("INFO", "replication"), `master_replid:${String(written)}`)
-        yield* follow(servers, other.url)
-        assert.isAbove(yield* waitMillis, 30_000)
-      }).pipe(Effect.scoped)
+  it.live("takes a released lease at once after a new replica, but waits if the server has been a replica", () =>
+    Effect.gen(function* () {
+      const { servers, url } = yield* start("repl-diskless-sync-delay 0")
+      const other = yield* start("repl-diskless-sync-delay 0")
+      const waitMillis = Effect.flatMap(open(url), (store) =>
+        Effect.andThen(store.read("kept"), store.waitMillis("kept", { ttlMillis: 60_000 }))
+      )
+      const a = yield* open(url)
+      yield* a.release("kept", yield* take(a, "kept", "a"))
+      yield* follow(other.servers, url)
+      assert.strictEqual(yield* waitMillis, 0)
+      yield* a.release("kept", yield* take(a, "kept", "a"))
+      assert.strictEqual(yield* a.waitMillis("kept", { ttlMillis: 60_000 }), 0)
+      // Earlier releases wait unless this field has the current id.
+      const written = yield* servers[0].command("HGET", "{coterie}:kept", "server")
+      assert.include(yield* servers[0].command("INFO", "replication"), `master_replid:${String(written)}`)
+      yield* follow(servers, other.url)
+      assert.isAbove(yield* waitMillis, 30_000)
+    }).pipe(Effect.scoped)
   )
 
   it.live("resolves a name to the IP version that the URL chooses", () =>
@@ -384,25 +346,19 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 
-  it.live(
-    "needs only the documented rights, and says what is wrong with a login, a database or a replica",
-    () =>
-      Effect.gen(function* () {
-        const { servers, url } = yield* start(
-          "user app on >right ~{coterie}:* +eval +exists +hget +hset +info +time +wait +select"
-        )
-        const as = (login: string) => url.replace("//", `//${login}@`)
-        yield* take(yield* open(`${as("app:right")}/2`), "mine", "a")
-        assert.include(yield* servers[0].command("INFO", "keyspace"), "db2:keys=1")
-        assert.match(yield* problemOf(as("app:wrong")), /access was refused: .*WRONGPASS/)
-        assert.match(yield* problemOf(`${url}/99`), /DB index is out of range/)
-        yield* servers[0].command(
-          "REPLICAOF",
-          "127.0.0.1",
-          String((yield* Effect.promise(() => freePorts(1)))[0])
-        )
-        assert.match(yield* problemOf(url), /this server is a replica/)
-      }).pipe(Effect.scoped)
+  it.live("needs only the documented rights, and says what is wrong with a login, a database or a replica", () =>
+    Effect.gen(function* () {
+      const { servers, url } = yield* start(
+        "user app on >right ~{coterie}:* +eval +exists +hget +hset +info +time +wait +select"
+      )
+      const as = (login: string) => url.replace("//", `//${login}@`)
+      yield* take(yield* open(`${as("app:right")}/2`), "mine", "a")
+      assert.include(yield* servers[0].command("INFO", "keyspace"), "db2:keys=1")
+      assert.match(yield* problemOf(as("app:wrong")), /access was refused: .*WRONGPASS/)
+      assert.match(yield* problemOf(`${url}/99`), /DB index is out of range/)
+      yield* servers[0].command("REPLICAOF", "127.0.0.1", String((yield* Effect.promise(() => freePorts(1)))[0]))
+      assert.match(yield* problemOf(url), /this server is a replica/)
+    }).pipe(Effect.scoped)
   )
 
   it.live.each([
@@ -448,8 +404,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
   it.live("renews many leases at once although one of two replicas is frozen", () =>
     Effect.gen(function* () {
       const [{ servers, url }, ...replicas] = [yield* start(), yield* start(), yield* start()]
-      for (const replica of replicas)
-        yield* replica.servers[0].command("REPLICAOF", "127.0.0.1", new URL(url).port)
+      for (const replica of replicas) yield* replica.servers[0].command("REPLICAOF", "127.0.0.1", new URL(url).port)
       yield* servers[0].command("INFO", "replication").pipe(
         Effect.filterOrFail((info) => String(info).match(/state=online,offset=[1-9]/g)?.length === 2),
         Effect.retry(often)

@@ -20,9 +20,7 @@ describe("the URL of a store in Redis", () => {
   })
 
   it("may choose the IP version", () => {
-    const families = ["", "?family=0", "?family=6"].map(
-      (query) => readRedisUrl(`redis://host${query}`).family
-    )
+    const families = ["", "?family=0", "?family=6"].map((query) => readRedisUrl(`redis://host${query}`).family)
     assert.deepStrictEqual(families, [0, 0, 6])
   })
 
@@ -49,8 +47,7 @@ describe("Sentinels that refuse the login", () => {
     ["NOPERM User app has no permissions to run the 'sentinel|get-master-addr-by-name' command", false]
   ])("point to sentinelPassword only if the password is at fault: %s", async (said, isPassword) => {
     const place = readRedisUrl("redis://:one@a,b,c?sentinel=main")
-    const connect = (address: string) => () =>
-      Effect.fail(new Unauthorized({ detail: `${address}: ${said}` }))
+    const connect = (address: string) => () => Effect.fail(new Unauthorized({ detail: `${address}: ${said}` }))
     const asking = makeWitnesses(place, connect, 10_000).askMajority(place.addresses, "key")
     const { detail } = await Effect.runPromise(Effect.flip(asking))
     assert.include(detail, said)

@@ -1,4 +1,7 @@
-/** A file that this process also opens through `better-sqlite3`, which has a copy of SQLite of its own. An addon stays loaded, so these tests need a worker of their own. */
+/**
+ * A file that this process also opens through `better-sqlite3`, which has a copy of SQLite of its own. An addon stays
+ * loaded, so these tests need a worker of their own.
+ */
 import { execFileSync } from "node:child_process"
 import { readdirSync, statSync } from "node:fs"
 import { dirname, join } from "node:path"
@@ -43,16 +46,14 @@ const openings: Array<Opening> = [
   ["the promise store", (path) => Layer.build(SqlitePromiseStore.layer({ path, node: "a" }))]
 ]
 
-it.live.each(openings)(
-  "%s refuses a file that the other driver has open, and loses none of its commits",
-  ([, open]) =>
-    Effect.gen(function* () {
-      const path = yield* freshPath
-      const application = yield* openApplication(path)
-      assert.include((yield* Effect.scoped(Effect.flip(open(path)))).message, remedy)
-      application.exec("INSERT INTO orders VALUES(1)")
-      assert.strictEqual(countOrders(path), 1)
-    })
+it.live.each(openings)("%s refuses a file that the other driver has open, and loses none of its commits", ([, open]) =>
+  Effect.gen(function* () {
+    const path = yield* freshPath
+    const application = yield* openApplication(path)
+    assert.include((yield* Effect.scoped(Effect.flip(open(path)))).message, remedy)
+    application.exec("INSERT INTO orders VALUES(1)")
+    assert.strictEqual(countOrders(path), 1)
+  })
 )
 
 /** Reading the files would drop this process's locks on them. */

@@ -55,46 +55,44 @@ const makeWorld = Effect.gen(function* () {
 })
 
 describe("leases in a SQLite file", () => {
-  it.live(
-    "between processes that are killed and that stand still, no write with an old token is ever accepted",
-    () =>
-      Effect.gen(function* () {
-        const { last, node, start, writes } = yield* makeWorld
-        for (const id of ["a", "b", "c"]) start(id)
-        const writesAfter = (token: number) =>
-          Effect.promise(() =>
-            pollUntil(() => ((last()?.token ?? 0) > token ? undefined : `no write after ${token}`), {
-              timeoutMillis: 20_000
-            })
-          )
-        yield* writesAfter(0)
-        for (let round = 0; round < 6; round++) {
-          const { pid, token } = present(last())
-          const [id, leader] = node(pid)
-          if (round % 2 === 0) {
-            leader.kill("SIGSTOP")
-            // For longer than its lease. Stopped inside a write it holds the file's lock, and nobody can lead before it goes on.
-            yield* Effect.sleep("2500 millis")
-            leader.kill("SIGCONT")
-            yield* writesAfter(token)
-          } else {
-            leader.kill("SIGKILL")
-            yield* writesAfter(token)
-            assert.notStrictEqual(present(last()).pid, pid)
-            start(id)
-          }
+  it.live("between processes that are killed and that stand still, no write with an old token is ever accepted", () =>
+    Effect.gen(function* () {
+      const { last, node, start, writes } = yield* makeWorld
+      for (const id of ["a", "b", "c"]) start(id)
+      const writesAfter = (token: number) =>
+        Effect.promise(() =>
+          pollUntil(() => ((last()?.token ?? 0) > token ? undefined : `no write after ${token}`), {
+            timeoutMillis: 20_000
+          })
+        )
+      yield* writesAfter(0)
+      for (let round = 0; round < 6; round++) {
+        const { pid, token } = present(last())
+        const [id, leader] = node(pid)
+        if (round % 2 === 0) {
+          leader.kill("SIGSTOP")
+          // For longer than its lease. Stopped inside a write it holds the file's lock, and nobody can lead before it goes on.
+          yield* Effect.sleep("2500 millis")
+          leader.kill("SIGCONT")
+          yield* writesAfter(token)
+        } else {
+          leader.kill("SIGKILL")
+          yield* writesAfter(token)
+          assert.notStrictEqual(present(last()).pid, pid)
+          start(id)
         }
-        const all = writes()
-        assert.isAbove(all.length, 100)
-        const owners = new Map<number, number>()
-        let highest = 0
-        for (const { pid, token } of all) {
-          assert.isAtLeast(token, highest, "an old token was accepted")
-          assert.strictEqual(owners.get(token) ?? pid, pid, `token ${token} has two owners`)
-          owners.set(token, pid)
-          highest = token
-        }
-        assert.isAtLeast(owners.size, 7)
-      }).pipe(Effect.scoped)
+      }
+      const all = writes()
+      assert.isAbove(all.length, 100)
+      const owners = new Map<number, number>()
+      let highest = 0
+      for (const { pid, token } of all) {
+        assert.isAtLeast(token, highest, "an old token was accepted")
+        assert.strictEqual(owners.get(token) ?? pid, pid, `token ${token} has two owners`)
+        owners.set(token, pid)
+        highest = token
+      }
+      assert.isAtLeast(owners.size, 7)
+    }).pipe(Effect.scoped)
   )
 })

@@ -1,11 +1,4 @@
-import {
-  CallFailed,
-  type Member,
-  Membership,
-  type MemberState,
-  PeerCalls,
-  StaticMembership
-} from "@coterie/membership"
+import { CallFailed, type Member, Membership, type MemberState, PeerCalls, StaticMembership } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
@@ -16,10 +9,7 @@ const quorum = { alive: 3, needed: 2, present: true }
 const noQuorum = { alive: 1, needed: 2, present: false }
 
 /** What each voter says; one that is missing lets the time for an answer pass. */
-type Voters = Map<
-  string,
-  "noVote" | (Leadership & { readonly quorum?: typeof quorum; readonly hints?: boolean })
->
+type Voters = Map<string, "noVote" | (Leadership & { readonly quorum?: typeof quorum; readonly hints?: boolean })>
 
 const callsTo = (voters: Voters, asked: Array<string> = []) =>
   Layer.succeed(PeerCalls, {
@@ -30,10 +20,7 @@ const callsTo = (voters: Voters, asked: Array<string> = []) =>
       const said = voters.get(peer)
       if (said === "noVote") return Effect.succeed(said)
       return said === undefined
-        ? Effect.delay(
-            Effect.fail(new CallFailed({ peer, name, kind: "timeout", detail: "no answer" })),
-            timeout
-          )
+        ? Effect.delay(Effect.fail(new CallFailed({ peer, name, kind: "timeout", detail: "no answer" })), timeout)
         : Effect.succeed({ quorum, ...said, leader: said.leader ?? null })
     }
   })
@@ -47,16 +34,10 @@ const followed = (voters: ReadonlyArray<string>, termsFence = true) =>
   })
 
 /** Runs the test on a node without a vote that follows these voters, asked each second. */
-const following = <A, E>(
-  voters: Voters,
-  run: Effect.Effect<A, E, Election>,
-  termsFence = true
-): Effect.Effect<A, E> =>
+const following = <A, E>(voters: Voters, run: Effect.Effect<A, E, Election>, termsFence = true): Effect.Effect<A, E> =>
   Effect.provide(
     run,
-    followed(["a", "b", "c"], termsFence).pipe(
-      Layer.provide([callsTo(voters), StaticMembership.layer({ self: "d" })])
-    )
+    followed(["a", "b", "c"], termsFence).pipe(Layer.provide([callsTo(voters), StaticMembership.layer({ self: "d" })]))
   )
 
 /** After time for a round of three voters, of whom two are silent. */
@@ -143,8 +124,7 @@ describe("a node without a vote", () => {
         ["c", { leader: "c", term: 3 }]
       ]),
       Effect.gen(function* () {
-        for (let round = 0; round < 3; round++)
-          assert.deepStrictEqual(yield* leadership, { leader: "c", term: 3 })
+        for (let round = 0; round < 3; round++) assert.deepStrictEqual(yield* leadership, { leader: "c", term: 3 })
         assert.deepStrictEqual(yield* (yield* Election).quorum, quorum)
       })
     )
@@ -179,11 +159,7 @@ describe("a node without a vote", () => {
       assert.strictEqual((yield* (yield* Election).leadership).leader, "a")
       assert.strictEqual((yield* leadership).leader, undefined)
       assert.isFalse((yield* (yield* Election).quorum).present)
-    }).pipe(
-      Effect.provide(
-        followed(ids).pipe(Layer.provide([callsTo(voters), StaticMembership.layer({ self: "x" })]))
-      )
-    )
+    }).pipe(Effect.provide(followed(ids).pipe(Layer.provide([callsTo(voters), StaticMembership.layer({ self: "x" })]))))
   })
 
   it.effect("asks as often as there are others that ask, not counting the dead and those who left", () => {

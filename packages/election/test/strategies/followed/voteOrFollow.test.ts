@@ -1,11 +1,5 @@
 /** Each election over each membership, with three voters and a node d without a vote. All four run the same layers. */
-import {
-  HeartbeatMembership,
-  Heartbeats,
-  PeerCalls,
-  SwimHeartbeats,
-  SwimMembership
-} from "@coterie/membership"
+import { HeartbeatMembership, Heartbeats, PeerCalls, SwimHeartbeats, SwimMembership } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Logger, Scope } from "effect"
@@ -59,10 +53,7 @@ const pass = (seconds) => Effect.repeat(TestClock.adjust("250 millis"), { times:
 const start = (layer) =>
   Effect.gen(function* () {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    const services = yield* Layer.buildWithScope(
-      Layer.fresh<Election | PeerCalls, never, never>(layer),
-      scope
-    )
+    const services = yield* Layer.buildWithScope(Layer.fresh<Election | PeerCalls, never, never>(layer), scope)
     return { ...Context.get(services, Election), services, stop: Scope.close(scope, Exit.void) }
   })
 const leadersOf = (nodes) =>
@@ -125,9 +116,7 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
     watched(function* () {
       const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
       const node = (self) =>
-        start(
-          Layer.provide(LeaseElection.layer({ self }), [Layer.succeedContext(store), membership(self, three)])
-        )
+        start(Layer.provide(LeaseElection.layer({ self }), [Layer.succeedContext(store), membership(self, three)]))
       const d = yield* node("d")
       yield* pass(15)
       const a = yield* node("a")

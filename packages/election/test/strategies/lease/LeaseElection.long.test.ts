@@ -1,18 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import {
-  Clock,
-  Context,
-  Deferred,
-  Duration,
-  Effect,
-  Exit,
-  Fiber,
-  Layer,
-  Logger,
-  Metric,
-  Schema,
-  Scope
-} from "effect"
+import { Clock, Context, Deferred, Duration, Effect, Exit, Fiber, Layer, Logger, Metric, Schema, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import {
@@ -29,7 +16,10 @@ import { type LeaseStoreFault, makeFaultyLeaseStore } from "../../../src/testing
 import { counted } from "../../support/counted.ts"
 import { present } from "../../support/present.ts"
 
-/** Default timing: 10 s to live less 0.5 s guard, renewed every 10/3 s, calls given up after as long; read every half second. */
+/**
+ * Default timing: 10 s to live less 0.5 s guard, renewed every 10/3 s, calls given up after as long; read every half
+ * second.
+ */
 const ttlMillis = 10_000
 const pollMillis = 500
 
@@ -353,10 +343,7 @@ describe("LeaseElection", () => {
       b.fault({ _tag: "Outage" })
       yield* TestClock.adjust("1 minute")
       const { members } = yield* b.explain
-      assert.match(
-        members[0]?.detail ?? "",
-        /^has no answer from the store to its last call: .*turned it off$/
-      )
+      assert.match(members[0]?.detail ?? "", /^has no answer from the store to its last call: .*turned it off$/)
       b.fault({ _tag: "None" })
       yield* TestClock.adjust("20 seconds")
       assert.deepStrictEqual(logged, [
@@ -368,39 +355,36 @@ describe("LeaseElection", () => {
     }).pipe(Effect.provide(Logger.layer([logger])))
   })
 
-  it.effect(
-    "a store that refuses only writes is one outage: logged seldom, and explained all the time",
-    () => {
-      const logged: Array<string> = []
-      const logger = Logger.make(({ logLevel }) => logged.push(logLevel))
-      return Effect.gen(function* () {
-        const { store } = yield* makeCluster
-        const full = makeFaultyLeaseStore(store)
-        full.set({ _tag: "Outage" })
-        let delayMillis = 300
-        const slowlyRefusing: LeaseStore["Service"] = {
-          ...store,
-          takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), delayMillis)
-        }
-        const election = Context.get(
-          yield* Layer.build(
-            Layer.provide(LeaseElection.layer({ self: "a" }), Layer.succeed(LeaseStore, slowlyRefusing))
-          ),
-          Election
-        )
-        yield* TestClock.adjust("1 second")
-        for (let step = 0; step < 50; step++) {
-          yield* TestClock.adjust("100 millis")
-          assert.include((yield* election.explain).members[0]?.detail, "turned it off")
-        }
-        yield* TestClock.adjust("6 minutes")
-        assert.deepStrictEqual(logged, ["Warn", "Warn"])
-        // Closing the election waits for a claim in flight, which a stopped clock would never end.
-        delayMillis = 0
-        yield* TestClock.adjust("1 second")
-      }).pipe(Effect.provide(Logger.layer([logger])))
-    }
-  )
+  it.effect("a store that refuses only writes is one outage: logged seldom, and explained all the time", () => {
+    const logged: Array<string> = []
+    const logger = Logger.make(({ logLevel }) => logged.push(logLevel))
+    return Effect.gen(function* () {
+      const { store } = yield* makeCluster
+      const full = makeFaultyLeaseStore(store)
+      full.set({ _tag: "Outage" })
+      let delayMillis = 300
+      const slowlyRefusing: LeaseStore["Service"] = {
+        ...store,
+        takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), delayMillis)
+      }
+      const election = Context.get(
+        yield* Layer.build(
+          Layer.provide(LeaseElection.layer({ self: "a" }), Layer.succeed(LeaseStore, slowlyRefusing))
+        ),
+        Election
+      )
+      yield* TestClock.adjust("1 second")
+      for (let step = 0; step < 50; step++) {
+        yield* TestClock.adjust("100 millis")
+        assert.include((yield* election.explain).members[0]?.detail, "turned it off")
+      }
+      yield* TestClock.adjust("6 minutes")
+      assert.deepStrictEqual(logged, ["Warn", "Warn"])
+      // Closing the election waits for a claim in flight, which a stopped clock would never end.
+      delayMillis = 0
+      yield* TestClock.adjust("1 second")
+    }).pipe(Effect.provide(Logger.layer([logger])))
+  })
 
   it.effect("calls that fail are counted by their reason", () =>
     Effect.gen(function* () {
@@ -419,10 +403,7 @@ describe("LeaseElectionOptions", () => {
     assert.strictEqual(refusal({}), "")
     assert.include(refusal({ ttl: Duration.millis(499) }), "ttl must be 500 ms to 1 day")
     assert.include(refusal({ guard: Duration.millis(400) }), "guard must be at least")
-    assert.include(
-      refusal({ drift: 0.05 }),
-      "guard must be at least ttl x 2 x drift / (1 + drift), here 953 ms"
-    )
+    assert.include(refusal({ drift: 0.05 }), "guard must be at least ttl x 2 x drift / (1 + drift), here 953 ms")
     assert.include(refusal({ guard: Duration.seconds(4) }), "guard must be at most a third of ttl")
     assert.include(refusal({ poll: Duration.seconds(11) }), "poll must be")
     assert.include(refusal({ poll: Duration.millis(9) }), "poll must be")
@@ -447,16 +428,13 @@ const refusal = (options: Partial<Parameters<typeof LeaseElection.layer>[0]>) =>
 
 /** How often a node looks with this time to live, in ms. */
 const pollOf = (ttl: Duration.Input, options: { readonly poll?: Duration.Duration } = {}) =>
-  timingOf(LeaseElectionOptions.make({ self: "a", ttl: Duration.fromInputUnsafe(ttl), ...options }))
-    .pollMillis
+  timingOf(LeaseElectionOptions.make({ self: "a", ttl: Duration.fromInputUnsafe(ttl), ...options })).pollMillis
 
 describe("LeaseElection with termsAbove", () => {
   it.effect("leads above that term, also by its small term, and so does a successor without the option", () =>
     Effect.gen(function* () {
       const { start } = yield* makeCluster
-      const terms = LeaderLease.use(({ smallTerm, term }) =>
-        Effect.all([Effect.succeed(term), present(smallTerm)])
-      )
+      const terms = LeaderLease.use(({ smallTerm, term }) => Effect.all([Effect.succeed(term), present(smallTerm)]))
       const first = yield* start("a", { termsAbove: 70 })
       assert.deepStrictEqual(yield* first.whileLeader(terms), [71, 71])
       const second = yield* start("b")

@@ -8,8 +8,7 @@ import { TestClock } from "effect/testing"
 import { Unavailable } from "../../../src/ConsensusGroups.ts"
 import { Election, LeaderLease, LeaseElection, LeaseStore, LeaseStoreError } from "../../../src/index.ts"
 
-const pass = (seconds: number) =>
-  Effect.replicateEffect(TestClock.adjust("200 millis"), 5 * seconds, { discard: true })
+const pass = (seconds: number) => Effect.replicateEffect(TestClock.adjust("200 millis"), 5 * seconds, { discard: true })
 
 /** `a` leads and `b` follows. Each node can be cut off from the store, and both from each other. */
 const makePair = Effect.fnUntraced(function* (options: { readonly storeOutage?: Duration.Input }) {

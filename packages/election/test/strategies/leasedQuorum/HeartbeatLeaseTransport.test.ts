@@ -69,8 +69,7 @@ const transportOf = Effect.fnUntraced(function* (election: {
   }
 })
 
-const sendBoth = (send: LeaseTransport["Service"]["send"]) =>
-  Effect.andThen(send("b", query), send("c", query))
+const sendBoth = (send: LeaseTransport["Service"]["send"]) => Effect.andThen(send("b", query), send("c", query))
 
 describe("HeartbeatLeaseTransport", () => {
   it.effect("a peer to which nothing is sent needs no beat", () =>
@@ -138,15 +137,13 @@ describe("HeartbeatLeaseTransport", () => {
       })
     )
 
-    it.effect(
-      `a ${name} that is sent while a beat is handled is a call, as the reply may come too late`,
-      () =>
-        Effect.gen(function* () {
-          const { called, rider } = yield* transportOf({ onMessage: (send, from) => send(from, message) })
-          assert.deepStrictEqual(yield* rider.onBeat("b", [query]), [])
-          yield* Effect.yieldNow
-          assert.deepStrictEqual(called, [`b ${message._tag}`])
-        })
+    it.effect(`a ${name} that is sent while a beat is handled is a call, as the reply may come too late`, () =>
+      Effect.gen(function* () {
+        const { called, rider } = yield* transportOf({ onMessage: (send, from) => send(from, message) })
+        assert.deepStrictEqual(yield* rider.onBeat("b", [query]), [])
+        yield* Effect.yieldNow
+        assert.deepStrictEqual(called, [`b ${message._tag}`])
+      })
     )
   }
 
@@ -178,8 +175,7 @@ describe("HeartbeatLeaseTransport", () => {
   it.effect("a peer that cannot be reached keeps at most eight messages waiting", () =>
     Effect.gen(function* () {
       const { rider } = yield* transportOf({
-        onRound: (send) =>
-          Effect.forEach(Array.from({ length: 12 }), () => send("b", query), { discard: true })
+        onRound: (send) => Effect.forEach(Array.from({ length: 12 }), () => send("b", query), { discard: true })
       })
       const before = yield* counted("election_lease_messages_dropped_total", { reason: "outbox_full" })
       assert.lengthOf((yield* rider.request("b")) as ReadonlyArray<unknown>, 8)
@@ -211,8 +207,7 @@ describe("HeartbeatLeaseTransport", () => {
     Effect.gen(function* () {
       const { configRider, configs } = yield* transportOf({})
       const before = yield* counted("election_configs_unreadable_total", {})
-      for (const payload of [7, "", "a b c", { config }, config.padEnd(66)])
-        yield* configRider.onBeat("d", payload)
+      for (const payload of [7, "", "a b c", { config }, config.padEnd(66)]) yield* configRider.onBeat("d", payload)
       assert.strictEqual((yield* counted("election_configs_unreadable_total", {})) - before, 5)
       assert.deepStrictEqual(configs, [])
     })

@@ -52,9 +52,7 @@ const worldOf = (options: {
   )
 }
 
-const startAll = Effect.flatMap(ElectionWorld, (world) =>
-  Effect.forEach(world.members, (id) => world.start(id))
-)
+const startAll = Effect.flatMap(ElectionWorld, (world) => Effect.forEach(world.members, (id) => world.start(id)))
 
 const pass = (seconds: number) =>
   Effect.flatMap(ElectionWorld, (world) =>
@@ -218,9 +216,7 @@ describe("LeasedQuorumElection", () => {
       Effect.provide(
         worldOf({
           storeOf: (self) => ({
-            load: Effect.fail(
-              new PromiseStoreFailed({ operation: "load", location: self, cause: "half a file" })
-            ),
+            load: Effect.fail(new PromiseStoreFailed({ operation: "load", location: self, cause: "half a file" })),
             save: () => Effect.void
           })
         })
@@ -244,41 +240,38 @@ describe("LeasedQuorumElection", () => {
     }).pipe(Effect.provide(worldOf({})))
   )
 
-  it.effect(
-    "when the term rises under one leader, its work starts again and knows since when it leads",
-    () => {
-      const disks: Readonly<Record<string, Store>> = { a: disk(), b: disk(), c: disk() }
-      return Effect.gen(function* () {
-        const world = yield* ElectionWorld
-        const [a] = yield* startAll
-        yield* pass(3)
-        const { term } = yield* a.leadership
-        const leases: Array<LeaderLease["Service"]> = []
-        const work = Effect.andThen(
-          Effect.map(LeaderLease, (lease) => leases.push(lease)),
-          Effect.never
-        )
-        yield* Effect.forkDetach(Effect.eventually(a.whileLeader(work)))
-        // As after bids in vain, which moved the promise of c.
-        for (const promised of [term + 10, term + 20]) {
-          yield* world.crash("c")
-          yield* present(disks["c"]).save(promised)
-          yield* world.start("c")
-          // It counts once its earlier run is over.
-          yield* pass(8)
-        }
-        assert.deepStrictEqual(
-          leases.map(({ continues, term }) => ({ continues, term })),
-          [
-            { continues: undefined, term },
-            { continues: term, term: term + 11 },
-            { continues: term, term: term + 21 }
-          ]
-        )
-        assert.strictEqual((yield* Effect.exit(present(leases[0]).check))._tag, "Failure")
-      }).pipe(Effect.provide(worldOf({ storeOf: (self) => present(disks[self]) })))
-    }
-  )
+  it.effect("when the term rises under one leader, its work starts again and knows since when it leads", () => {
+    const disks: Readonly<Record<string, Store>> = { a: disk(), b: disk(), c: disk() }
+    return Effect.gen(function* () {
+      const world = yield* ElectionWorld
+      const [a] = yield* startAll
+      yield* pass(3)
+      const { term } = yield* a.leadership
+      const leases: Array<LeaderLease["Service"]> = []
+      const work = Effect.andThen(
+        Effect.map(LeaderLease, (lease) => leases.push(lease)),
+        Effect.never
+      )
+      yield* Effect.forkDetach(Effect.eventually(a.whileLeader(work)))
+      // As after bids in vain, which moved the promise of c.
+      for (const promised of [term + 10, term + 20]) {
+        yield* world.crash("c")
+        yield* present(disks["c"]).save(promised)
+        yield* world.start("c")
+        // It counts once its earlier run is over.
+        yield* pass(8)
+      }
+      assert.deepStrictEqual(
+        leases.map(({ continues, term }) => ({ continues, term })),
+        [
+          { continues: undefined, term },
+          { continues: term, term: term + 11 },
+          { continues: term, term: term + 21 }
+        ]
+      )
+      assert.strictEqual((yield* Effect.exit(present(leases[0]).check))._tag, "Failure")
+    }).pipe(Effect.provide(worldOf({ storeOf: (self) => present(disks[self]) })))
+  })
 
   it.effect("work that cannot be stopped holds leadership for the drain time, and is then led without", () =>
     Effect.gen(function* () {
@@ -332,9 +325,7 @@ describe("LeasedQuorumElection", () => {
           currentTimeMillisUnsafe: () => clock.currentTimeMillisUnsafe() + jumpMillis,
           currentTimeMillis: Effect.sync(() => clock.currentTimeMillisUnsafe() + jumpMillis),
           currentTimeNanosUnsafe: () => clock.currentTimeNanosUnsafe() + BigInt(jumpMillis) * 1_000_000n,
-          currentTimeNanos: Effect.sync(
-            () => clock.currentTimeNanosUnsafe() + BigInt(jumpMillis) * 1_000_000n
-          ),
+          currentTimeNanos: Effect.sync(() => clock.currentTimeNanosUnsafe() + BigInt(jumpMillis) * 1_000_000n),
           monotonicTimeNanosUnsafe: () => clock.monotonicTimeNanosUnsafe(),
           monotonicTimeNanos: clock.monotonicTimeNanos,
           sleep: (duration: Duration.Duration) => clock.sleep(duration)
@@ -417,10 +408,7 @@ describe("LeasedQuorumElection.transfer", () => {
       const before = yield* a.leadership
       const refusal = yield* Effect.flip(a.transfer("c"))
       assert.strictEqual(refusal._tag === "TransferRefused" && refusal.reason, "notAlive")
-      assert.match(
-        refusal.message,
-        /^a does not hand leadership to c: unreachable for [\d.]+ s; dead after 4 s$/
-      )
+      assert.match(refusal.message, /^a does not hand leadership to c: unreachable for [\d.]+ s; dead after 4 s$/)
       yield* pass(5)
       assert.deepStrictEqual(yield* a.leadership, before)
     }).pipe(Effect.provide(worldOf({})))
@@ -513,10 +501,7 @@ describe("options of LeasedQuorumElection", () => {
       assert.include(yield* refusalOf({ drift: 0.1 }), "here 728 ms")
       assert.strictEqual(yield* refusalOf({ drift: 0.1, guard: Duration.millis(728) }), "")
       assert.strictEqual(yield* refusalOf({ drift: 0, guard: Duration.zero }), "")
-      assert.include(
-        yield* refusalOf({ guard: Duration.seconds(2) }),
-        "guard must be less than half of lease"
-      )
+      assert.include(yield* refusalOf({ guard: Duration.seconds(2) }), "guard must be less than half of lease")
       assert.include(yield* refusalOf({ poll: Duration.seconds(2) }), "poll must be less than half of lease")
       assert.include(
         yield* refusalOf({ lease: Duration.millis(1050) }),

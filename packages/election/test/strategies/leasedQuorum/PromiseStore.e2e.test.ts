@@ -11,7 +11,10 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts"
 /** Bundled before the tests begin. */
 const program = join(process.env["COTERIE_PROGRAMS"] ?? "", "savingProcess.js")
 
-/** Runs the saving process until it saved a few promises, kills it some way into the next ones, and returns the last that it called safe. */
+/**
+ * Runs the saving process until it saved a few promises, kills it some way into the next ones, and returns the last
+ * that it called safe.
+ */
 const killedWhileSaving = async (kind: string, path: string, round: number): Promise<number> => {
   const child = spawn(process.execPath, [program, kind, path], {
     stdio: ["ignore", "pipe", "inherit"]
@@ -33,18 +36,14 @@ for (const kind of ["file", "sqlite"]) {
     it.live("leaves the last promise it called safe, or the one it was saving", () =>
       Effect.gen(function* () {
         const path = join(yield* temporaryFolder, "promise")
-        const layer =
-          kind === "file" ? FilePromiseStore.layer(path) : SqlitePromiseStore.layer({ path, node: "a" })
+        const layer = kind === "file" ? FilePromiseStore.layer(path) : SqlitePromiseStore.layer({ path, node: "a" })
         for (let round = 1; round <= 12; round++) {
           const safe = yield* Effect.promise(() => killedWhileSaving(kind, path, round))
           const found = yield* Effect.provide(
             Effect.flatMap(PromiseStore, (store) => store.load),
             layer
           )
-          assert.isTrue(
-            found === safe || found === safe + 1,
-            `safe ${safe}, found ${found} in round ${round}`
-          )
+          assert.isTrue(found === safe || found === safe + 1, `safe ${safe}, found ${found} in round ${round}`)
         }
       }).pipe(Effect.scoped)
     )

@@ -15,14 +15,10 @@ const election = LeasedQuorumElection.layer().pipe(
   Layer.provide([HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])
 )
 
-const start = <E>(layer: Layer.Layer<Election, E>) =>
-  Effect.map(Layer.build(Layer.fresh(layer)), Context.get(Election))
+const start = <E>(layer: Layer.Layer<Election, E>) => Effect.map(Layer.build(Layer.fresh(layer)), Context.get(Election))
 
 /** Lets seconds pass, and returns every node that has led meanwhile. */
-const leadersDuring = Effect.fnUntraced(function* (
-  nodes: ReadonlyArray<Election["Service"]>,
-  seconds: number
-) {
+const leadersDuring = Effect.fnUntraced(function* (nodes: ReadonlyArray<Election["Service"]>, seconds: number) {
   const leaders = new Set<string>()
   for (let step = 0; step < seconds * 10; step++) {
     yield* TestClock.adjust("100 millis")
@@ -51,10 +47,7 @@ it.effect("a quorum of a longer list waits for the leader of the old list, and s
 
     for (const { explain } of grown) {
       const standing = (yield* explain).members.find(({ id }) => id === "c")
-      assert.match(
-        standing?.detail ?? "",
-        /^neither bids nor votes while a may lead with other election settings/
-      )
+      assert.match(standing?.detail ?? "", /^neither bids nor votes while a may lead with other election settings/)
     }
     const warnings = logged.filter((line) => JSON.stringify(line).includes("election.other_leader"))
     assert.lengthOf(warnings, 1, "only c hears a, and warns once")

@@ -8,8 +8,8 @@ import { heartbeatElectionWorld } from "../../support/heartbeatElectionWorld.ts"
 import { swimElectionWorld } from "../../support/swimElectionWorld.ts"
 
 /**
- * What `QuorumElection` does not promise, and why: two nodes whose views differ both lead. `found` is how the case must fail, so that this
- * list is a description and not a way out.
+ * What `QuorumElection` does not promise, and why: two nodes whose views differ both lead. `found` is how the case must
+ * fail, so that this list is a description and not a way out.
  */
 const exceptions: Readonly<Record<string, { readonly found: string; readonly because: string }>> = {
   transfers: { found: "unsupported", because: "each node elects by itself" },

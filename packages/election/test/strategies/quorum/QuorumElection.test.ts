@@ -1,19 +1,6 @@
 import { type HeartbeatPiggyback, Heartbeats } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import {
-  Context,
-  Duration,
-  Deferred,
-  Effect,
-  Equal,
-  Exit,
-  Fiber,
-  Layer,
-  Metric,
-  Schema,
-  Scope,
-  Stream
-} from "effect"
+import { Context, Duration, Deferred, Effect, Equal, Exit, Fiber, Layer, Metric, Schema, Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Election, LeadershipLost, QuorumElection, QuorumElectionOptions } from "../../../src/index.ts"
@@ -53,9 +40,7 @@ const members = ["a", "b", "c"]
 /** The value of a metric with these attributes; undefined before its first update. */
 const metric = Effect.fnUntraced(function* (id: string, attributes: Record<string, string> = {}) {
   const snapshots = yield* Metric.snapshot
-  const found = snapshots.find(
-    (snapshot) => snapshot.id === id && Equal.equals(snapshot.attributes ?? {}, attributes)
-  )
+  const found = snapshots.find((snapshot) => snapshot.id === id && Equal.equals(snapshot.attributes ?? {}, attributes))
   if (found?.type === "Counter") return Number(found.state.count)
   if (found?.type === "Gauge") return Number(found.state.value)
   return undefined
@@ -75,8 +60,7 @@ describe("QuorumElection", () => {
       assert.deepStrictEqual(standings, ["a leads", "b otherVoters", "c dead", "x otherVoters"])
       assert.isTrue((yield* election.quorum).present)
       assert.strictEqual(yield* metric("election_other_configs"), 2)
-      for (const from of ["b", "x"])
-        yield* configRider.onBeat(from, electionConfig(["c", "b", "a"], "quorum"))
+      for (const from of ["b", "x"]) yield* configRider.onBeat(from, electionConfig(["c", "b", "a"], "quorum"))
       assert.notInclude(
         (yield* election.explain).members.map(({ reason }) => reason),
         "otherVoters"
@@ -122,20 +106,18 @@ describe("QuorumElection", () => {
     })
   )
 
-  it.effect(
-    "measures liveness on the monotonic clock and asks for the quorum at the moment of the call",
-    () =>
-      Effect.gen(function* () {
-        const { election, rider } = yield* handDriven("a", members)
-        yield* rider.onBeat("b", undefined)
-        yield* TestClock.adjust("3999 millis")
-        assert.isTrue(yield* election.isLeader)
-        yield* TestClock.adjust("1 millis")
-        assert.isFalse(yield* election.isLeader)
-        assert.strictEqual((yield* election.leadership).leader, "a", "until the next decision")
-        yield* rider.onTick
-        assert.isUndefined((yield* election.leadership).leader)
-      })
+  it.effect("measures liveness on the monotonic clock and asks for the quorum at the moment of the call", () =>
+    Effect.gen(function* () {
+      const { election, rider } = yield* handDriven("a", members)
+      yield* rider.onBeat("b", undefined)
+      yield* TestClock.adjust("3999 millis")
+      assert.isTrue(yield* election.isLeader)
+      yield* TestClock.adjust("1 millis")
+      assert.isFalse(yield* election.isLeader)
+      assert.strictEqual((yield* election.leadership).leader, "a", "until the next decision")
+      yield* rider.onTick
+      assert.isUndefined((yield* election.leadership).leader)
+    })
   )
 
   it.effect("keeps its leader when a peer names another, and counts that it disagrees", () =>
@@ -145,11 +127,7 @@ describe("QuorumElection", () => {
         yield* rider.onBeat("a", { term: 6, leader: "a", standby: false })
         yield* rider.onBeat("a", { term: 7, leader: "c", standby: false })
         assert.deepStrictEqual(yield* election.leadership, { leader: "a", term: 1 })
-        assert.strictEqual(
-          yield* metric("election_disagreements_total"),
-          1,
-          "the first came before there was a leader"
-        )
+        assert.strictEqual(yield* metric("election_disagreements_total"), 1, "the first came before there was a leader")
       })
     )
   )
@@ -176,10 +154,7 @@ describe("QuorumElection", () => {
           { term: 1, leader: "two words", standby: false }
         ]
         for (const payload of bad) yield* rider.onReply("a", payload)
-        assert.strictEqual(
-          yield* metric("election_messages_ignored_total", { reason: "payload" }),
-          bad.length
-        )
+        assert.strictEqual(yield* metric("election_messages_ignored_total", { reason: "payload" }), bad.length)
         assert.strictEqual((yield* election.quorum).alive, 2)
       })
     )
@@ -281,9 +256,7 @@ describe("QuorumElection", () => {
         yield* Deferred.succeed(reading, undefined)
         yield* Effect.sleep("1 minute")
       })
-      const reader = yield* Effect.forkChild(
-        Stream.runForEach(election.changes, ({ leader }) => readSlowly(leader))
-      )
+      const reader = yield* Effect.forkChild(Stream.runForEach(election.changes, ({ leader }) => readSlowly(leader)))
       yield* Deferred.await(reading)
       for (let round = 0; round < 5; round++) {
         yield* rider.onBeat("a", undefined)

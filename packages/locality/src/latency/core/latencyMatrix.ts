@@ -1,17 +1,11 @@
 /**
  * Round trips between all nodes: the row that this node measured, and the rows that others report.
  *
- * A link is read from both ends, so one missing agent costs nothing: all links of its node are known from their other ends. While both ends
- * report, one of them can make a link look longer but never shorter. So a single lying node cannot attract leadership.
+ * A link is read from both ends, so one missing agent costs nothing: all links of its node are known from their other
+ * ends. While both ends report, one of them can make a link look longer but never shorter. So a single lying node
+ * cannot attract leadership.
  */
-import {
-  addRound,
-  estimateLink,
-  type LinkEstimate,
-  type LinkRounds,
-  noRounds,
-  type Round
-} from "./linkRounds.ts"
+import { addRound, estimateLink, type LinkEstimate, type LinkRounds, noRounds, type Round } from "./linkRounds.ts"
 
 /** A measured or claimed row: estimates by the node at the other end. */
 type Row = ReadonlyMap<string, LinkEstimate>
@@ -89,7 +83,10 @@ export const recordEngineRtt = (
   return { ...matrix, engine: new Map(engine).set(from, new Map(engine.get(from)).set(to, rounds)) }
 }
 
-/** What this node and its engine measured alone, without links that were not probed for `keepMillis`: the ground on which claims are laid again. */
+/**
+ * What this node and its engine measured alone, without links that were not probed for `keepMillis`: the ground on
+ * which claims are laid again.
+ */
 export const ownRows = (
   { engine, own, rows }: LatencyMatrix,
   { keepMillis, nowMillis }: { readonly nowMillis: number; readonly keepMillis: number }
@@ -97,10 +94,7 @@ export const ownRows = (
   const isKept = (rounds: LinkRounds) => (rounds.all.at(-1)?.atMillis ?? 0) >= nowMillis - keepMillis
   const kept = keepOf(own, isKept)
   const estimates = new Map(
-    [...kept].map(([from, links]) => [
-      from,
-      new Map([...(rows.get(from) ?? [])].filter(([to]) => links.has(to)))
-    ])
+    [...kept].map(([from, links]) => [from, new Map([...(rows.get(from) ?? [])].filter(([to]) => links.has(to)))])
   )
   return {
     own: kept,
@@ -120,8 +114,8 @@ const keepOf = (
   )
 
 /**
- * Lays the row that another node claims for its place over the matrix. About a place of this node's own nobody is believed; when two nodes
- * claim the same place at the same time, the longer claim counts for each link.
+ * Lays the row that another node claims for its place over the matrix. About a place of this node's own nobody is
+ * believed; when two nodes claim the same place at the same time, the longer claim counts for each link.
  */
 export const acceptClaim = (matrix: LatencyMatrix, from: string, row: Row): LatencyMatrix => {
   if (matrix.own.has(from)) return matrix
@@ -133,7 +127,10 @@ export const acceptClaim = (matrix: LatencyMatrix, from: string, row: Row): Late
   return { ...matrix, rows: new Map(matrix.rows).set(from, claimed) }
 }
 
-/** Claims that were measured farther apart than this are of different times: the newer one counts, as after a node got another name. */
+/**
+ * Claims that were measured farther apart than this are of different times: the newer one counts, as after a node got
+ * another name.
+ */
 const sameTimeMillis = 300_000
 
 const outdoes = (one: LinkEstimate, other: LinkEstimate): boolean => {
@@ -148,8 +145,9 @@ const lossMax = 0.5
 const toleranceOf = (millis: number): number => Math.max(0.25 * millis, 10)
 
 /**
- * Reads the link between two nodes: as the agents at both of its ends measured it, or as the engine did where no agent has. Where they
- * contradict each other the engine's value counts, as its way is the one that matters: an agent's may pass a relay that the engine's does not.
+ * Reads the link between two nodes: as the agents at both of its ends measured it, or as the engine did where no agent
+ * has. Where they contradict each other the engine's value counts, as its way is the one that matters: an agent's may
+ * pass a relay that the engine's does not.
  */
 export const readLink = (matrix: LatencyMatrix, a: string, b: string, freshness: Freshness): LinkReading => {
   const agents = readEnds(matrix, a, b, freshness)
@@ -161,12 +159,7 @@ export const readLink = (matrix: LatencyMatrix, a: string, b: string, freshness:
 }
 
 /** The engine's word on a link: the larger of both directions, undefined when it has none. */
-const readEngine = (
-  { engine }: LatencyMatrix,
-  a: string,
-  b: string,
-  freshness: Freshness
-): LinkReading | undefined => {
+const readEngine = ({ engine }: LatencyMatrix, a: string, b: string, freshness: Freshness): LinkReading | undefined => {
   const ends = [engine?.get(a)?.get(b), engine?.get(b)?.get(a)]
     .map((rounds) => rounds && estimateLink(rounds))
     .filter((estimate) => estimate !== undefined)
@@ -237,7 +230,10 @@ const lastKnown = (ends: ReadonlyArray<LinkEstimate>, { minRounds, nowMillis }: 
     : { _tag: "Stale", millis: known.p50Millis, ageMillis: nowMillis - known.measuredAtMillis }
 }
 
-/** The mean of ends that agree, else the larger; against this node's own measurement a claim counts up to the tolerance only. */
+/**
+ * The mean of ends that agree, else the larger; against this node's own measurement a claim counts up to the tolerance
+ * only.
+ */
 const agree = (first: End, second: End): { readonly millis: number; readonly asymmetric: boolean } => {
   const one = first.estimate.p50Millis
   const other = second.estimate.p50Millis
@@ -249,8 +245,8 @@ const agree = (first: End, second: End): { readonly millis: number; readonly asy
 }
 
 /**
- * The least that is plausible for a link whose other end is silent: what the triangle over this node's own measurements leaves, less the
- * tolerance, as routes on the internet bend the triangle.
+ * The least that is plausible for a link whose other end is silent: what the triangle over this node's own measurements
+ * leaves, less the tolerance, as routes on the internet bend the triangle.
  */
 const floorOf = (matrix: LatencyMatrix, a: string, b: string, freshness: Freshness): number => {
   let floor = 0
@@ -258,8 +254,7 @@ const floorOf = (matrix: LatencyMatrix, a: string, b: string, freshness: Freshne
     const row = matrix.rows.get(own)
     const toA = row?.get(a)
     const toB = row?.get(b)
-    if (toA === undefined || toB === undefined || !isFresh(toA, freshness) || !isFresh(toB, freshness))
-      continue
+    if (toA === undefined || toB === undefined || !isFresh(toA, freshness) || !isFresh(toB, freshness)) continue
     const least = Math.abs(toA.p50Millis - toB.p50Millis)
     floor = Math.max(floor, least - toleranceOf(least))
   }

@@ -1,8 +1,9 @@
 /**
- * Estimates the round trip of one directed link from its latest rounds of probes. Times are monotonic ms of the probing node.
+ * Estimates the round trip of one directed link from its latest rounds of probes. Times are monotonic ms of the probing
+ * node.
  *
- * Noise only ever adds to a round trip, so a round counts by its fastest probe, and a link by the median of its rounds. One slow round, or
- * a slow spell shorter than half the window, changes nothing.
+ * Noise only ever adds to a round trip, so a round counts by its fastest probe, and a link by the median of its rounds.
+ * One slow round, or a slow spell shorter than half the window, changes nothing.
  */
 import { quantile } from "./quantile.ts"
 
@@ -41,7 +42,10 @@ export interface LinkRounds {
   readonly steadySinceMillis?: number | undefined
 }
 
-/** The share of its median by which the rounds of a steady link differ at most: their inter-quartile range, and the newest from the median. */
+/**
+ * The share of its median by which the rounds of a steady link differ at most: their inter-quartile range, and the
+ * newest from the median.
+ */
 const steadyShare = 0.05
 
 /** A link that was never probed. */

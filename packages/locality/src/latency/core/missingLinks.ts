@@ -1,8 +1,9 @@
 /**
  * Estimates an interval for each unmeasured link: neither end reports it, but other nodes have measured both ends.
  *
- * The triangle inequality bounds the round trip from both sides. Coordinates fitted to the measured links place it within those bounds.
- * Real routes can violate the inequality, so values outside are clamped and the interval stays wide.
+ * The triangle inequality bounds the round trip from both sides. Coordinates fitted to the measured links place it
+ * within those bounds. Real routes can violate the inequality, so values outside are clamped and the interval stays
+ * wide.
  */
 import { estimateSeconds, observe, unplaced, type VivaldiNode } from "./vivaldi.ts"
 
@@ -59,8 +60,8 @@ const isUsable = ({ coordinate, samples }: VivaldiNode): boolean =>
 const fitRounds = 60
 
 /**
- * Coordinates of all nodes, fitted to the measured links. Silent nodes get one too, from what others measured. The same links give the same
- * coordinates: directions come from a fixed sequence.
+ * Coordinates of all nodes, fitted to the measured links. Silent nodes get one too, from what others measured. The same
+ * links give the same coordinates: directions come from a fixed sequence.
  */
 export const fitPlaces = (links: MeasuredLinks): ReadonlyArray<VivaldiNode> => {
   const random = fixedSequence()

@@ -9,22 +9,22 @@ import { type LinkRounds, roundsKept } from "./linkRounds.ts"
 const jitterShare = 0.2
 
 /** The time, more or less by up to 20 %. */
-export const jittered = (millis: number, random: number): number =>
-  millis * (1 + jitterShare * (2 * random - 1))
+export const jittered = (millis: number, random: number): number => millis * (1 + jitterShare * (2 * random - 1))
 
 /** Time between the first rounds of a link, until it has enough of them to count, in ms. */
 export const restlessMillis = 1000
 /** Time between the rounds of a link until it has all that are kept, and while somebody lacks it to decide, in ms. */
 export const urgentPauseMillis = 5000
 
-/** For so long after its start an agent measures restless links again all the time: what starts with it makes a machine busy, in ms. */
+/**
+ * For so long after its start an agent measures restless links again all the time: what starts with it makes a machine
+ * busy, in ms.
+ */
 const startMillis = 300_000
 
 /** Whether the agent has just started. */
-export const isStarting = (
-  { startedMillis }: { readonly startedMillis: number },
-  nowMillis: number
-): boolean => nowMillis - startedMillis < startMillis
+export const isStarting = ({ startedMillis }: { readonly startedMillis: number }, nowMillis: number): boolean =>
+  nowMillis - startedMillis < startMillis
 
 /** How long a link must have been steady, in ms. */
 const steadyMillis = 3_600_000

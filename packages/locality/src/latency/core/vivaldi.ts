@@ -1,8 +1,9 @@
 /**
  * Network coordinates: points whose distances approximate round trips, fitted to the links that were measured.
  *
- * The algorithm is Vivaldi (Dabek et al., SIGCOMM 2004) with height, adjustment, latency filter and gravity as in "Network Coordinates in
- * the Wild" (Ledlie et al., NSDI 2007); the constants are those that Serf uses. All values are in seconds, as the constants are.
+ * The algorithm is Vivaldi (Dabek et al., SIGCOMM 2004) with height, adjustment, latency filter and gravity as in
+ * "Network Coordinates in the Wild" (Ledlie et al., NSDI 2007); the constants are those that Serf uses. All values are
+ * in seconds, as the constants are.
  */
 
 const dimensions = 8

@@ -15,7 +15,10 @@ export interface WantedLink extends Link {
 /** Links that one agent asks for at a time; more are asked for once these are measured. */
 export const wantedMax = 64
 
-/** Asking is repeated with each pass. What was not repeated for so long, in ms, counts no more: whoever asked may be gone. */
+/**
+ * Asking is repeated with each pass. What was not repeated for so long, in ms, counts no more: whoever asked may be
+ * gone.
+ */
 const askingMillis = 300_000
 
 /** The links that are asked for and still lack a measurement, told by either of their directions. */

@@ -1,9 +1,10 @@
 /**
- * `RowExchange` piggybacked on heartbeats. Each heartbeat carries what its receiver lacks, which in a steady state is only the id of the
- * newest report.
+ * `RowExchange` piggybacked on heartbeats. Each heartbeat carries what its receiver lacks, which in a steady state is
+ * only the id of the newest report.
  *
- * Over HTTP, all agents exchange heartbeats in every round; with a long list of peers, only when one has new data. Over SWIM, the voters do
- * so in every round, and other agents contact the voters and occasionally each other. An unreadable report is counted and ignored.
+ * Over HTTP, all agents exchange heartbeats in every round; with a long list of peers, only when one has new data. Over
+ * SWIM, the voters do so in every round, and other agents contact the voters and occasionally each other. An unreadable
+ * report is counted and ignored.
  */
 import { Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Clock, Effect, Layer, Option, type Schema } from "effect"
@@ -53,9 +54,7 @@ const make = Effect.fnUntraced(function* () {
     Effect.map(monotonicMillis, (nowMillis) => {
       // The same name again is a repeat, which is seldom sent. An answer to it shows that the peer listens now.
       const ignored = deaf.get(peer)
-      return ignored === undefined
-        ? messageOf(outbox, answers.get(peer), nowMillis)
-        : { format: 1, ...ignored }
+      return ignored === undefined ? messageOf(outbox, answers.get(peer), nowMillis) : { format: 1, ...ignored }
     })
 
   const take = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {

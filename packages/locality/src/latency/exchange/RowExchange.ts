@@ -1,8 +1,8 @@
 /**
  * The port over which agents share their measurements and their attempted transfers.
  *
- * A report from another agent is an unverified claim. Times are monotonic ms of this node: only ages are sent, and the exchange converts
- * them to local times.
+ * A report from another agent is an unverified claim. Times are monotonic ms of this node: only ages are sent, and the
+ * exchange converts them to local times.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, Effect } from "effect"
@@ -45,7 +45,6 @@ export interface RowExchange {
 export const noExchange: RowExchange = { publish: () => Effect.void, heard: Effect.succeed([]) }
 
 /** Shares reports between agents. Without a layer, nothing is sent or received. */
-export const RowExchange: Context.Reference<RowExchange> = Context.Reference(
-  "@coterie/locality/RowExchange",
-  { defaultValue: () => noExchange }
-)
+export const RowExchange: Context.Reference<RowExchange> = Context.Reference("@coterie/locality/RowExchange", {
+  defaultValue: () => noExchange
+})

@@ -85,8 +85,7 @@ export const partsOf = (report: RowReport, nowMillis: number): ReadonlyArray<Par
   return Array.from({ length: total }, (_, index) => ({
     links: links.slice(index * linksPerPart, (index + 1) * linksPerPart),
     draining: report.draining.size > 0,
-    attempts:
-      index === 0 ? report.attempts.slice(-attemptsMax).map((attempt) => attemptOf(attempt, nowMillis)) : [],
+    attempts: index === 0 ? report.attempts.slice(-attemptsMax).map((attempt) => attemptOf(attempt, nowMillis)) : [],
     ...(index === 0 && report.wanted.length > 0 ? { wanted: wantedOf(report.wanted, nowMillis) } : {})
   }))
 }
@@ -124,7 +123,10 @@ export const reportOf = (parts: ReadonlyArray<Part>, nowMillis: number): RowRepo
 /** Attempts that a receiver remembers of one agent: four minutes of its fastest pace. */
 const attemptsHeardMax = 4 * attemptsMax
 
-/** Adds the attempts that a full report had no room for. A busy agent makes more of them between two passes of its peer than a report holds. */
+/**
+ * Adds the attempts that a full report had no room for. A busy agent makes more of them between two passes of its peer
+ * than a report holds.
+ */
 export const withEarlierAttempts = (report: RowReport, before: RowReport | undefined): RowReport => {
   if (before === undefined || report.attempts.length < attemptsMax) return report
   const named = new Set(report.attempts.map(({ group }) => group))
@@ -170,10 +172,7 @@ const heardAttempt = (
   atMillis: nowMillis - age
 })
 
-const wantedOf = (
-  wanted: ReadonlyArray<WantedLink>,
-  nowMillis: number
-): ReadonlyArray<typeof WantedLinkMessage.Type> =>
+const wantedOf = (wanted: ReadonlyArray<WantedLink>, nowMillis: number): ReadonlyArray<typeof WantedLinkMessage.Type> =>
   wanted
     .slice(0, wantedMax)
     .map(({ askedAtMillis, from, to }) => ({ from, to, age: rounded(nowMillis - askedAtMillis) }))

@@ -19,8 +19,8 @@ export class ProbeFailed extends Schema.TaggedError<ProbeFailed>()("ProbeFailed"
   id: Schema.String,
   address: Schema.String,
   /**
-   * `timeout`: no response. `refused`: the peer refused. `unreachable`: there is no route. `invalidAddress`: the address is not host:port.
-   * `engine`: the engine could not probe. `busy`: this process was too busy to measure.
+   * `timeout`: no response. `refused`: the peer refused. `unreachable`: there is no route. `invalidAddress`: the
+   * address is not host:port. `engine`: the engine could not probe. `busy`: this process was too busy to measure.
    */
   kind: Schema.Literals(["timeout", "refused", "unreachable", "invalidAddress", "engine", "busy"]),
   detail: Schema.String
@@ -35,14 +35,15 @@ export class RttProbe extends Context.Service<
   RttProbe,
   {
     /**
-     * Measures one round trip. Fails with `ProbeFailed` when the replica does not answer, always within the layer's own deadline.
+     * Measures one round trip. Fails with `ProbeFailed` when the replica does not answer, always within the layer's own
+     * deadline.
      */
     measure(target: ProbeTarget): Effect.Effect<Duration.Duration, ProbeFailed>
   }
 >()("@coterie/locality/RttProbe") {
   /**
-   * Reads round trips in ms from a matrix, by source and target, and takes no time. A link that is given in one direction counts for both.
-   * A missing link fails as `refused`, and `Infinity` fails immediately as `timeout`.
+   * Reads round trips in ms from a matrix, by source and target, and takes no time. A link that is given in one
+   * direction counts for both. A missing link fails as `refused`, and `Infinity` fails immediately as `timeout`.
    */
   static readonly layerMemory = (
     self: string,

@@ -1,10 +1,10 @@
 /**
- * `RttProbe` by a call between agents over SWIM. Each sample sends one authenticated packet each way, so any pair can be measured at any
- * time.
+ * `RttProbe` by a call between agents over SWIM. Each sample sends one authenticated packet each way, so any pair can
+ * be measured at any time.
  *
- * The layer also responds to the others' probes, so every measured agent must run it. The value includes both processes' time for
- * cryptography, which is well below 1 ms unless they are busy. SWIM's own probes (`Swim.rtt`) measure at no extra cost, but their values
- * are minutes old in a large cluster.
+ * The layer also responds to the others' probes, so every measured agent must run it. The value includes both
+ * processes' time for cryptography, which is well below 1 ms unless they are busy. SWIM's own probes (`Swim.rtt`)
+ * measure at no extra cost, but their values are minutes old in a large cluster.
  */
 import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { checkLayerOptions, type TimeInput } from "@coterie/membership/options"
@@ -43,11 +43,7 @@ const rttCall = PeerCall.make({ name: "rtt" })
 const sameName = ({ id }: ProbeTarget): Effect.Effect<NodeId> => Effect.succeed(NodeId.make(id))
 
 const makeMeasure = (
-  {
-    latenessMax,
-    memberOf,
-    timeout
-  }: typeof EchoLimits.Type & Required<Pick<SwimRttProbeOptions, "memberOf">>,
+  { latenessMax, memberOf, timeout }: typeof EchoLimits.Type & Required<Pick<SwimRttProbeOptions, "memberOf">>,
   calls: PeerCalls["Service"]
 ) =>
   Effect.fn("SwimRttProbe.measure")(function* (target: ProbeTarget) {

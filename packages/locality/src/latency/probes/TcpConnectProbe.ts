@@ -1,8 +1,9 @@
 /**
  * `RttProbe` by opening a TCP connection. The other end needs only an open port.
  *
- * It times only the connect, without the name lookup or the close. It measures the peer's kernel, so a hung process still appears to
- * respond. Some engines log a line for each connection that sends no data, as rqlite does on its Raft port.
+ * It times only the connect, without the name lookup or the close. It measures the peer's kernel, so a hung process
+ * still appears to respond. Some engines log a line for each connection that sends no data, as rqlite does on its Raft
+ * port.
  */
 import { connect } from "node:net"
 
@@ -16,7 +17,10 @@ import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 export interface TcpConnectProbeOptions {
   /** How long one connect may take, its name lookup included. Default 3 s. */
   readonly timeout?: TimeInput
-  /** The address to connect to, host:port; default the replica's own. Another port of the same machine will do, such as the HTTP port. */
+  /**
+   * The address to connect to, host:port; default the replica's own. Another port of the same machine will do, such as
+   * the HTTP port.
+   */
   readonly addressOf?: (target: ProbeTarget) => string
 }
 

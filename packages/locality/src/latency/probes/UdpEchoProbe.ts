@@ -1,9 +1,10 @@
 /**
  * `RttProbe` by a UDP echo between agents: one packet each way, handled by the agent's process.
  *
- * The layer also responds to the others' echoes, so every measured agent must run it. Packets are authenticated with the cluster's shared
- * key: they carry an HMAC-SHA256 truncated to 16 bytes, a nonce, and the wall-clock time. A peer whose clock is more than 5 s off gets
- * responses from its second request on. Invalid packets are dropped and counted. A response is never longer than its request.
+ * The layer also responds to the others' echoes, so every measured agent must run it. Packets are authenticated with
+ * the cluster's shared key: they carry an HMAC-SHA256 truncated to 16 bytes, a nonce, and the wall-clock time. A peer
+ * whose clock is more than 5 s off gets responses from its second request on. Invalid packets are dropped and counted.
+ * A response is never longer than its request.
  */
 import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
 import { lookup, V4MAPPED } from "node:dns"
@@ -39,7 +40,10 @@ export interface UdpEchoProbeOptions {
 
 /** Round trips by UDP echo. */
 export const UdpEchoProbe = {
-  /** Measures and answers until its scope closes. Fails when the socket cannot be opened; one that breaks later is opened again every second. */
+  /**
+   * Measures and answers until its scope closes. Fails when the socket cannot be opened; one that breaks later is
+   * opened again every second.
+   */
   layer: (
     options: UdpEchoProbeOptions
   ): Layer.Layer<RttProbe, DatagramSocket.DatagramSocketError, DatagramSocket.DatagramSocket> =>
@@ -83,8 +87,7 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
     }
     const source = NetAddress.formatIp(datagram.address.address)
     const sender = `${source} ${datagram.address.port}`
-    if (!isFresh(senders, sender, packet, yield* Clock.currentTimeMillis))
-      return yield* countEchoDropped("stale")
+    if (!isFresh(senders, sender, packet, yield* Clock.currentTimeMillis)) return yield* countEchoDropped("stale")
     if (!takeToken(rates, source, yield* monotonicMillis)) return yield* countEchoDropped("rate")
     // The reply repeats the request's time, which askers of earlier releases compare with their own clock.
     yield* writer
@@ -95,17 +98,13 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
   yield* socket.reader.pipe(
     Effect.tap(({ address }) => Deferred.succeed(opened, address)),
     Effect.flatMap((reader) =>
-      Effect.forever(
-        Effect.flatMap(reader.pull, (datagrams) => Effect.forEach(datagrams, receive, { discard: true }))
-      )
+      Effect.forever(Effect.flatMap(reader.pull, (datagrams) => Effect.forEach(datagrams, receive, { discard: true })))
     ),
     Effect.scoped,
     Effect.tapError((error) =>
       Effect.andThen(
         Deferred.fail(opened, error),
-        Effect.logWarning("the socket of echoes broke", { message: error.message }).pipe(
-          logSeldom("echo socket broke")
-        )
+        Effect.logWarning("the socket of echoes broke", { message: error.message }).pipe(logSeldom("echo socket broke"))
       )
     ),
     Effect.retry(Schedule.spaced("1 second")),

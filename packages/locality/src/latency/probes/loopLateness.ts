@@ -1,4 +1,7 @@
-/** Measures the lag of the event loop. A round trip timed during a lag says more about the process than about the network. */
+/**
+ * Measures the lag of the event loop. A round trip timed during a lag says more about the process than about the
+ * network.
+ */
 import { performance } from "node:perf_hooks"
 import { clearInterval, setInterval } from "node:timers"
 
@@ -31,8 +34,8 @@ export const unlessLate = Effect.fnUntraced(function* <E, R>(
 })
 
 /**
- * Runs the effect, and returns the event loop's largest lag meanwhile, in ms. Node's own histogram starts counting at its first tick, so it misses a
- * lag right at the start.
+ * Runs the effect, and returns the event loop's largest lag meanwhile, in ms. Node's own histogram starts counting at
+ * its first tick, so it misses a lag right at the start.
  */
 const withLateness = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<readonly [A, number], E, R> =>
   Effect.acquireUseRelease(

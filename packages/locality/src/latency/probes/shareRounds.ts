@@ -1,4 +1,7 @@
-/** A machine may run a replica of each of hundreds of groups. They are equally far away, so one round of probes serves all of them. */
+/**
+ * A machine may run a replica of each of hundreds of groups. They are equally far away, so one round of probes serves
+ * all of them.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -10,11 +13,11 @@ type Measure = (target: ProbeTarget) => Effect.Effect<Result>
 
 const sharedForMillis = 15_000
 
-/** A round counts once for each replica. One with a lost probe is not shared, because the fault may be that replica's alone. */
-export const shareRounds = (
-  measure: Measure,
-  machineOf: (target: ProbeTarget) => string | undefined
-): Measure => {
+/**
+ * A round counts once for each replica. One with a lost probe is not shared, because the fault may be that replica's
+ * alone.
+ */
+export const shareRounds = (measure: Measure, machineOf: (target: ProbeTarget) => string | undefined): Measure => {
   const latest = new Map<string, { round: Result; untilMillis: number; usedBy: Set<string> }>()
   return Effect.fnUntraced(function* (target) {
     const machine = machineOf(target)

@@ -21,10 +21,7 @@ export interface GroupStatus {
 }
 
 /** Which replicas answer the engine, and what it heard instead of an answer. */
-export type Reachability = ReadonlyMap<
-  string,
-  { readonly reachable: boolean; readonly detail: string | undefined }
->
+export type Reachability = ReadonlyMap<string, { readonly reachable: boolean; readonly detail: string | undefined }>
 
 /** What the engine of a group can do. */
 export interface GroupAbilities {
@@ -42,9 +39,11 @@ export interface Reading {
   readonly abilities: GroupAbilities
 }
 
-/** What links are kept by: a replica's address, so that groups on the same nodes share them, or its id where the engine gives none. */
+/**
+ * What links are kept by: a replica's address, so that groups on the same nodes share them, or its id where the engine
+ * gives none.
+ */
 export const placeOf = ({ address, id }: Replica): string => (address === "" ? id : address)
 
 /** Whether the local engine node leads, and nothing is in progress. */
-export const leadsHere = ({ status: { electing, leader, self } }: Reading): boolean =>
-  leader === self && !electing
+export const leadsHere = ({ status: { electing, leader, self } }: Reading): boolean => leader === self && !electing

@@ -1,4 +1,7 @@
-/** Builds a policy's view of a group from the engine's reading and the round trips that this agent has measured or received. */
+/**
+ * Builds a policy's view of a group from the engine's reading and the round trips that this agent has measured or
+ * received.
+ */
 import { type Freshness, newestRound } from "../../latency/core/latencyMatrix.ts"
 import type { Round } from "../../latency/core/linkRounds.ts"
 import { type GroupStatus, placeOf, type Reachability, type Reading } from "./engineReading.ts"
@@ -78,7 +81,10 @@ const unfitVoters = (
 /** More than any operation costs. */
 const endlessMillis = 1e9
 
-/** Every policy obeys an operator. Only `quorumLatency` heeds a balancer: the others don't aim at speed, or cannot tell what a detour costs. */
+/**
+ * Every policy obeys an operator. Only `quorumLatency` heeds a balancer: the others don't aim at speed, or cannot tell
+ * what a detour costs.
+ */
 const assignment = ({ assignments, limits }: PlacementState, group: string): QuorumView["assigned"] => {
   const id = assignments.wanted.get(group)
   if (id === undefined) return undefined
@@ -86,7 +92,10 @@ const assignment = ({ assignments, limits }: PlacementState, group: string): Quo
   return limits.policy === "quorumLatency" ? { id, maxDetourMillis: assignments.maxDetourMillis } : undefined
 }
 
-/** The place from which this node measures for the group. It must vote; `nearestPeer` needs the measurements of the leader alone. */
+/**
+ * The place from which this node measures for the group. It must vote; `nearestPeer` needs the measurements of the
+ * leader alone.
+ */
 export const measuringPlace = (
   { limits }: PlacementState,
   { leader, self, voters }: GroupStatus
@@ -119,5 +128,4 @@ const isDraining = (
   { drainingPlaces, drainingReplicas }: PlacementState,
   voter: Reading["status"]["voters"][number]
 ): boolean =>
-  drainingPlaces.has(placeOf(voter)) ||
-  [voter.id, voter.address].some((name) => drainingReplicas?.has(name) === true)
+  drainingPlaces.has(placeOf(voter)) || [voter.id, voter.address].some((name) => drainingReplicas?.has(name) === true)

@@ -1,4 +1,7 @@
-/** Inputs that reach an agent between evaluations: from operators, from a balancer, or from a fresh reading of the engine. */
+/**
+ * Inputs that reach an agent between evaluations: from operators, from a balancer, or from a fresh reading of the
+ * engine.
+ */
 import {
   groupOf,
   nothing,
@@ -15,19 +18,10 @@ type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { re
 /** An input from outside the evaluation loop. */
 export type PlacementInput = Happened<(typeof inputTags)[number]>
 
-const inputTags = [
-  "Seen",
-  "StanceSet",
-  "Configured",
-  "Assigned",
-  "AttemptsCleared",
-  "Told",
-  "Forgiven"
-] as const
+const inputTags = ["Seen", "StanceSet", "Configured", "Assigned", "AttemptsCleared", "Told", "Forgiven"] as const
 
 /** Whether the event is such an input. */
-export const isInput = (event: PlacementEvent): event is PlacementInput =>
-  inputTags.some((tag) => tag === event._tag)
+export const isInput = (event: PlacementEvent): event is PlacementInput => inputTags.some((tag) => tag === event._tag)
 
 /** Applies an input. */
 export const applyInput = (state: PlacementState, event: PlacementInput): PlacementStep => {
@@ -59,11 +53,8 @@ const seen = (state: PlacementState, { nowMillis, status }: Happened<"Seen">): P
 /** Every group is evaluated soon under the new limits. A new interval counts from now. */
 const configured = (state: PlacementState, { limits, nowMillis }: Happened<"Configured">): PlacementState => {
   const dueMillis = nowMillis + limits.intervalMillis
-  const beat =
-    limits.intervalMillis === state.limits.intervalMillis ? state.beat : { dueMillis, atMillis: dueMillis }
-  const groups = new Map(
-    [...state.groups].map(([group, known]) => [group, { ...known, lookAgainMillis: nowMillis }])
-  )
+  const beat = limits.intervalMillis === state.limits.intervalMillis ? state.beat : { dueMillis, atMillis: dueMillis }
+  const groups = new Map([...state.groups].map(([group, known]) => [group, { ...known, lookAgainMillis: nowMillis }]))
   return { ...state, beat, groups, limits }
 }
 
@@ -87,11 +78,9 @@ const clearAttempts = (
   state: PlacementState,
   { group, nowMillis }: Happened<"AttemptsCleared" | "Forgiven">
 ): PlacementState =>
-  withGroup(
-    { ...state, ownAttempts: state.ownAttempts.filter((attempt) => attempt.group !== group) },
-    group,
-    { guards: forgive(groupOf(state, group).guards, nowMillis) }
-  )
+  withGroup({ ...state, ownAttempts: state.ownAttempts.filter((attempt) => attempt.group !== group) }, group, {
+    guards: forgive(groupOf(state, group).guards, nowMillis)
+  })
 
 /** @deprecated Renamed to `PlacementInput`. */
 export type Word = PlacementInput

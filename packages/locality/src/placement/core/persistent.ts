@@ -1,4 +1,7 @@
-/** Immutable collections whose versions share most of their memory, so that a change to one of 10,000 groups does not copy the others. */
+/**
+ * Immutable collections whose versions share most of their memory, so that a change to one of 10,000 groups does not
+ * copy the others.
+ */
 
 /** A linked list; undefined is the empty one. */
 export type List<A> = { readonly first: A; readonly rest: List<A> } | undefined

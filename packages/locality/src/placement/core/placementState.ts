@@ -1,7 +1,9 @@
 /**
- * State, events and effects of leader placement: what one agent knows, what it remembers of each group, and what it is doing.
+ * State, events and effects of leader placement: what one agent knows, what it remembers of each group, and what it is
+ * doing.
  *
- * All groups share the agent's pace and its measurements, because links are keyed by address. Times are monotonic ms of this node.
+ * All groups share the agent's pace and its measurements, because links are keyed by address. Times are monotonic ms of
+ * this node.
  */
 import { emptyMatrix, type LatencyMatrix } from "../../latency/core/latencyMatrix.ts"
 import type { Round } from "../../latency/core/linkRounds.ts"
@@ -48,9 +50,7 @@ export interface GroupState {
   /** Links by place that the last decision lacked. */
   readonly lacking: ReadonlyArray<WantedLink>
   /** When the newest decision was made, by which rule, and since when that rule holds. */
-  readonly decided:
-    | { readonly atMillis: number; readonly rule: string; readonly sinceMillis: number }
-    | undefined
+  readonly decided: { readonly atMillis: number; readonly rule: string; readonly sinceMillis: number } | undefined
   /** When the group is looked at again if the next pass comes later; Infinity for with the next pass. */
   readonly lookAgainMillis: number
 }
@@ -100,7 +100,10 @@ export interface Pass {
   readonly looks: ReadonlyMap<string, Look>
   /** Questions that were asked in this pass: groups on the same nodes share the answers. */
   readonly asked: ReadonlyMap<string, true>
-  /** The transfers that the policy wants: the newest first while groups are evaluated, and then, once `isRanked`, the most urgent first. */
+  /**
+   * The transfers that the policy wants: the newest first while groups are evaluated, and then, once `isRanked`, the
+   * most urgent first.
+   */
   readonly wishes: List<Wish>
   readonly isRanked?: boolean
   /** The wish that is being carried out; `calledMillis` once the engine was asked to. */
@@ -243,7 +246,10 @@ export type PlacementQuestion =
   | { readonly _tag: "ReadRtts"; readonly group: string }
   /** Answered by `Probed`. */
   | { readonly _tag: "Probe"; readonly link: Link; readonly target: ProbeTarget }
-  /** Inspect the group, read it and who answers again, and probe the target's process: answered by `Confirmed` or `NotConfirmed`. */
+  /**
+   * Inspect the group, read it and who answers again, and probe the target's process: answered by `Confirmed` or
+   * `NotConfirmed`.
+   */
   | {
       readonly _tag: "Confirm"
       readonly group: string
@@ -321,15 +327,10 @@ export const startPlacement = (
 })
 
 /** What is remembered about a group. */
-export const groupOf = ({ groups }: PlacementState, group: string): GroupState =>
-  groups.get(group) ?? unknownGroup
+export const groupOf = ({ groups }: PlacementState, group: string): GroupState => groups.get(group) ?? unknownGroup
 
 /** Remembers more about a group. */
-export const withGroup = (
-  state: PlacementState,
-  group: string,
-  change: Partial<GroupState>
-): PlacementState => ({
+export const withGroup = (state: PlacementState, group: string, change: Partial<GroupState>): PlacementState => ({
   ...state,
   groups: mapWith(state.groups, group, { ...groupOf(state, group), ...change })
 })

@@ -1,4 +1,7 @@
-/** What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the links that they lack. */
+/**
+ * What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the
+ * links that they lack.
+ */
 import { acceptClaim, ownRows } from "../../latency/core/latencyMatrix.ts"
 import type { HeardReport, RowReport } from "../../latency/exchange/RowExchange.ts"
 import { mapWith } from "./persistent.ts"
@@ -9,17 +12,9 @@ import { recordAttempt } from "./transfer/transferGuards.ts"
 const keepMillis = 86_400_000
 
 /** Tells the others what this agent knows. */
-export const publish = (state: PlacementState): PlacementStep => [
-  state,
-  [{ _tag: "Publish", report: reportOf(state) }]
-]
+export const publish = (state: PlacementState): PlacementStep => [state, [{ _tag: "Publish", report: reportOf(state) }]]
 
-const reportOf = ({
-  lacking = [],
-  matrix: { own, rows },
-  ownAttempts,
-  stance
-}: PlacementState): RowReport => {
+const reportOf = ({ lacking = [], matrix: { own, rows }, ownAttempts, stance }: PlacementState): RowReport => {
   const places = [...own.keys()]
   return {
     rows: new Map(places.map((place) => [place, rows.get(place) ?? new Map()])),
@@ -30,22 +25,17 @@ const reportOf = ({
 }
 
 /**
- * Takes in the newest reports of the others: claims are laid over what this agent measured itself, and attempts count as its own do, except under
- * `nearestPeer`, which knows its own node alone.
+ * Takes in the newest reports of the others: claims are laid over what this agent measured itself, and attempts count
+ * as its own do, except under `nearestPeer`, which knows its own node alone.
  */
-export const hear = (
-  state: PlacementState,
-  heard: ReadonlyArray<HeardReport>,
-  nowMillis: number
-): PlacementState => {
+export const hear = (state: PlacementState, heard: ReadonlyArray<HeardReport>, nowMillis: number): PlacementState => {
   let matrix = ownRows(state.matrix, { nowMillis, keepMillis })
   for (const { rows } of heard) for (const [from, row] of rows) matrix = acceptClaim(matrix, from, row)
   return {
     ...state,
     heard,
     matrix,
-    groups:
-      state.limits.policy === "nearestPeer" ? state.groups : withAttempts(state.groups, heard, nowMillis),
+    groups: state.limits.policy === "nearestPeer" ? state.groups : withAttempts(state.groups, heard, nowMillis),
     drainingPlaces: new Set(heard.flatMap(({ draining }) => [...draining]))
   }
 }
@@ -65,8 +55,7 @@ const withAttempts = (
     if (known === undefined) continue
     const guards = recordAttempt(known.guards, attempt, nowMillis)
     // Leadership moves: another agent may have to decide now.
-    const lookAgainMillis =
-      guards.attempts.length > known.guards.attempts.length ? nowMillis : known.lookAgainMillis
+    const lookAgainMillis = guards.attempts.length > known.guards.attempts.length ? nowMillis : known.lookAgainMillis
     if (guards !== known.guards) after = mapWith(after, attempt.group, { ...known, guards, lookAgainMillis })
   }
   return after

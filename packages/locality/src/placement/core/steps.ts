@@ -53,8 +53,7 @@ const wake = (before: PlacementState, event: Happened<"Woke">): PlacementStep =>
 export const advancePass = (state: PlacementState, nowMillis: number): PlacementStep | undefined => {
   const { pass } = state
   if (pass === undefined || pass.isListing || pass.handOver !== undefined) return undefined
-  for (const [group, { awaiting }] of pass.looks)
-    if (awaiting.size === 0) return judge(state, group, nowMillis)
+  for (const [group, { awaiting }] of pass.looks) if (awaiting.size === 0) return judge(state, group, nowMillis)
   if (pass.waiting !== undefined && pass.looks.size < state.limits.groupsAtOnce) return startLook(state, pass)
   if (pass.looks.size > 0) return undefined
   return pass.wishes === undefined ? end(state, pass, nowMillis) : carryOutNext(state, pass, nowMillis)

@@ -1,20 +1,23 @@
 /**
- * Closed time: the latest time before which a replica is known to have every acknowledged write. A read's age counts from there.
+ * Closed time: the latest time before which a replica is known to have every acknowledged write. A read's age counts
+ * from there.
  *
- * A replica cannot tell from its own data how far behind it is. Behind a slow link, n3 keeps hearing from the leader while its data grows
- * old. Even a leader may have been deposed without knowing it. So a round notes the time, say 10.0 s, and then asks for a position that a
- * majority confirms, say 812. Once n3 is seen to have applied 812, the time 10.0 s is closed, and a read at 12.0 s is at most 2 s stale.
- * The order matters. If the round took the time of the response, 10.2 s, it would vouch for a write that was acknowledged at 10.1 s as 813.
+ * A replica cannot tell from its own data how far behind it is. Behind a slow link, n3 keeps hearing from the leader
+ * while its data grows old. Even a leader may have been deposed without knowing it. So a round notes the time, say 10.0
+ * s, and then asks for a position that a majority confirms, say 812. Once n3 is seen to have applied 812, the time 10.0
+ * s is closed, and a read at 12.0 s is at most 2 s stale. The order matters. If the round took the time of the
+ * response, 10.2 s, it would vouch for a write that was acknowledged at 10.1 s as 813.
  *
- * What must hold: a time closes only when the replica has applied a position that was requested after it. If rounds fail, the closed time
- * stands still, and reads become strong as they outgrow their bound. If n3 reports a new `run` or its position goes back, it may have lost
- * data. Its closed time is then forgotten, and a new `life` begins. A restart changes the `run` of rqlite and NATS, but not of etcd.
+ * What must hold: a time closes only when the replica has applied a position that was requested after it. If rounds
+ * fail, the closed time stands still, and reads become strong as they outgrow their bound. If n3 reports a new `run` or
+ * its position goes back, it may have lost data. Its closed time is then forgotten, and a new `life` begins. A restart
+ * changes the `run` of rqlite and NATS, but not of etcd.
  *
- * A cached value keeps the closed time from before it was read (`Stamp`). While the replica reports no change, the value is still what a
- * new read would return, so its closed time advances too.
+ * A cached value keeps the closed time from before it was read (`Stamp`). While the replica reports no change, the
+ * value is still what a new read would return, so its closed time advances too.
  *
- * All times are on this process's monotonic clock; no two clocks are compared. `../trackReplica.ts` runs the rounds, and `../gatedRead.ts`
- * and `../readCache.ts` use the result.
+ * All times are on this process's monotonic clock; no two clocks are compared. `../trackReplica.ts` runs the rounds,
+ * and `../gatedRead.ts` and `../readCache.ts` use the result.
  */
 
 /** A time, and the position that a majority confirmed after it. */
@@ -68,7 +71,10 @@ export const untracked: Tracker = {
   open: []
 }
 
-/** Adds a round that a majority has confirmed. Older rounds stay: a replica that always lags a little would never reach the newest. */
+/**
+ * Adds a round that a majority has confirmed. Older rounds stay: a replica that always lags a little would never reach
+ * the newest.
+ */
 export const confirm = (tracker: Tracker, round: Round): Tracker => {
   if (round.beganMillis <= tracker.closedMillis) return tracker
   const open = [...tracker.open, round].toSorted((a, b) => a.beganMillis - b.beganMillis)
@@ -104,6 +110,4 @@ export const awaitsObservation = ({ closedMillis, open, unchangedMillis }: Track
 
 /** The closed timestamp of a copy. It follows the replica's for as long as nothing is written. */
 export const closedMillisOf = (stamp: Stamp, tracker: Tracker): number =>
-  stamp.dataVersion === tracker.dataVersion
-    ? Math.max(stamp.closedMillis, tracker.unchangedMillis)
-    : stamp.closedMillis
+  stamp.dataVersion === tracker.dataVersion ? Math.max(stamp.closedMillis, tracker.unchangedMillis) : stamp.closedMillis

@@ -122,14 +122,10 @@ describe("latencyMatrix: one liar", () => {
             raw.map((__, y) => (x === y ? 0 : (raw[Math.min(x, y)]?.[Math.max(x, y)] ?? 0)))
           )
           const rowOf = (from: number, values: ReadonlyArray<number>) =>
-            Object.fromEntries(
-              ids.flatMap((id, to) => (to === from ? [] : [[id, estimate(values[to] ?? 0)]]))
-            )
+            Object.fromEntries(ids.flatMap((id, to) => (to === from ? [] : [[id, estimate(values[to] ?? 0)]])))
           let matrix = emptyMatrix
-          for (const [to, id] of ids.entries())
-            if (to > 0) matrix = measure(matrix, "me", id, truth[0]?.[to] ?? 0)
-          for (const from of [1, 2, 3])
-            matrix = claim(matrix, ids[from] ?? "", rowOf(from, truth[from] ?? []))
+          for (const [to, id] of ids.entries()) if (to > 0) matrix = measure(matrix, "me", id, truth[0]?.[to] ?? 0)
+          for (const from of [1, 2, 3]) matrix = claim(matrix, ids[from] ?? "", rowOf(from, truth[from] ?? []))
           matrix = claim(matrix, "liar", rowOf(4, lies))
           const reckoning = { bound: "loMillis", outlook: "now" } as const
           const honest = commitCost(viewOf(ids, truth, "me"), 4, reckoning)

@@ -1,13 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import {
-  addRound,
-  estimateLink,
-  noRounds,
-  roundOf,
-  roundsKept
-} from "../../../src/latency/core/linkRounds.ts"
+import { addRound, estimateLink, noRounds, roundOf, roundsKept } from "../../../src/latency/core/linkRounds.ts"
 
 const roundsOf = (values: ReadonlyArray<number | undefined>) =>
   values.reduce(

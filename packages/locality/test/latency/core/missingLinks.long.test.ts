@@ -15,15 +15,11 @@ const plane = fc
     { minLength: 5, maxLength: 8 }
   )
   .map((points) =>
-    points.map((a) =>
-      points.map((b) => (a === b ? 0 : Math.hypot(a.x - b.x, a.y - b.y) + a.height + b.height))
-    )
+    points.map((a) => points.map((b) => (a === b ? 0 : Math.hypot(a.x - b.x, a.y - b.y) + a.height + b.height)))
   )
 
 const without = (truth: ReadonlyArray<ReadonlyArray<number>>, a: number, b: number) =>
-  truth.map((row, x) =>
-    row.map((millis, y) => ((x === a && y === b) || (x === b && y === a) ? undefined : millis))
-  )
+  truth.map((row, x) => row.map((millis, y) => ((x === a && y === b) || (x === b && y === a) ? undefined : millis)))
 
 describe("missingLinks", () => {
   it("without a third node nothing is known", () => {

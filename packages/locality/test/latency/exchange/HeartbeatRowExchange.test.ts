@@ -33,9 +33,7 @@ const link = (p50Millis: number, measuredAtMillis: number): LinkEstimate => ({
 })
 
 const report = (links: number, p50Millis = 20): RowReport => ({
-  rows: new Map([
-    ["pa", new Map(Array.from({ length: links }, (_, index) => [`p${index}`, link(p50Millis, 0)]))]
-  ]),
+  rows: new Map([["pa", new Map(Array.from({ length: links }, (_, index) => [`p${index}`, link(p50Millis, 0)]))]]),
   draining: new Set(),
   attempts: [],
   wanted: []
@@ -185,9 +183,7 @@ describe("HeartbeatRowExchange over SWIM", () => {
       const network = yield* makeSwimMemoryNetwork
       const agents = []
       for (const self of ["a", "b", "c", "d"]) {
-        const services = yield* Layer.build(
-          HeartbeatRowExchange.layer.pipe(Layer.provide(swimMember(self, network)))
-        )
+        const services = yield* Layer.build(HeartbeatRowExchange.layer.pipe(Layer.provide(swimMember(self, network))))
         agents.push({ self, exchange: Context.get(services, RowExchange) })
         yield* pass(1)
       }

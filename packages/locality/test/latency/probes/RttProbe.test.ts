@@ -32,10 +32,7 @@ describe("RttProbe.layerMemory", () => {
 
 describe("EngineProbe", () => {
   const world = InMemoryGroups.layer({ groups: { g: { leader: "me", voters: ["me", "near", "hung"] } } })
-  const layer = EngineProbe.layer.pipe(
-    Layer.provide(InMemoryGroups.layerNode("me")),
-    Layer.provideMerge(world)
-  )
+  const layer = EngineProbe.layer.pipe(Layer.provide(InMemoryGroups.layerNode("me")), Layer.provideMerge(world))
   for (const { name, run } of rttProbeContract(names)) {
     it.effect(name, () =>
       Effect.andThen(
@@ -129,9 +126,7 @@ describe("TcpConnectProbe", () => {
     Effect.gen(function* () {
       const silent = yield* silentPort.pipe(TestClock.withLive)
       const probe = yield* RttProbe
-      const failure = yield* Effect.flip(probe.measure(target("hung", `127.0.0.1:${silent}`))).pipe(
-        Effect.forkChild
-      )
+      const failure = yield* Effect.flip(probe.measure(target("hung", `127.0.0.1:${silent}`))).pipe(Effect.forkChild)
       yield* TestClock.adjust("2999 millis")
       assert.isUndefined(failure.pollUnsafe())
       yield* TestClock.adjust("1 millis")

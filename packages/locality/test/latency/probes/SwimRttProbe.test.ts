@@ -14,14 +14,13 @@ const target = (id: string): ProbeTarget => ({ group: "db", id, address: `${id}.
 /** Tests share the machine with others. */
 const patient: SwimRttProbeOptions = { timeout: "1 second", latenessMax: "1 minute" }
 
-const besideB = ({ address }: ProbeTarget) =>
-  Effect.succeed(address === "replica.example:4001" ? "b" : undefined)
+const besideB = ({ address }: ProbeTarget) => Effect.succeed(address === "replica.example:4001" ? "b" : undefined)
 
-/** The probe of `a` among `a`, `b` and `c`, of which the packets between `a` and `c` are lost, and the network between them. */
-const world = Effect.fnUntraced(function* (
-  options: SwimRttProbeOptions = patient,
-  delay: Duration.Input = 0
-) {
+/**
+ * The probe of `a` among `a`, `b` and `c`, of which the packets between `a` and `c` are lost, and the network between
+ * them.
+ */
+const world = Effect.fnUntraced(function* (options: SwimRttProbeOptions = patient, delay: Duration.Input = 0) {
   const network = yield* makeSwimMemoryNetwork
   network.delay(delay)
   const start = (self: string) =>
@@ -38,11 +37,7 @@ const world = Effect.fnUntraced(function* (
 
 const apart = <A, E, R>(test: Effect.Effect<A, E, R>) =>
   Effect.suspend(() =>
-    test.pipe(
-      Effect.provideService(Metric.MetricRegistry, new Map()),
-      Effect.provide(Logger.layer([])),
-      withoutStalls
-    )
+    test.pipe(Effect.provideService(Metric.MetricRegistry, new Map()), Effect.provide(Logger.layer([])), withoutStalls)
   )
 
 describe.concurrent("SwimRttProbe", () => {

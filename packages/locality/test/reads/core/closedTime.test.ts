@@ -1,12 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import {
-  closedMillisOf,
-  confirm,
-  observe,
-  type Tracker,
-  untracked
-} from "../../../src/reads/core/closedTime.ts"
+import { closedMillisOf, confirm, observe, type Tracker, untracked } from "../../../src/reads/core/closedTime.ts"
 
 const at = (position: number | undefined, run = "a", lastChange = String(position)) => ({
   position,

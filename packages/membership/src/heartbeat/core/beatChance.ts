@@ -1,6 +1,6 @@
 /**
- * The probability that a node sends a heartbeat to a peer in a round over SWIM. A node receives a bounded number of heartbeats, however
- * large the cluster is.
+ * The probability that a node sends a heartbeat to a peer in a round over SWIM. A node receives a bounded number of
+ * heartbeats, however large the cluster is.
  */
 
 /** Members that a node meets at random in a round, beside the voters. */

@@ -1,18 +1,11 @@
 /**
  * Derives liveness from heartbeats over a fixed list of peers.
  *
- * A heartbeat or a reply shows that its sender is alive. Ids outside the list never count, a leave message makes a peer `left` immediately,
- * and a stall of this process is not held against its peers. With a long list, a node watches only some peers: see `heartbeatRing.ts`.
+ * A heartbeat or a reply shows that its sender is alive. Ids outside the list never count, a leave message makes a peer
+ * `left` immediately, and a stall of this process is not held against its peers. With a long list, a node watches only
+ * some peers: see `heartbeatRing.ts`.
  */
-import {
-  beats,
-  beginRound,
-  noteHeard,
-  noteNews,
-  type Ring,
-  type RingReport,
-  startRing
-} from "./heartbeatRing.ts"
+import { beats, beginRound, noteHeard, noteNews, type Ring, type RingReport, startRing } from "./heartbeatRing.ts"
 
 /** The fixed list and its timing. */
 export interface HeartbeatSettings {
@@ -34,7 +27,10 @@ export interface Peer {
   readonly state: PeerState
   /** When `state` was entered; for `alive` this is the start of the streak that a cooldown counts from. */
   readonly sinceMillis: number
-  /** Last proof of life, or the start of this node; moved forward by stalls, and when this node begins to watch the peer. */
+  /**
+   * Last proof of life, or the start of this node; moved forward by stalls, and when this node begins to watch the
+   * peer.
+   */
   readonly lastSeenMillis: number
   /** Which run of the peer's process was heard last; undefined until it was heard. */
   readonly instance: string | undefined
@@ -98,9 +94,7 @@ export interface Changed {
   readonly reason: string
 }
 
-/**
- * Why a message was no proof of life: not in the list, from a run that said goodbye, or about another run.
- */
+/** Why a message was no proof of life: not in the list, from a run that said goodbye, or about another run. */
 export type IgnoredReason = "unknown_sender" | "already_left" | "other_instance"
 
 type Heard = Extract<HeartbeatEvent, { _tag: "Heard" }>
@@ -160,15 +154,13 @@ export const step = (state: HeartbeatState, event: HeartbeatEvent): Step => {
   }
 }
 
-/**
- * Where to reach a peer: the configured address, or the advertised one when that is missing or failed last.
- */
+/** Where to reach a peer: the configured address, or the advertised one when that is missing or failed last. */
 export const addressOf = (peer: Peer): string | undefined =>
   peer.useLearned ? peer.learnedAddress : (peer.configuredAddress ?? peer.learnedAddress)
 
 /**
- * Time during which this process stood still is nobody's silence: every `lastSeen` moves forward by it,
- * before any verdict (the stall rule of the membership specification, 4.6 and 4.8).
+ * Time during which this process stood still is nobody's silence: every `lastSeen` moves forward by it, before any
+ * verdict (the stall rule of the membership specification, 4.6 and 4.8).
  */
 const absorbStall = (state: HeartbeatState, nowMillis: number): Step => {
   const lateMillis = nowMillis - state.dueMillis
@@ -179,7 +171,10 @@ const absorbStall = (state: HeartbeatState, nowMillis: number): Step => {
   return [{ ...state, peers, dueMillis: nowMillis }, [{ _tag: "Stalled", millis: lateMillis }]]
 }
 
-/** What is known of the peers that stay is kept. A new peer begins as at the start, and one that is no longer listed has left. */
+/**
+ * What is known of the peers that stay is kept. A new peer begins as at the start, and one that is no longer listed has
+ * left.
+ */
 const relist = (state: HeartbeatState, event: Extract<HeartbeatEvent, { _tag: "Relisted" }>): Step => {
   const { nowMillis, peers: listed, voters } = event
   const fresh = initial({ ...state.settings, peers: listed, voters }, nowMillis)
@@ -189,8 +184,7 @@ const relist = (state: HeartbeatState, event: Extract<HeartbeatEvent, { _tag: "R
     const peer = fresh.peers.get(id)
     // The new ring watches every peer at first, also those that the old one left to others.
     const lastSeenMillis = isUnwatched(state, id) ? nowMillis : known.lastSeenMillis
-    if (peer !== undefined)
-      peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress })
+    if (peer !== undefined) peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress })
     else if (known.state !== "left") {
       const left: Peer = { ...known, state: "left", sinceMillis: nowMillis }
       gone.push({ _tag: "Changed", peer: left, previous: known.state, reason: "no longer listed" })
@@ -249,17 +243,14 @@ const bury = (peer: Peer, nowMillis: number): Changed => ({
       : `no heartbeat for ${silence(peer, nowMillis)}`
 })
 
-const silence = (peer: Peer, nowMillis: number): string =>
-  `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
+const silence = (peer: Peer, nowMillis: number): string => `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
 
 const sends = (state: HeartbeatState): ReadonlyArray<HeartbeatEffect> =>
   [...state.peers.values()]
     .filter(({ id }) => state.ring === undefined || beats(state.ring, id))
     .map((peer) => {
       const address = addressOf(peer)
-      return address === undefined
-        ? { _tag: "NoAddress", peer: peer.id }
-        : { _tag: "Send", peer: peer.id, address }
+      return address === undefined ? { _tag: "NoAddress", peer: peer.id } : { _tag: "Send", peer: peer.id, address }
     })
 
 const heard = (state: HeartbeatState, event: Heard): Step => {

@@ -1,9 +1,10 @@
 /**
- * Which peers a node watches when the list is long. Heartbeats between all members would grow with the square of the cluster's size.
+ * Which peers a node watches when the list is long. Heartbeats between all members would grow with the square of the
+ * cluster's size.
  *
- * The members form a ring. A node watches the next member, and a voter also watches the other voters. When a watched member stops
- * responding, the node tells all others, and they all watch that member. So a node declares a peer dead only after its own heartbeats went
- * unanswered.
+ * The members form a ring. A node watches the next member, and a voter also watches the other voters. When a watched
+ * member stops responding, the node tells all others, and they all watch that member. So a node declares a peer dead
+ * only after its own heartbeats went unanswered.
  */
 import { meshPeersMax } from "../../members/core/clusterLimits.ts"
 import { hashText } from "../../platform/core/hashText.ts"
@@ -52,19 +53,31 @@ export interface Ring {
 /** News goes out twice, because a reply from before the news may arrive after its first beat. */
 const newsRounds = 2
 
-/** Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats keep it alive. */
+/**
+ * Rounds without an inbound beat after which a node beats everybody: if it accepts no connections, only its own beats
+ * keep it alive.
+ */
 const unreachedRounds = 2
 
-/** Rounds between two visits. With rounds of 1 s, each of 128 peers is visited within the hour for which elections remember what it said. */
+/**
+ * Rounds between two visits. With rounds of 1 s, each of 128 peers is visited within the hour for which elections
+ * remember what it said.
+ */
 const roundsPerVisit = 20
 
 /** A dead peer is tried once in so many rounds. That only has to end a partition: a peer that restarts beats everybody. */
 const roundsPerRetry = 4
 
-/** Share of `deadAfter` after which a node reports the members that follow it. One lost beat must not cause a beat from everybody. */
+/**
+ * Share of `deadAfter` after which a node reports the members that follow it. One lost beat must not cause a beat from
+ * everybody.
+ */
 const earlyShare = 0.5
 
-/** The ring of a node that starts now; undefined when it has to watch every peer anyway. Without `voters`, all members vote. */
+/**
+ * The ring of a node that starts now; undefined when it has to watch every peer anyway. Without `voters`, all members
+ * vote.
+ */
 export const startRing = (
   self: string,
   peers: ReadonlyArray<string>,
@@ -92,7 +105,10 @@ export const startRing = (
   }
 }
 
-/** Begins a round: decides whom to report, and whom to leave to others. `silenceOf` is a peer's silence as a share of `deadAfter`. */
+/**
+ * Begins a round: decides whom to report, and whom to leave to others. `silenceOf` is a peer's silence as a share of
+ * `deadAfter`.
+ */
 export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Ring => {
   const silent = silentPeers(ring, silenceOf)
   const beatsAll =
@@ -123,15 +139,13 @@ export const noteHeard = (
     silent: without(ring.silent, heard.from),
     doubted: including(ring.doubted, reported),
     announced: including(without(ring.announced, heard.from), report?.toAll === true ? reported : []),
-    beatenBy:
-      isBeat && ring.fellowVoters.has(heard.from) ? including(ring.beatenBy, [heard.from]) : ring.beatenBy,
+    beatenBy: isBeat && ring.fellowVoters.has(heard.from) ? including(ring.beatenBy, [heard.from]) : ring.beatenBy,
     beatenInRound: isBeat ? ring.round : ring.beatenInRound
   }
 }
 
 /** Whether this round beats the peer. */
-export const beats = ({ spared, unwatched }: Ring, peer: string): boolean =>
-  !unwatched.has(peer) && !spared.has(peer)
+export const beats = ({ spared, unwatched }: Ring, peer: string): boolean => !unwatched.has(peer) && !spared.has(peer)
 
 /** What this node says about the ring. */
 export const reportOf = ({ list, members, silent, unwatched }: Ring): RingReport => ({
@@ -140,24 +154,23 @@ export const reportOf = ({ list, members, silent, unwatched }: Ring): RingReport
   toAll: unwatched.size === 0
 })
 
-/** The first voter usually leads and has the most to do. It stands between two other voters, with which it exchanges beats anyway. */
-const inRingOrder = (
-  members: ReadonlyArray<string>,
-  voters: ReadonlyArray<string>
-): ReadonlyArray<string> => {
+/**
+ * The first voter usually leads and has the most to do. It stands between two other voters, with which it exchanges
+ * beats anyway.
+ */
+const inRingOrder = (members: ReadonlyArray<string>, voters: ReadonlyArray<string>): ReadonlyArray<string> => {
   const sorted = voters.toSorted()
-  return [
-    ...members.filter((id) => !voters.includes(id)).toSorted(),
-    ...sorted.slice(-1),
-    ...sorted.slice(0, -1)
-  ]
+  return [...members.filter((id) => !voters.includes(id)).toSorted(), ...sorted.slice(-1), ...sorted.slice(0, -1)]
 }
 
 /** Voters are exempt: the other voters do not beat a voter that beats them. */
 const isUnreached = ({ beatenInRound, fellowVoters, round }: Ring): boolean =>
   fellowVoters.size === 0 && round - beatenInRound >= unreachedRounds
 
-/** Awaited peers that directly follow this node have no other watcher, so they are reported early. Any other is reported when it is dead. */
+/**
+ * Awaited peers that directly follow this node have no other watcher, so they are reported early. Any other is reported
+ * when it is dead.
+ */
 const silentPeers = ({ awaited, peers }: Ring, silenceOf: (peer: string) => number): ReadonlySet<string> => {
   if (awaited.size === 0) return none
   const firstHeard = peers.findIndex((peer) => !awaited.has(peer))
@@ -176,7 +189,10 @@ const leftToOthers = (ring: Ring): ReadonlySet<string> => {
 const isRetried = ({ fellowVoters, peers, round }: Ring, peer: string): boolean =>
   fellowVoters.has(peer) || (round + peers.indexOf(peer)) % roundsPerRetry === 0
 
-/** Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and finds cut links. */
+/**
+ * Now and then a round also beats one more peer, each in turn. That repeats what the peer could not use at first, and
+ * finds cut links.
+ */
 const visitedIn = ({ peers, round }: Ring): string | undefined =>
   round % roundsPerVisit === 0 ? peers[(round / roundsPerVisit) % peers.length] : undefined
 

@@ -1,8 +1,7 @@
 /**
  * Whether JSON text nests deeper than `depthMax`, found without parsing it.
  *
- * A few kilobytes of `[` overflow the stack of any recursive reader, so depth is checked before one sees the
- * text.
+ * A few kilobytes of `[` overflow the stack of any recursive reader, so depth is checked before one sees the text.
  */
 export const isDeeperThan = (text: string, depthMax: number): boolean => {
   let depth = 0

@@ -1,6 +1,12 @@
-/** Shifts the rounds of a voter into step with those of the first voter. No longer used: it saved 2 % of a voter's processor time. */
+/**
+ * Shifts the rounds of a voter into step with those of the first voter. No longer used: it saved 2 % of a voter's
+ * processor time.
+ */
 
-/** Shares of the interval by which one round may move. An earlier round must leave the beats before it their time; a later one delays leases. */
+/**
+ * Shares of the interval by which one round may move. An earlier round must leave the beats before it their time; a
+ * later one delays leases.
+ */
 const earlierShareMax = 0.04
 const laterShareMax = 0.005
 

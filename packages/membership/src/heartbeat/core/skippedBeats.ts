@@ -2,7 +2,10 @@
 
 type Payloads<Payload> = Readonly<Record<string, Payload>>
 
-/** The JSON that one peer last acknowledged, by piggyback. It holds only piggybacks that allow their repeats to be skipped. */
+/**
+ * The JSON that one peer last acknowledged, by piggyback. It holds only piggybacks that allow their repeats to be
+ * skipped.
+ */
 export type Acknowledged = ReadonlyMap<string, string>
 
 /** The peer has answered a beat with these payloads. */
@@ -24,8 +27,8 @@ export const hasNews = (payloads: Payloads<unknown>, acknowledged: Acknowledged 
   Object.keys(withoutRepeats(payloads, acknowledged)).length > 0
 
 /**
- * What a beat over SWIM carries, or undefined if the beat is skipped. Repeats are sent only by chance; see `beatChance`. `drawn` is uniform in
- * [0, 1).
+ * What a beat over SWIM carries, or undefined if the beat is skipped. Repeats are sent only by chance; see
+ * `beatChance`. `drawn` is uniform in [0, 1).
  */
 export const swimBeat = <Payload>(
   payloads: Payloads<Payload>,
@@ -40,9 +43,7 @@ const withoutRepeats = <Payload>(
   payloads: Payloads<Payload>,
   acknowledged: Acknowledged | undefined
 ): Payloads<Payload> =>
-  Object.fromEntries(
-    Object.entries(payloads).filter(([name, payload]) => !isRepeat(acknowledged?.get(name), payload))
-  )
+  Object.fromEntries(Object.entries(payloads).filter(([name, payload]) => !isRepeat(acknowledged?.get(name), payload)))
 
 const isRepeat = (json: string | undefined, payload: unknown): boolean =>
   json !== undefined && json === JSON.stringify(payload)

@@ -1,9 +1,10 @@
 /**
- * Which keys a node has after a restart: its saved keyring, plus the changes that were made to the configuration meanwhile.
+ * Which keys a node has after a restart: its saved keyring, plus the changes that were made to the configuration
+ * meanwhile.
  *
- * Using only the configuration would lose keys that were installed at run time, which locks the node out, and would restore removed keys.
- * Using only the saved keyring would ignore edits to the configuration. A key that was removed at run time returns only if it is newly
- * added to the configuration.
+ * Using only the configuration would lose keys that were installed at run time, which locks the node out, and would
+ * restore removed keys. Using only the saved keyring would ignore edits to the configuration. A key that was removed at
+ * run time returns only if it is newly added to the configuration.
  */
 
 /** A key and a name for it that does not tell the key. */
@@ -21,13 +22,11 @@ export interface KeptRing {
 }
 
 /**
- * The keys to start with, the first of which seals. Keys that were dropped from the configuration since the last run go, new ones come, and a
- * new first one seals unless it was removed; where nothing changed the ring stays as it was kept. A ring that would be empty keeps its sealing key.
+ * The keys to start with, the first of which seals. Keys that were dropped from the configuration since the last run
+ * go, new ones come, and a new first one seals unless it was removed; where nothing changed the ring stays as it was
+ * kept. A ring that would be empty keeps its sealing key.
  */
-export const ringAtStart = (
-  configured: ReadonlyArray<NamedKey>,
-  kept: KeptRing | undefined
-): ReadonlyArray<string> => {
+export const ringAtStart = (configured: ReadonlyArray<NamedKey>, kept: KeptRing | undefined): ReadonlyArray<string> => {
   if (kept === undefined) return distinct(configured)
   const names = new Set(configured.map(({ name }) => name))
   const stayed = kept.keys.filter(({ name }) => names.has(name) || !kept.configured.includes(name))

@@ -1,15 +1,8 @@
 /** A JSON value as the core sees it. */
-export type Json =
-  | null
-  | boolean
-  | number
-  | string
-  | ReadonlyArray<Json>
-  | { readonly [key: string]: Json | undefined }
+export type Json = null | boolean | number | string | ReadonlyArray<Json> | { readonly [key: string]: Json | undefined }
 
 /**
- * JSON text that is equal for equal values: object keys sorted by code unit, no spaces, undefined members
- * left out.
+ * JSON text that is equal for equal values: object keys sorted by code unit, no spaces, undefined members left out.
  *
  * Values must come from JSON, so numbers are finite.
  */
@@ -18,9 +11,7 @@ export const canonicalJson = (value: Json): string => {
   if (typeof value !== "object" || value === null) return JSON.stringify(value)
   const members = Object.entries(value)
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
-    .flatMap(([key, member]) =>
-      member === undefined ? [] : [`${JSON.stringify(key)}:${canonicalJson(member)}`]
-    )
+    .flatMap(([key, member]) => (member === undefined ? [] : [`${JSON.stringify(key)}:${canonicalJson(member)}`]))
   return `{${members.join(",")}}`
 }
 

@@ -36,8 +36,8 @@ export const makeCallPost = (net: StreamNet, packets: PacketSeal): CallPost => {
 }
 
 /**
- * Our suspicion of a member, or its supposed death. It is added to any message to that member, which can then refute it at once (the buddy system of
- * Lifeguard).
+ * Our suspicion of a member, or its supposed death. It is added to any message to that member, which can then refute it
+ * at once (the buddy system of Lifeguard).
  */
 const suspicionOf = (state: SwimState, id: string): MemberFact | undefined => {
   const view = memberView(state, id)

@@ -66,26 +66,21 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
     post(to, { _tag: "CallRefused", id: call.id, reason, detail: short }, call.budgetMillis)
   }
 
-  const isBusy = (caller: string): boolean =>
-    all >= answersMax || (working.get(caller) ?? 0) >= answersPerCallerMax
+  const isBusy = (caller: string): boolean => all >= answersMax || (working.get(caller) ?? 0) >= answersPerCallerMax
 
   return ({ address, call, from }) => {
     const caller = callerOf(state, from)
     const to = caller ?? (address === undefined ? undefined : { id: from.id, address })
     const no = (reason: CallRefusal, detail: string) => refuse(to, call, { reason, detail })
     if (isGone(state)) return no("left", `${state.self.id} has left the cluster`)
-    if (!isMe(state, call.target))
-      return no("not_me", `this is a process of ${state.self.id}, and another one`)
+    if (!isMe(state, call.target)) return no("not_me", `this is a process of ${state.self.id}, and another one`)
     if (caller === undefined) {
       return no("unknown_caller", `${from.id} is not a live member in the view of ${state.self.id}`)
     }
     const handler = answers.find(call.name)
     if (handler === undefined) return no("no_answer", nobodyAnswers(call.name))
     if (isBusy(from.id)) {
-      return no(
-        "busy",
-        `${all} requests are in progress, ${working.get(from.id) ?? 0} of them for ${from.id}`
-      )
+      return no("busy", `${all} requests are in progress, ${working.get(from.id) ?? 0} of them for ${from.id}`)
     }
     work(from.id, 1)
     const answering = run(
@@ -113,8 +108,7 @@ const callerOf = (state: SwimState, { id, instance }: Sender): CallReceiver | un
   return isOther && isPresent(view.standing) ? view.record : undefined
 }
 
-const refusing = (reason: CallRefusal, detail: string): Effect.Effect<never, Refusal> =>
-  Effect.fail({ reason, detail })
+const refusing = (reason: CallRefusal, detail: string): Effect.Effect<never, Refusal> => Effect.fail({ reason, detail })
 
 const answerOf = Effect.fnUntraced(function* (handler: CallHandler, from: string, call: Call) {
   if (!isUtf8(call.payload)) return yield* refusing("malformed", "the payload is not UTF-8")

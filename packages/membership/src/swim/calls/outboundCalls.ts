@@ -1,4 +1,7 @@
-/** This node's calls. A bounded number wait for answers; each accepts an answer only from the member that it called, and only until its timeout. */
+/**
+ * This node's calls. A bounded number wait for answers; each accepts an answer only from the member that it called, and
+ * only until its timeout.
+ */
 import { isUtf8 } from "node:buffer"
 
 import { Duration, Effect } from "effect"
@@ -61,13 +64,7 @@ export interface OutboundCalls extends Pick<PeerCalls["Service"], "addressOf" | 
   readonly expectedBytes: (from: NodeId) => number
 }
 
-export const makeOutboundCalls = ({
-  alarm,
-  countFailed,
-  post,
-  random,
-  state
-}: OutboundCallsParts): OutboundCalls => {
+export const makeOutboundCalls = ({ alarm, countFailed, post, random, state }: OutboundCallsParts): OutboundCalls => {
   const waiting = new Map<number, Waiting>()
 
   const send = (record: MemberRecord, { budgetMillis, name, payload, replyBytesMax }: Prepared) =>
@@ -128,17 +125,13 @@ interface Prepared {
   readonly replyBytesMax: number
 }
 
-const failure = (kind: CallFailure, detail: string): Effect.Effect<never, Failure> =>
-  Effect.fail({ kind, detail })
+const failure = (kind: CallFailure, detail: string): Effect.Effect<never, Failure> => Effect.fail({ kind, detail })
 
-const timedOut = (millis: number) =>
-  failure("timeout", `no answer within ${Duration.format(Duration.millis(millis))}`)
+const timedOut = (millis: number) => failure("timeout", `no answer within ${Duration.format(Duration.millis(millis))}`)
 
 const parseAnswer = (bytes: Uint8Array) =>
   isUtf8(bytes)
-    ? decodePayload(Buffer.from(bytes).toString()).pipe(
-        Effect.catch((detail) => failure("unreadable", detail))
-      )
+    ? decodePayload(Buffer.from(bytes).toString()).pipe(Effect.catch((detail) => failure("unreadable", detail)))
     : failure("unreadable", "the response is not UTF-8")
 
 const prepare = Effect.fnUntraced(function* ({
@@ -164,10 +157,7 @@ const prepare = Effect.fnUntraced(function* ({
   }
 })
 
-const readAnswer = (
-  answer: Reply | CallRefused,
-  replyBytesMax: number
-): Effect.Effect<Uint8Array, Failure> => {
+const readAnswer = (answer: Reply | CallRefused, replyBytesMax: number): Effect.Effect<Uint8Array, Failure> => {
   if (answer._tag === "CallRefused") {
     const { detail, reason } = answer
     return Effect.fail({ kind: reason === "too_large" ? "too_large" : "refused", reason, detail })
@@ -190,7 +180,5 @@ const reachable = (state: SwimState, peer: NodeId): MemberRecord | undefined => 
 
 const whyUnreachable = (state: SwimState, peer: NodeId): string => {
   if (peer === state.self.id) return "a node cannot call itself"
-  return memberView(state, peer)?.standing === "left"
-    ? "it has left the cluster"
-    : "this node knows no address for it"
+  return memberView(state, peer)?.standing === "left" ? "it has left the cluster" : "this node knows no address for it"
 }

@@ -12,8 +12,7 @@ export const join = (turn: Turn, seeds: ReadonlyArray<string>): void => {
   const { state } = turn
   if (state.phase === "leaving") return failJoin(turn, "no_answer", "this node is leaving")
   if (state.phase === "left" || state.phase === "superseded") {
-    if (!revive(turn))
-      return failJoin(turn, "refused", "no generation is left above this one: use another id")
+    if (!revive(turn)) return failJoin(turn, "refused", "no generation is left above this one: use another id")
   } else if (state.phase === "member" && state.table.present === 1) state.phase = "joining"
   // What an earlier join was told about this name is no answer to this one.
   state.checked = undefined
@@ -21,11 +20,13 @@ export const join = (turn: Turn, seeds: ReadonlyArray<string>): void => {
   state.joinAnswered = false
   state.joinFailure = undefined
   const opened = seeds.filter((seed) => openSync(turn, seed, "join"))
-  if (opened.length === 0)
-    failJoin(turn, "no_answer", seeds.length === 0 ? "no seeds" : "too many exchanges are open")
+  if (opened.length === 0) failJoin(turn, "no_answer", seeds.length === 0 ? "no seeds" : "too many exchanges are open")
 }
 
-/** Back as a new process; false when there is no later generation. What ran when this one went away ran on without it and says nothing now. */
+/**
+ * Back as a new process; false when there is no later generation. What ran when this one went away ran on without it
+ * and says nothing now.
+ */
 const revive = (turn: Turn): boolean => {
   const { nowMillis, random, state } = turn
   if (!announceGeneration(turn, state.self.generation + 1)) return false

@@ -1,4 +1,7 @@
-/** This node's announcements about itself. Every change is a new incarnation, and a change that an incarnation cannot express is a new generation. */
+/**
+ * This node's announcements about itself. Every change is a new incarnation, and a change that an incarnation cannot
+ * express is a new generation.
+ */
 import { generationMax, incarnationMax } from "./memberKey.ts"
 import type { MemberRecord } from "./memberRecord.ts"
 import { putRecord } from "./memberTable.ts"
@@ -35,8 +38,8 @@ export const announceGeneration = (turn: Turn, least: number, change: SelfChange
 }
 
 /**
- * The same on another's word: a few times a second, so that nobody can keep the disk of this node busy. What comes sooner waits, and all that
- * waits is one generation; false while it does.
+ * The same on another's word: a few times a second, so that nobody can keep the disk of this node busy. What comes
+ * sooner waits, and all that waits is one generation; false while it does.
  */
 export const demandGeneration = (turn: Turn, least: number): boolean => {
   const { nowMillis, state } = turn

@@ -12,8 +12,8 @@ import { type SeedFailure, seedFailure } from "./seedFailure.ts"
 import type { Exchange, Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
 
 /**
- * Opens the periodic exchange with a random alive member. The first come soon after a join: when many join at once none knows many to
- * gossip with, and what the seed knew then is half of it.
+ * Opens the periodic exchange with a random alive member. The first come soon after a join: when many join at once none
+ * knows many to gossip with, and what the seed knew then is half of it.
  */
 export const onSyncDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
@@ -117,12 +117,7 @@ const fromSync = (from: string, ageMillis: number, isCommon = false): Source => 
 })
 
 /** The announcement comes first, so that a doubt is about somebody known. A tombstone past its time stays forgotten. */
-const takeEntry = (
-  turn: Turn,
-  { ageMillis, doubt, record }: SyncEntry,
-  from: string,
-  isCommon: boolean
-): void => {
+const takeEntry = (turn: Turn, { ageMillis, doubt, record }: SyncEntry, from: string, isCommon: boolean): void => {
   if (record !== undefined) merge(turn, record, fromSync(from, 0, isCommon))
   if (doubt === undefined || ageMillis >= turn.state.options.tombstoneTtlMillis) return
   merge(turn, doubt, fromSync(from, doubt.kind === "suspect" ? 0 : ageMillis, isCommon))

@@ -4,18 +4,10 @@ import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRe
 import type { UserEvent } from "./messages.ts"
 
 /**
- * What happened to a member. `Restarted`: a newer process took its place; `Recovered`: it refuted; `Updated`: it changed what it says of
- * itself; `Reaped`: it was dead or left so long that it is forgotten.
+ * What happened to a member. `Restarted`: a newer process took its place; `Recovered`: it refuted; `Updated`: it
+ * changed what it says of itself; `Reaped`: it was dead or left so long that it is forgotten.
  */
-export type ChangeName =
-  | "Joined"
-  | "Updated"
-  | "Restarted"
-  | "Suspected"
-  | "Recovered"
-  | "Failed"
-  | "Left"
-  | "Reaped"
+export type ChangeName = "Joined" | "Updated" | "Restarted" | "Suspected" | "Recovered" | "Failed" | "Left" | "Reaped"
 
 /** A change of one member; those of one member come in order, and each starts where the one before ended. */
 export interface MemberChanged {
@@ -64,7 +56,10 @@ export type SwimNews =
   | { readonly _tag: "Stalled"; readonly millis: number }
   /** Three rounds in a row this member answered over a stream only: packets to or from it are lost. */
   | { readonly _tag: "UdpBlocked"; readonly id: string; readonly address: string }
-  /** A member answered this node's ping itself, so long after it was sent; not told where this process stood still meanwhile. */
+  /**
+   * A member answered this node's ping itself, so long after it was sent; not told where this process stood still
+   * meanwhile.
+   */
   | { readonly _tag: "RoundTrip"; readonly id: string; readonly millis: number }
   | { readonly _tag: "UserEventReceived"; readonly event: UserEvent }
   /** A broadcast was refused: no room in the queue, or larger than a packet. */

@@ -1,9 +1,9 @@
 /**
  * Detects quickly that gossip has missed a node: every ack carries a hash of the members that its sender sees.
  *
- * Views differ while updates are spreading, so an ack counts only if this node has nothing left to gossip. Two mismatches in a row trigger
- * the push/pull that would otherwise repair the view a period later. If views differ permanently, as when nodes admit different members,
- * these push/pulls become as rare as the periodic ones.
+ * Views differ while updates are spreading, so an ack counts only if this node has nothing left to gossip. Two
+ * mismatches in a row trigger the push/pull that would otherwise repair the view a period later. If views differ
+ * permanently, as when nodes admit different members, these push/pulls become as rare as the periodic ones.
  */
 import { hasFacts } from "./dissemination.ts"
 import { openSync } from "./exchanges.ts"

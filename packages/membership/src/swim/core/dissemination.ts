@@ -1,8 +1,10 @@
 /**
- * The gossip queue. It holds at most one fact per member, and sends each a limited number of times, within the size of a packet.
+ * The gossip queue. It holds at most one fact per member, and sends each a limited number of times, within the size of
+ * a packet.
  *
- * This node's own refutation and leave messages go first, then facts, then user events. Within each lane, the item that was sent least
- * often goes first, and among those the newest. Facts are bounded by the number of members, and user events by the options.
+ * This node's own refutation and leave messages go first, then facts, then user events. Within each lane, the item that
+ * was sent least often goes first, and among those the newest. Facts are bounded by the number of members, and user
+ * events by the options.
  */
 import { compareKeys } from "./memberKey.ts"
 import type { MemberFact } from "./memberRecord.ts"
@@ -78,8 +80,8 @@ export const hasFacts = ({ entries, userEvents }: GossipQueue): boolean => entri
 export const isQueued = (queue: GossipQueue, id: string): boolean => queue.entries.has(id)
 
 /**
- * The items that go into `budgetBytes`, each counted as sent once more and dropped at `limit`. Never more than the budget by a byte.
- * `taken` names a member whose fact is in the packet already.
+ * The items that go into `budgetBytes`, each counted as sent once more and dropped at `limit`. Never more than the
+ * budget by a byte. `taken` names a member whose fact is in the packet already.
  */
 export const takeItems = (
   queue: GossipQueue,

@@ -9,8 +9,7 @@ import type { Source, Turn } from "./swimState.ts"
 export const echo = (turn: Turn, fact: MemberFact, whom: "both" | "subject", source: Source): void => {
   const { state } = turn
   const slot = slotOf(state.table, fact.id)
-  const held =
-    slot === undefined ? undefined : (state.table.troubles.get(slot)?.fact ?? state.table.records[slot])
+  const held = slot === undefined ? undefined : (state.table.troubles.get(slot)?.fact ?? state.table.records[slot])
   if (slot === undefined || held === undefined || source.via === "self") return
   if (!allowed(state.echoWindow, fact.id, 1, turn.nowMillis)) {
     state.counters.echoesSuppressed += 1
@@ -19,12 +18,7 @@ export const echo = (turn: Turn, fact: MemberFact, whom: "both" | "subject", sou
   state.counters.echoes += 1
   const isFromSubject = source.from === fact.id
   const address = isFromSubject ? source.address : undefined
-  sendFact(
-    turn,
-    fact.id,
-    address ?? (fact.kind === "alive" ? fact : recordAt(state.table, slot))?.address,
-    held
-  )
+  sendFact(turn, fact.id, address ?? (fact.kind === "alive" ? fact : recordAt(state.table, slot))?.address, held)
   if (whom === "both" && !isFromSubject) sendFact(turn, source.from, source.address, held)
 }
 

@@ -17,7 +17,10 @@ export interface Ineligible {
   readonly detail: string
 }
 
-/** Why a process may not be a member: it and this node do not understand each other, it has no address, or a rule of the application. */
+/**
+ * Why a process may not be a member: it and this node do not understand each other, it has no address, or a rule of the
+ * application.
+ */
 export const refusal = (
   { admit, self }: Pick<SwimState, "admit" | "self">,
   record: MemberRecord
@@ -28,8 +31,8 @@ export const refusal = (
 }
 
 /**
- * Why nobody here does a push/pull with a process. One that is no member yet enters by it, whatever it says: it must share a version with every
- * member that is here, for it will talk to all of them.
+ * Why nobody here does a push/pull with a process. One that is no member yet enters by it, whatever it says: it must
+ * share a version with every member that is here, for it will talk to all of them.
  */
 export const syncRefusal = (state: SwimState, record: MemberRecord): Ineligible | undefined => {
   const { records } = state.table

@@ -16,9 +16,7 @@ export const openSync = (turn: Turn, address: string, reason: Exchange["reason"]
   const isFull = reason === "join"
   const salt = Math.floor(random() * 2 ** 32)
   const { table } = state
-  const buckets = isFull
-    ? []
-    : digestOf(table, salt, bucketCount(table.present + table.troubles.size - table.suspects))
+  const buckets = isFull ? [] : digestOf(table, salt, bucketCount(table.present + table.troubles.size - table.suspects))
   const request = {
     _tag: "SyncRequest",
     sender: state.self,
@@ -48,12 +46,7 @@ export const openSync = (turn: Turn, address: string, reason: Exchange["reason"]
 }
 
 /** Closes an exchange with what this node knows better than the answer said. */
-export const pushBack = (
-  turn: Turn,
-  id: number,
-  exchange: Exchange,
-  differing: ReadonlyArray<number>
-): void => {
+export const pushBack = (turn: Turn, id: number, exchange: Exchange, differing: ReadonlyArray<number>): void => {
   const { nowMillis, state } = turn
   state.exchanges.delete(id)
   const slots = new Set(exchange.better)

@@ -4,7 +4,10 @@ import type { Evidence, MemberFact } from "./memberRecord.ts"
 import { slotOf } from "./memberTable.ts"
 import type { SwimState } from "./swimState.ts"
 
-/** Why a change happened, such as "suspected by n3: direct and 3 indirect probes failed, 3 of 3 helpers heard nothing either". */
+/**
+ * Why a change happened, such as "suspected by n3: direct and 3 indirect probes failed, 3 of 3 helpers heard nothing
+ * either".
+ */
 export const explainChange = ({ change, fact, previous }: MemberChanged): string => {
   switch (change) {
     case "Joined":
@@ -38,7 +41,10 @@ export const explainFact = (fact: MemberFact): string => {
   }
 }
 
-/** The doubt about a member as it stands: who began it, who confirmed it, and how long it still has; undefined when there is none. */
+/**
+ * The doubt about a member as it stands: who began it, who confirmed it, and how long it still has; undefined when
+ * there is none.
+ */
 export const explainDoubt = (
   { table }: Pick<SwimState, "table">,
   id: string,
@@ -77,12 +83,9 @@ const explainEvidence = ({ cause, helpers, nacks, stream }: Evidence): string =>
     ...(helpers > 0 ? [indirect] : []),
     ...(stream ? ["a stream probe"] : [])
   ]
-  const failed =
-    tried.length === 0 ? "" : `${listed(tried)}${helpers === 0 && !stream ? " probe" : ""} failed`
+  const failed = tried.length === 0 ? "" : `${listed(tried)}${helpers === 0 && !stream ? " probe" : ""} failed`
   const heard = helpers > 0 ? `${nacks} of ${helpers} helpers heard nothing either` : ""
-  return [...(cause === "unreachable" ? [direct] : []), failed, heard]
-    .filter((part) => part !== "")
-    .join(", ")
+  return [...(cause === "unreachable" ? [direct] : []), failed, heard].filter((part) => part !== "").join(", ")
 }
 
 const listed = (parts: ReadonlyArray<string>): string =>

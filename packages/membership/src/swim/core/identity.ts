@@ -1,9 +1,10 @@
 /**
- * Handles another process that announces itself under this node's name: either an earlier process of this node, or a rival.
+ * Handles another process that announces itself under this node's name: either an earlier process of this node, or a
+ * rival.
  *
- * If something responds at its address, it is a rival. If nothing does, or the address is this node's own, it is an earlier process. While
- * this node is joining, the current holder keeps the name. Afterwards all observers see the greater (generation, instance), and the loser
- * follows `onConflict`.
+ * If something responds at its address, it is a rival. If nothing does, or the address is this node's own, it is an
+ * earlier process. While this node is joining, the current holder keeps the name. Afterwards all observers see the
+ * greater (generation, instance), and the loser follows `onConflict`.
  */
 import { failJoin, releaseHeld } from "./admission.ts"
 import { announce, announceGeneration, demandGeneration } from "./announce.ts"

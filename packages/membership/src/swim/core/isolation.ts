@@ -1,7 +1,7 @@
 /**
- * Detects that this node is probably the one that is cut off: the last probes of different members failed, and the helpers did not respond
- * either. It then waits one more minimum suspicion timeout before it declares members dead, which avoids a burst of false failures when the
- * network recovers.
+ * Detects that this node is probably the one that is cut off: the last probes of different members failed, and the
+ * helpers did not respond either. It then waits one more minimum suspicion timeout before it declares members dead,
+ * which avoids a burst of false failures when the network recovers.
  */
 import { isPresent } from "./memberKey.ts"
 import { shownAs } from "./memberTable.ts"

@@ -1,4 +1,7 @@
-/** Leaving gracefully: `left` is gossiped before everything else, and the node responds to pings until `left` has been sent often enough. */
+/**
+ * Leaving gracefully: `left` is gossiped before everything else, and the node responds to pings until `left` has been
+ * sent often enough.
+ */
 import { isQueued } from "./dissemination.ts"
 import { dropExchanges } from "./exchanges.ts"
 import type { Departure } from "./memberRecord.ts"
@@ -23,8 +26,7 @@ export const leave = (turn: Turn): void => {
   state.round = undefined
   state.check = undefined
   state.due.check = Infinity
-  const isJoining =
-    !state.joinAnswered && [...state.exchanges.values()].some(({ reason }) => reason === "join")
+  const isJoining = !state.joinAnswered && [...state.exchanges.values()].some(({ reason }) => reason === "join")
   dropExchanges(state)
   if (isJoining) emit(turn, { _tag: "JoinFailed", reason: "no_answer", detail: "this node is leaving" })
   state.leaveTold = false

@@ -1,8 +1,9 @@
 /**
  * Orders all facts about one member, so that merging two views means taking the greater key.
  *
- * Keys are compared as (generation, instance, left, incarnation, rank), so merging is a join-semilattice: the order, grouping and number of
- * arrivals do not matter. `left` overrides all other facts about its process; only a newer process of that member supersedes it.
+ * Keys are compared as (generation, instance, left, incarnation, rank), so merging is a join-semilattice: the order,
+ * grouping and number of arrivals do not matter. `left` overrides all other facts about its process; only a newer
+ * process of that member supersedes it.
  */
 
 /** Standing of a member in the order of keys; `left` has said goodbye and is final for its process. */
@@ -46,9 +47,7 @@ export const compareKeys = (one: MemberKey, other: MemberKey): number => {
   if (process !== 0) return process
   const left = Number(one.kind === "left") - Number(other.kind === "left")
   if (left !== 0) return left
-  return one.incarnation === other.incarnation
-    ? rank[one.kind] - rank[other.kind]
-    : one.incarnation - other.incarnation
+  return one.incarnation === other.incarnation ? rank[one.kind] - rank[other.kind] : one.incarnation - other.incarnation
 }
 
 /** The greater of two keys; the first when they are equal. */

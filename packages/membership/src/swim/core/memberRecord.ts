@@ -1,7 +1,10 @@
 /** What a member says about itself, and the facts that members tell one another about members. */
 import type { MemberKey } from "./memberKey.ts"
 
-/** Protocol versions that a member understands and the one that it speaks: integers from 0 to 255, `min <= current <= max`. */
+/**
+ * Protocol versions that a member understands and the one that it speaks: integers from 0 to 255, `min <= current <=
+ * max`.
+ */
 export interface ProtocolVersions {
   readonly min: number
   readonly current: number
@@ -9,8 +12,9 @@ export interface ProtocolVersions {
 }
 
 /**
- * A member's announcement of itself. Address, metadata, versions and capabilities are functions of (generation, instance, incarnation): the
- * owner raises the incarnation to change one. Never changed once made, so any number of views may share one record.
+ * A member's announcement of itself. Address, metadata, versions and capabilities are functions of (generation,
+ * instance, incarnation): the owner raises the incarnation to change one. Never changed once made, so any number of
+ * views may share one record.
  */
 export interface MemberRecord extends MemberKey {
   readonly kind: "alive"
@@ -35,7 +39,10 @@ export const capability = {
 
 /** What a prober saw when it gave a member up; counts are 0 to 255. */
 export interface Evidence {
-  /** `silence`: nothing came back; `unreachable`: sending failed at once; `not_me`: another process answered at the address. */
+  /**
+   * `silence`: nothing came back; `unreachable`: sending failed at once; `not_me`: another process answered at the
+   * address.
+   */
   readonly cause: "silence" | "unreachable" | "not_me"
   /** Helpers that were asked to ping it too. */
   readonly helpers: number
@@ -47,7 +54,10 @@ export interface Evidence {
   readonly confirmations: number
 }
 
-/** A doubt (`suspect`) or verdict (`dead`) about a member at the key that the accuser knew; anybody may tell it on, unchanged. */
+/**
+ * A doubt (`suspect`) or verdict (`dead`) about a member at the key that the accuser knew; anybody may tell it on,
+ * unchanged.
+ */
 export interface Accusation extends MemberKey {
   readonly kind: "suspect" | "dead"
   readonly id: string

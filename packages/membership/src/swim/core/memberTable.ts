@@ -80,8 +80,8 @@ export const forgetMember = (table: MemberTable, slot: number): void => {
 }
 
 /**
- * Up to `count` different slots that are `wanted`, at random: by drawing slots, and by a walk from a random one where few are wanted, so
- * that a pick costs neither a copy nor a shuffle of the members.
+ * Up to `count` different slots that are `wanted`, at random: by drawing slots, and by a walk from a random one where
+ * few are wanted, so that a pick costs neither a copy nor a shuffle of the members.
  */
 export const pickSlots = (
   table: MemberTable,

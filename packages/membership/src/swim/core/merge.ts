@@ -1,30 +1,26 @@
 /**
  * Merges news about a member into this node's view.
  *
- * Gossip arrives late, twice and out of order, yet all nodes must end with the same view. So every fact has a key (`memberKey.ts`), and the
- * larger key wins, whichever came first. If n1 hears "n2 is alive at incarnation 5" and then "n2 is dead at 4", n2 stays alive, and n1 sends
- * the newer fact back. `stateTable.ts` has a row for each case. The row says what to store, whether to gossip it, whom to correct, and what
- * to tell the application; this file carries that out.
+ * Gossip arrives late, twice and out of order, yet all nodes must end with the same view. So every fact has a key
+ * (`memberKey.ts`), and the larger key wins, whichever came first. If n1 hears "n2 is alive at incarnation 5" and then
+ * "n2 is dead at 4", n2 stays alive, and n1 sends the newer fact back. `stateTable.ts` has a row for each case. The row
+ * says what to store, whether to gossip it, whom to correct, and what to tell the application; this file carries that
+ * out.
  *
- * A death is the one fact that is not taken on trust, because applications move data when they hear of it. For a member that is alive or
- * suspect here, it first counts as a suspicion, which the member can refute:
+ * A death is the one fact that is not taken on trust, because applications move data when they hear of it. For a member
+ * that is alive or suspect here, it first counts as a suspicion, which the member can refute:
  *
- * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition, each side would
- *   otherwise adopt the other side's verdicts on its own healthy members. The member fails only if that suspicion times out.
- * - A death from fresh gossip may come from a member that is nearly cut off. It is accepted once this node's own suspicion is old enough;
- *   `suspicion.ts` explains why.
+ * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition, each
+ *   side would otherwise adopt the other side's verdicts on its own healthy members. The member fails only if that
+ *   suspicion times out.
+ * - A death from fresh gossip may come from a member that is nearly cut off. It is accepted once this node's own
+ *   suspicion is old enough; `suspicion.ts` explains why.
  */
 import type { ChangeName } from "./changes.ts"
 import { echo } from "./echo.ts"
 import { hasRoomFor, refusal } from "./eligibility.ts"
 import { compareKeys, compareProcesses, isPresent, type MemberStanding } from "./memberKey.ts"
-import {
-  type Accusation,
-  type Departure,
-  type MemberFact,
-  type MemberRecord,
-  sameAttributes
-} from "./memberRecord.ts"
+import { type Accusation, type Departure, type MemberFact, type MemberRecord, sameAttributes } from "./memberRecord.ts"
 import { putRecord, putTrouble, recordAt, shownAs, slotOf } from "./memberTable.ts"
 import { spread } from "./outbox.ts"
 import { aboutSelf } from "./refute.ts"
@@ -38,10 +34,8 @@ import { boundTombstones } from "./tombstones.ts"
 export const merge = (turn: Turn, told: MemberFact, source: Source): void => {
   const { nowMillis, state } = turn
   if (told.id === state.self.id) return aboutSelf(turn, told, source)
-  if (told.kind !== "dead" || source.via === "self" || !canRefute(state, told.id))
-    return apply(turn, told, source)
-  if (source.via === "sync" || isOldNews(state, nowMillis))
-    return apply(turn, { ...told, kind: "suspect" }, source)
+  if (told.kind !== "dead" || source.via === "self" || !canRefute(state, told.id)) return apply(turn, told, source)
+  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(turn, { ...told, kind: "suspect" }, source)
   weighVerdict(turn, told, source)
 }
 
@@ -131,10 +125,7 @@ const takeUp = (turn: Turn, fact: MemberFact, row: Row, source: Source): void =>
   const suspicion = table.troubles.get(slot)?.suspicion
   if (suspicion !== undefined) due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
   const isUpdated =
-    before !== undefined &&
-    fact.kind === "alive" &&
-    recordBefore !== undefined &&
-    !sameAttributes(fact, recordBefore)
+    before !== undefined && fact.kind === "alive" && recordBefore !== undefined && !sameAttributes(fact, recordBefore)
   const changes = isUpdated ? row.changes : row.changes.filter((change) => change !== "Updated")
   report(turn, slot, { fact, changes, previous: before })
 }

@@ -1,9 +1,9 @@
 /**
  * What members send to one another, as plain data; the wire codec encodes it, and the core never sees bytes.
  *
- * A packet is one `PacketMessage` and the gossip items that fit beside it; facts are applied before the message is answered. A stream
- * carries one `StreamMessage` exchange. All integers are unsigned; `seq` and hashes have 32 bits. Peers are named by their id in the
- * (authenticated) header of the packet or stream, which is not part of the message.
+ * A packet is one `PacketMessage` and the gossip items that fit beside it; facts are applied before the message is
+ * answered. A stream carries one `StreamMessage` exchange. All integers are unsigned; `seq` and hashes have 32 bits.
+ * Peers are named by their id in the (authenticated) header of the packet or stream, which is not part of the message.
  */
 import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
 
@@ -135,7 +135,10 @@ export interface SyncRefused {
   readonly reason: SyncRefusal
 }
 
-/** `version`: no common protocol version; `not_admitted`: refused by rule; `full`: no room for another member; `not_a_member`: the receiver is joining, leaving or gone. */
+/**
+ * `version`: no common protocol version; `not_admitted`: refused by rule; `full`: no room for another member;
+ * `not_a_member`: the receiver is joining, leaving or gone.
+ */
 export type SyncRefusal = "version" | "not_admitted" | "full" | "not_a_member"
 
 /** Messages of a stream that do a push/pull; a ping over a stream sends a `Ping` and is answered by `Ack` or `NotMe`. */

@@ -1,4 +1,7 @@
-/** The protocol's parameters, as profiles for different kinds of network. All members of a cluster should use the same profile. */
+/**
+ * The protocol's parameters, as profiles for different kinds of network. All members of a cluster should use the same
+ * profile.
+ */
 
 /** Timing and limits of one node. Durations are in ms, of periods and time-outs at least 1. */
 export interface SwimOptions {
@@ -142,9 +145,7 @@ export const optionProblems = (options: SwimOptions): ReadonlyArray<string> => {
       : ["probeTimeoutMillis must be less than probeIntervalMillis"]),
     ...(options.tombstoneTtlMillis >= 2 * periodMax
       ? []
-      : [
-          `tombstoneTtlMillis must be at least ${Math.round(2 * periodMax)}, twice the push/pull period of membersMax`
-        ])
+      : [`tombstoneTtlMillis must be at least ${Math.round(2 * periodMax)}, twice the push/pull period of membersMax`])
   ]
 }
 
@@ -200,8 +201,7 @@ const rangeProblems = (
   options: Readonly<Record<string, unknown>>
 ): ReadonlyArray<string> => {
   const value = Number(options[name])
-  const isRight =
-    value >= least && value <= (most ?? Number.MAX_VALUE) && (whole !== true || Number.isInteger(value))
+  const isRight = value >= least && value <= (most ?? Number.MAX_VALUE) && (whole !== true || Number.isInteger(value))
   const kind = whole === true ? "a whole number" : "a finite number"
   return isRight
     ? []
@@ -209,5 +209,4 @@ const rangeProblems = (
 }
 
 /** How much longer the push/pull period is among `n` members than among 32. */
-export const pushPullScale = (n: number): number =>
-  n <= 32 ? 1 : Math.ceil(Math.log2(n) - Math.log2(32)) + 1
+export const pushPullScale = (n: number): number => (n <= 32 ? 1 : Math.ceil(Math.log2(n) - Math.log2(32)) + 1)

@@ -16,8 +16,8 @@ export interface Receiver {
 export const gossip: Gossip = { _tag: "Gossip" }
 
 /**
- * Sends a message with as much gossip as fits. `lead` comes first; without it a member that this node holds suspect or dead is told so, outside
- * the count of transmits, so that it can refute at once (the buddy system of Lifeguard).
+ * Sends a message with as much gossip as fits. `lead` comes first; without it a member that this node holds suspect or
+ * dead is told so, outside the count of transmits, so that it can refute at once (the buddy system of Lifeguard).
  */
 export const send = (turn: Turn, to: Receiver, message: PacketMessage, lead?: MemberFact): void => {
   const { state } = turn
@@ -51,14 +51,12 @@ export const spread = (turn: Turn, fact: MemberFact): void => {
 }
 
 /** The largest item that a packet can carry, in bytes. */
-export const itemBytesMax = ({ options, sizes }: SwimState): number =>
-  options.packetBytesMax - sizes.message(gossip)
+export const itemBytesMax = ({ options, sizes }: SwimState): number => options.packetBytesMax - sizes.message(gossip)
 
 /** Sets the next gossip tick, on this node's own beat, when there is something to tell and none is set. */
 export const scheduleGossip = ({ nowMillis, state }: Turn): void => {
   const { due, gossipPhaseMillis, options, phase, queue } = state
-  if (due.gossip !== Infinity || queue.entries.size === 0 || (phase !== "member" && phase !== "leaving"))
-    return
+  if (due.gossip !== Infinity || queue.entries.size === 0 || (phase !== "member" && phase !== "leaving")) return
   const period = options.gossipIntervalMillis
   due.gossip = nowMillis + period - ((nowMillis + gossipPhaseMillis) % period)
 }

@@ -1,4 +1,7 @@
-/** Reconnects to the rest of the cluster after a partition in which each side declared the other dead, and to seeds that started late. */
+/**
+ * Reconnects to the rest of the cluster after a partition in which each side declared the other dead, and to seeds that
+ * started late.
+ */
 import { openSync } from "./exchanges.ts"
 import { pickSlots, recordAt, shownAs, slotOf } from "./memberTable.ts"
 import type { SwimState, Turn } from "./swimState.ts"

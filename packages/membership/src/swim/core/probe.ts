@@ -1,9 +1,10 @@
 /**
- * The failure detector. It runs one probe at a time: a direct ping, then indirect pings through helpers and a stream in parallel, then a
- * verdict. It never blocks incoming messages.
+ * The failure detector. It runs one probe at a time: a direct ping, then indirect pings through helpers and a stream in
+ * parallel, then a verdict. It never blocks incoming messages.
  *
- * The period and the timeout both grow with the local health score (Lifeguard). A helper sends a nack at 0.8 of the remaining time, so that
- * a healthy prober receives it before its round ends, and does not blame itself for a member that really is dead.
+ * The period and the timeout both grow with the local health score (Lifeguard). A helper sends a nack at 0.8 of the
+ * remaining time, so that a healthy prober receives it before its round ends, and does not blame itself for a member
+ * that really is dead.
  */
 import { adjustAwareness } from "./awareness.ts"
 import { compareViews } from "./comparison.ts"
@@ -44,9 +45,7 @@ export const targetOf = ({ generation, id, instance }: MemberRecord): PingTarget
 
 /** Whether a ping is meant for this very process. */
 export const isMe = ({ self }: Pick<SwimState, "self">, target: PingTarget): boolean =>
-  target.id === self.id &&
-  target.generation === self.generation &&
-  target.instanceHash === instanceHash(self.instance)
+  target.id === self.id && target.generation === self.generation && target.instanceHash === instanceHash(self.instance)
 
 /** Pings a process, naming this one in short. */
 export const sendPing = (turn: Turn, seq: number, target: PingTarget, address: string): void => {
@@ -152,10 +151,8 @@ export interface Answerer {
 }
 
 /** Whether an answer is a member's own: by its id where packets are sealed, else by its address. */
-export const isFrom = (
-  member: Pick<MemberRecord, "id" | "address">,
-  { address, from, sealed }: Answerer
-): boolean => (sealed ? member.id === from : member.address === address)
+export const isFrom = (member: Pick<MemberRecord, "id" | "address">, { address, from, sealed }: Answerer): boolean =>
+  sealed ? member.id === from : member.address === address
 
 /** Whether an answer may be believed: from the target or a chosen helper. */
 const isExpected = (round: ProbeRound, sender: Answerer): boolean =>

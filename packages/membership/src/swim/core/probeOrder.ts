@@ -1,10 +1,11 @@
 /**
  * Round robin over a fresh permutation of all slots, in constant memory.
  *
- * A pass walks 0, 1, 2 ... through a keyed bijection of the next power of two; a slot beyond the roster, or one that needs no probe, costs
- * nothing but the step. Each slot comes exactly once per pass, so two probes of one member are at most 2N - 1 rounds apart. A member that
- * joins during a pass gets a random position in it (SWIM, section 4.3); where the roster outgrows the power of two, the pass is doubled by
- * a second walk that mixes with what is left of the first, or no node would probe the newest members until the old passes end.
+ * A pass walks 0, 1, 2 ... through a keyed bijection of the next power of two; a slot beyond the roster, or one that
+ * needs no probe, costs nothing but the step. Each slot comes exactly once per pass, so two probes of one member are at
+ * most 2N - 1 rounds apart. A member that joins during a pass gets a random position in it (SWIM, section 4.3); where
+ * the roster outgrows the power of two, the pass is doubled by a second walk that mixes with what is left of the first,
+ * or no node would probe the newest members until the old passes end.
  */
 
 /** Where a node stands in its pass: mostly one walk, one more for each doubling of the roster since it began. */

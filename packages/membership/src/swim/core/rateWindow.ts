@@ -6,7 +6,10 @@ interface Tally {
   count: number
 }
 
-/** Each key's second begins with what it does first in it; a key is forgotten when its second is over, two seconds later at most. */
+/**
+ * Each key's second begins with what it does first in it; a key is forgotten when its second is over, two seconds later
+ * at most.
+ */
 export interface RateWindow {
   turnedAtMillis: number
   /** Tallies that began before `turnedAtMillis`, and those after. */

@@ -1,4 +1,7 @@
-/** Indirect pings on behalf of other members. An ack is forwarded immediately, and a nack is sent while the requester is still waiting. */
+/**
+ * Indirect pings on behalf of other members. An ack is forwarded immediately, and a nack is sent while the requester is
+ * still waiting.
+ */
 import { viewHash } from "./comparison.ts"
 import { slotOf } from "./memberTable.ts"
 import type { Ack, NotMe, PingReq } from "./messages.ts"
@@ -7,7 +10,10 @@ import { type Answerer, isFrom, isMe, sendPing } from "./probe.ts"
 import { allowed } from "./rateWindow.ts"
 import { nextSeq, type Relay, type SwimState, type Turn } from "./swimState.ts"
 
-/** Share of the asker's time after which silence is reported; memberlist waits for all of it, and its report comes too late. */
+/**
+ * Share of the asker's time after which silence is reported; memberlist waits for all of it, and its report comes too
+ * late.
+ */
 const nackShare = 0.8
 
 /** Pings for others at a time. */
@@ -17,8 +23,7 @@ const relaysMax = 256
 const relaysPerAskerMax = 32
 
 /** Whatever the asker says, a ping for it is remembered no longer than the longest round of a node in bad health, in ms. */
-const longestRoundMillis = ({ options }: SwimState): number =>
-  options.awarenessMax * options.probeIntervalMillis
+const longestRoundMillis = ({ options }: SwimState): number => options.awarenessMax * options.probeIntervalMillis
 
 type Asker = Pick<Answerer, "address" | "from">
 
@@ -73,8 +78,7 @@ export const onRelayAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer
   const slot = slotOf(state.table, relay.target.id)
   const record = slot === undefined ? undefined : state.table.records[slot]
   const isNews =
-    record !== undefined &&
-    (record.generation > relay.target.generation || record.incarnation > relay.incarnation)
+    record !== undefined && (record.generation > relay.target.generation || record.incarnation > relay.incarnation)
   send(
     turn,
     { id: relay.origin, address: relay.originAddress },
@@ -107,11 +111,7 @@ export const onRelaysDue = (turn: Turn): void => {
     if (nowMillis >= relay.nackAtMillis) {
       relay.nackAtMillis = Infinity
       const { origin, originAddress, originSeq } = relay
-      send(
-        turn,
-        { id: origin, address: originAddress },
-        { _tag: "Nack", seq: originSeq, reason: "no_answer" }
-      )
+      send(turn, { id: origin, address: originAddress }, { _tag: "Nack", seq: originSeq, reason: "no_answer" })
     }
     if (nowMillis < relay.endsAtMillis) {
       state.due.relays = Math.min(state.due.relays, relay.nackAtMillis, relay.endsAtMillis)

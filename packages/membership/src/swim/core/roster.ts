@@ -1,8 +1,8 @@
 /**
  * Small integers ("slots") for the ids of members, so that a view of a member is an array element and not a map entry.
  *
- * Many nodes in one process may share a roster: that is what makes 10^8 views fit in memory. A slot is given to another id once no node
- * holds it, so a roster stays as large as the cluster however many ids come and go.
+ * Many nodes in one process may share a roster: that is what makes 10^8 views fit in memory. A slot is given to another
+ * id once no node holds it, so a roster stays as large as the cluster however many ids come and go.
  */
 
 /** Ids by slot and slots by id. Owned by this module; the nodes that share it hold and release slots. */

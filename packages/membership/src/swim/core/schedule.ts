@@ -25,15 +25,18 @@ export const firstDue = (options: SwimOptions, nowMillis: number, random: () => 
 const beats = 5
 
 /**
- * The nearest beat of the monotonic clock. Probes begin on one, for the nodes of a machine share that clock: what costs a node at rest is waking
- * the process, and on a beat it wakes for several nodes at once.
+ * The nearest beat of the monotonic clock. Probes begin on one, for the nodes of a machine share that clock: what costs
+ * a node at rest is waking the process, and on a beat it wakes for several nodes at once.
  */
 export const onBeat = ({ probeIntervalMillis }: SwimOptions, millis: number): number => {
   const beatMillis = probeIntervalMillis / beats
   return Math.round(millis / beatMillis) * beatMillis
 }
 
-/** First of the push/pulls that a node does soon after it met others, in ms; each next one waits twice as long, up to the period. */
+/**
+ * First of the push/pulls that a node does soon after it met others, in ms; each next one waits twice as long, up to
+ * the period.
+ */
 const soonMillisMin = 1000
 
 /** Brings the next push/pulls forward: this node, or the side that it found again, has much to hear and to tell. */
@@ -46,8 +49,7 @@ export const syncSoon = ({ nowMillis, random, state }: Turn): void => {
 const jitter = 0.1
 
 /** A period of push/pulls, a little shorter or longer. */
-export const jittered = (millis: number, random: () => number): number =>
-  millis * (1 - jitter + 2 * jitter * random())
+export const jittered = (millis: number, random: () => number): number => millis * (1 - jitter + 2 * jitter * random())
 
 /** Time between two looks for what is to be forgotten, in ms. */
 export const sweepPeriodMillis = ({ tombstoneTtlMillis }: SwimOptions): number =>

@@ -19,11 +19,7 @@ const seedIsSelf = "own"
 const passing: ReadonlySet<string> = new Set([seedIsLeaving, seedIsSelf, "busy", "duplicate", "stale"])
 
 /** A failure counts as a refusal only if the same request would be refused again. */
-export const seedFailure = (
-  detail: string,
-  refusal?: string,
-  refused = refusal !== undefined
-): SeedFailure => {
+export const seedFailure = (detail: string, refusal?: string, refused = refusal !== undefined): SeedFailure => {
   const isRefused = refused && !passing.has(refusal ?? "")
   return { isRefused, isCurable: !isRefused && refusal !== seedIsSelf, detail, refusal }
 }
@@ -43,10 +39,12 @@ export const failureOf = ({ detail, isCurable, refusal, refused }: SyncFailure):
   return { ...failure, isCurable: isCurable ?? failure.isCurable }
 }
 
-const weightOf = ({ isRefused, refusal }: SeedFailure): number =>
-  refusal === seedIsLeaving ? 2 : Number(isRefused)
+const weightOf = ({ isRefused, refusal }: SeedFailure): number => (refusal === seedIsLeaving ? 2 : Number(isRefused))
 
-/** The failure that speaks for both. A leaving seed shows that this node is configured correctly, so it outweighs a refusal. */
+/**
+ * The failure that speaks for both. A leaving seed shows that this node is configured correctly, so it outweighs a
+ * refusal.
+ */
 export const decisiveFailure = (earlier: SeedFailure | undefined, later: SeedFailure): SeedFailure => ({
   ...(earlier !== undefined && weightOf(earlier) > weightOf(later) ? earlier : later),
   isCurable: earlier?.isCurable === true || later.isCurable

@@ -1,14 +1,14 @@
 /**
- * How this node reacts to a fact about itself: it refutes a false claim about this process, dismisses a fact about an earlier process, or
- * detects a rival.
+ * How this node reacts to a fact about itself: it refutes a false claim about this process, dismisses a fact about an
+ * earlier process, or detects a rival.
  */
 import { compareProcesses } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
 
 /**
- * `refute`: announce an incarnation above the accused one; `renew`: a new generation, for what no incarnation can beat; `answer`: send the
- * sender our record; `outlive`: a past process of this name is known at a higher key and is over, so take a generation above it; `rival`:
- * another process announces itself under this name.
+ * `refute`: announce an incarnation above the accused one; `renew`: a new generation, for what no incarnation can beat;
+ * `answer`: send the sender our record; `outlive`: a past process of this name is known at a higher key and is over, so
+ * take a generation above it; `rival`: another process announces itself under this name.
  */
 export type SelfRow = "nothing" | "answer" | "refute" | "renew" | "outlive" | "rival"
 

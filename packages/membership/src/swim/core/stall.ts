@@ -1,8 +1,8 @@
 /**
  * A stall of this process must not count against its peers.
  *
- * In Node.js, a late timer runs before the packets that are waiting in the socket. So a deadline that is noticed late is not acted on: the
- * packets are read first, and then every running deadline is extended by the lost time.
+ * In Node.js, a late timer runs before the packets that are waiting in the socket. So a deadline that is noticed late
+ * is not acted on: the packets are read first, and then every running deadline is extended by the lost time.
  */
 import { adjustAwareness } from "./awareness.ts"
 import { openSync } from "./exchanges.ts"
@@ -16,7 +16,10 @@ const lateMillisMin = 100
 const isStall = ({ options }: Pick<SwimState, "options">, lateMillis: number): boolean =>
   lateMillis > Math.max(lateMillisMin, options.probeTimeoutMillis / 4)
 
-/** Notes that this process stalled for so long until now, and asks for the packets that wait. What was made good before counts no more. */
+/**
+ * Notes that this process stalled for so long until now, and asks for the packets that wait. What was made good before
+ * counts no more.
+ */
 export const onStall = (turn: Turn, millis: number): void => {
   const { nowMillis, state } = turn
   const beganAtMillis = Math.max(nowMillis - millis, state.madeGoodAtMillis)
@@ -30,8 +33,8 @@ export const onStall = (turn: Turn, millis: number): void => {
 }
 
 /**
- * The waiting packets are in: moves what was running by the time lost, and doubts this node a little more. The time until the packets were in
- * is lost too: it may have been long.
+ * The waiting packets are in: moves what was running by the time lost, and doubts this node a little more. The time
+ * until the packets were in is lost too: it may have been long.
  */
 export const makeGood = (turn: Turn): void => {
   const { nowMillis, state } = turn
@@ -62,8 +65,8 @@ export const makeGood = (turn: Turn): void => {
 }
 
 /**
- * Whether what packets say now may be old: they waited in the sockets while this process stalled for longer than a suspicion, or come
- * from somebody who took that silence for a death, its own and that of all who stood still with it.
+ * Whether what packets say now may be old: they waited in the sockets while this process stalled for longer than a
+ * suspicion, or come from somebody who took that silence for a death, its own and that of all who stood still with it.
  */
 export const isOldNews = (state: SwimState, nowMillis: number): boolean =>
   nowMillis < state.oldNewsUntilMillis ||

@@ -1,8 +1,9 @@
 /**
  * How a fact about another member changes this node's view of it: one named row per case, and one branch per row.
  *
- * The key never decreases. An accusation applies to the incarnation that it names. At or above the known incarnation, it is accepted. Below
- * it, this node responds with what it knows (an echo), which is how a returning member learns what it must refute.
+ * The key never decreases. An accusation applies to the incarnation that it names. At or above the known incarnation,
+ * it is accepted. Below it, this node responds with what it knows (an echo), which is how a returning member learns
+ * what it must refute.
  */
 import type { ChangeName } from "./changes.ts"
 import { compareKeys, compareProcesses, type MemberKey } from "./memberKey.ts"
@@ -137,10 +138,7 @@ const announcedNewer = (
 }
 
 /** Not above the known key: at most it fills in what only rumour has told. */
-const announcedAgain = (
-  known: MemberKey,
-  { fact, fromSubject, record }: Parameters<typeof announced>[2]
-): Row => {
+const announcedAgain = (known: MemberKey, { fact, fromSubject, record }: Parameters<typeof announced>[2]): Row => {
   const unlessFromSubject = fromSubject ? rows.echoedToSubject : rows.nothingNew
   switch (known.kind) {
     case "alive":
@@ -175,13 +173,16 @@ const aboutRumoured = (known: MemberKey, shown: Trouble["shown"], fact: Accusati
 }
 
 /**
- * Whether another process took the place of the announced one. A process that joins may learn that its generation is taken, and announce itself
- * again with a later one: it restarted once.
+ * Whether another process took the place of the announced one. A process that joins may learn that its generation is
+ * taken, and announce itself again with a later one: it restarted once.
  */
 const isReplaced = (record: MemberRecord | undefined, known: MemberKey): boolean =>
   record !== undefined && record.instance !== known.instance && compareProcesses(record, known) < 0
 
-/** By process, then incarnation: whether an accusation is about the known incarnation (0), a later (> 0) or an earlier one. */
+/**
+ * By process, then incarnation: whether an accusation is about the known incarnation (0), a later (> 0) or an earlier
+ * one.
+ */
 const compareAccused = (fact: MemberKey, known: MemberKey): number => {
   const process = compareProcesses(fact, known)
   return process === 0 ? fact.incarnation - known.incarnation : process

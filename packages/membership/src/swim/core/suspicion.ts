@@ -1,23 +1,25 @@
 /**
  * Suspicion and refutation: how long a member has to prove that it is alive.
  *
- * A failed probe does not show who is at fault. If n1 cannot reach n2, then n2 may be dead or slow, or n1's own network may be broken. So n1
- * only gossips that it suspects n2 at incarnation 4. If n2 hears that, it refutes: it announces incarnation 5, which outranks every
- * accusation at 4 (`refute.ts`). Each node that hears the suspicion runs a timer of its own, and declares n2 dead when that expires
- * (`verdicts.ts`).
+ * A failed probe does not show who is at fault. If n1 cannot reach n2, then n2 may be dead or slow, or n1's own network
+ * may be broken. So n1 only gossips that it suspects n2 at incarnation 4. If n2 hears that, it refutes: it announces
+ * incarnation 5, which outranks every accusation at 4 (`refute.ts`). Each node that hears the suspicion runs a timer of
+ * its own, and declares n2 dead when that expires (`verdicts.ts`).
  *
- * The timeout starts at its maximum, 24 s in a LAN cluster of 5 to 10 members. It falls to its minimum, 4 s, as other members confirm the suspicion
- * with failed probes of their own (Lifeguard, section IV-B). A real death is therefore detected quickly, while a single accuser must wait. A
- * smaller cluster has too few members to confirm, so its timeout is always the minimum.
+ * The timeout starts at its maximum, 24 s in a LAN cluster of 5 to 10 members. It falls to its minimum, 4 s, as other
+ * members confirm the suspicion with failed probes of their own (Lifeguard, section IV-B). A real death is therefore
+ * detected quickly, while a single accuser must wait. A smaller cluster has too few members to confirm, so its timeout
+ * is always the minimum.
  *
- * Waiting does not help if the accuser is nearly cut off. Suppose that a firewall leaves n1 only its link to n3. Most of n1's gossip is lost,
- * so n2 may never hear the suspicion. n1 declares n2 dead, and this time the packet to n3 gets through. If n3 believed it, the whole cluster
- * would report a healthy member as failed. Confirmations are no proof either, because several members behind one firewall confirm each other.
+ * Waiting does not help if the accuser is nearly cut off. Suppose that a firewall leaves n1 only its link to n3. Most
+ * of n1's gossip is lost, so n2 may never hear the suspicion. n1 declares n2 dead, and this time the packet to n3 gets
+ * through. If n3 believed it, the whole cluster would report a healthy member as failed. Confirmations are no proof
+ * either, because several members behind one firewall confirm each other.
  *
- * So a node accepts the death of a member only after it has suspected that incarnation itself for long enough to hear a refutation. Until
- * then, a reported death counts as a suspicion (`merge.ts`). If others confirmed the verdict, or the cluster is too small for that, half of the
- * minimum timeout is long enough. After a real death, nearly all nodes have held the suspicion that long when the first verdict arrives, so
- * detection is not delayed.
+ * So a node accepts the death of a member only after it has suspected that incarnation itself for long enough to hear a
+ * refutation. Until then, a reported death counts as a suspicion (`merge.ts`). If others confirmed the verdict, or the
+ * cluster is too small for that, half of the minimum timeout is long enough. After a real death, nearly all nodes have
+ * held the suspicion that long when the first verdict arrives, so detection is not delayed.
  */
 import type { SwimOptions } from "./options.ts"
 
@@ -58,12 +60,7 @@ export const suspicionTimeoutMillis = (
 }
 
 /** A suspicion that starts now, where `n` members are alive or suspect. */
-export const startSuspicion = (
-  options: SuspicionOptions,
-  n: number,
-  accuser: string,
-  nowMillis: number
-): Suspicion => {
+export const startSuspicion = (options: SuspicionOptions, n: number, accuser: string, nowMillis: number): Suspicion => {
   const minMillis = suspicionMinMillis(options, n)
   const times = {
     minMillis,
@@ -101,8 +98,9 @@ export const confirmSuspicion = (suspicion: Suspicion, by: string): boolean => {
   return true
 }
 
-/** From when this node accepts another member's verdict, which had so many confirmations. Infinite if only its own timeout counts. */
+/**
+ * From when this node accepts another member's verdict, which had so many confirmations. Infinite if only its own
+ * timeout counts.
+ */
 export const acceptsVerdictAt = (suspicion: Suspicion, confirmations: number): number =>
-  confirmations > 0 || suspicion.confirmationsMax === 0
-    ? suspicion.startedAtMillis + suspicion.minMillis / 2
-    : Infinity
+  confirmations > 0 || suspicion.confirmationsMax === 0 ? suspicion.startedAtMillis + suspicion.minMillis / 2 : Infinity

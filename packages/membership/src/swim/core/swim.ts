@@ -1,8 +1,9 @@
 /**
  * SWIM with Lifeguard: membership and liveness by random probes, indirect probes, refutable suspicion, and gossip.
  *
- * A step takes one event and the time, and returns effects. The state is changed in place; see `swimState.ts`. The shell delivers packets
- * and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the effects. It makes no decisions.
+ * A step takes one event and the time, and returns effects. The state is changed in place; see `swimState.ts`. The
+ * shell delivers packets and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the
+ * effects. It makes no decisions.
  */
 import { join } from "./admission.ts"
 import { onGenerationDue, update } from "./announce.ts"
@@ -116,7 +117,10 @@ const loops: ReadonlyArray<readonly [keyof Due, (turn: Turn) => void]> = [
   ["sweep", sweep]
 ]
 
-/** A deadline that is long past, whoever notices, means that this process stood still; so does a packet that comes before the timer. */
+/**
+ * A deadline that is long past, whoever notices, means that this process stood still; so does a packet that comes
+ * before the timer.
+ */
 const noteLateness = (turn: Turn): void => {
   if (turn.state.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
 }

@@ -1,13 +1,14 @@
 /**
  * State, events and effects of one node.
  *
- * Unlike in most cores, the state is changed in place. A simulation holds 10^8 views and a busy node handles thousands of packets a second,
- * so copying the member table for each packet is too expensive. A view costs one pointer to a shared record (0.9 GB for 10,000 observers of
- * 10,000 members), and an object only while there is an accusation against the member.
+ * Unlike in most cores, the state is changed in place. A simulation holds 10^8 views and a busy node handles thousands
+ * of packets a second, so copying the member table for each packet is too expensive. A view costs one pointer to a
+ * shared record (0.9 GB for 10,000 observers of 10,000 members), and an object only while there is an accusation
+ * against the member.
  *
- * No caller sees a half-changed state: a step is synchronous, and its only outside calls are `random`, `sizes` and `admit`. Callers pass
- * the state back in, and read it only between steps, through `view.ts` and `explain.ts`. What a step returns (effects, records, facts) is
- * never changed afterwards, so it is shared rather than copied.
+ * No caller sees a half-changed state: a step is synchronous, and its only outside calls are `random`, `sizes` and
+ * `admit`. Callers pass the state back in, and read it only between steps, through `view.ts` and `explain.ts`. What a
+ * step returns (effects, records, facts) is never changed afterwards, so it is shared rather than copied.
  */
 import type { SwimNews } from "./changes.ts"
 import type { GossipQueue } from "./dissemination.ts"
@@ -37,7 +38,10 @@ export interface Trouble {
   readonly fact: Accusation | Departure
   /** Not told to the application: the process is known by rumour only. */
   readonly hidden: boolean
-  /** While hidden: how the process before it, which was told of, is still shown. Undefined for a ghost, of which nothing was ever told. */
+  /**
+   * While hidden: how the process before it, which was told of, is still shown. Undefined for a ghost, of which nothing
+   * was ever told.
+   */
   readonly shown?: "dead" | "left" | undefined
   /** Monotonic local time of receipt, earlier by the age that came with it. */
   readonly sinceMillis: number
@@ -63,7 +67,10 @@ export interface MemberTable {
   left: number
   /** Held and not shown. */
   ghosts: number
-  /** 32 bits over the processes and incarnations of `present`, whatever the order: equal in nodes that see the same members. */
+  /**
+   * 32 bits over the processes and incarnations of `present`, whatever the order: equal in nodes that see the same
+   * members.
+   */
   viewHash: number
 }
 
@@ -206,9 +213,15 @@ export interface SwimState {
   checked: { readonly process: MemberProcess; readonly untilMillis: number } | undefined
   /** Exchanges of a join whose closing push waits for `check`. */
   readonly heldExchanges: Array<number>
-  /** Time to the push/pull after next while they come soon after a join or heal; infinite once they come at their period. */
+  /**
+   * Time to the push/pull after next while they come soon after a join or heal; infinite once they come at their
+   * period.
+   */
   soonMillis: number
-  /** Answers in a row that showed another view than this node's, when the last one came, and how long push/pulls for that reason rest. */
+  /**
+   * Answers in a row that showed another view than this node's, when the last one came, and how long push/pulls for
+   * that reason rest.
+   */
   readonly comparison: {
     differences: number
     differedAtMillis: number

@@ -1,4 +1,7 @@
-/** Forgets members: dead and left ones after their retention time, and the oldest unconfirmed ones when there are too many. */
+/**
+ * Forgets members: dead and left ones after their retention time, and the oldest unconfirmed ones when there are too
+ * many.
+ */
 import { isPresent } from "./memberKey.ts"
 import { forgetMember, recordAt, shownAs, troubleShownAs } from "./memberTable.ts"
 import { sweepPeriodMillis } from "./schedule.ts"

@@ -1,4 +1,7 @@
-/** Application messages that are piggybacked on gossip. Each node forwards and delivers a message once, for as long as it remembers it. */
+/**
+ * Application messages that are piggybacked on gossip. Each node forwards and delivers a message once, for as long as
+ * it remembers it.
+ */
 import { enqueueUser } from "./dissemination.ts"
 import type { UserEvent } from "./messages.ts"
 import { itemBytesMax, scheduleGossip } from "./outbox.ts"

@@ -26,9 +26,5 @@ const condemn = (turn: Turn, { fact, suspicion }: Trouble): void => {
   if (fact.kind !== "suspect") return
   const by = turn.state.self.id
   const evidence = { ...fact.evidence, confirmations: suspicion?.confirmedBy.length ?? 0 }
-  merge(
-    turn,
-    { ...fact, kind: "dead", by, evidence },
-    { via: "self", from: by, address: undefined, ageMillis: 0 }
-  )
+  merge(turn, { ...fact, kind: "dead", by, evidence }, { via: "self", from: by, address: undefined, ageMillis: 0 })
 }

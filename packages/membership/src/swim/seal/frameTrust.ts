@@ -62,10 +62,7 @@ export interface FrameTrust {
   /** A new header with the next sequence number, and its bytes. */
   readonly nextHeader: (use: FrameUse, own: OwnName, key: SwimKey | undefined) => FramePrefix
   /** The header of a frame that is for this node, with the key that it names. */
-  readonly admit: (
-    bytes: Uint8Array,
-    use: FrameUse
-  ) => (FramePrefix & { readonly key: SwimKey | undefined }) | Refused
+  readonly admit: (bytes: Uint8Array, use: FrameUse) => (FramePrefix & { readonly key: SwimKey | undefined }) | Refused
   /** The key that seals. */
   readonly primary: () => SwimKey | undefined
   /** The associated data: the cluster's label, then the other parts that must match at both ends. */
@@ -97,19 +94,13 @@ export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
     const header = decoded.value
     if (header.use !== use) return refused("use", `a frame for ${header.use} where ${use} belongs`)
     if (header.mode !== keys.mode()) {
-      return refused(
-        "mode",
-        `sent in mode ${header.mode}; this cluster's mode is ${keys.mode()} on all nodes`
-      )
+      return refused("mode", `sent in mode ${header.mode}; this cluster's mode is ${keys.mode()} on all nodes`)
     }
     if (header.labelHash !== labelHash) return refused("label", `a frame of another cluster than ${label}`)
     if (header.sender.instance === instance) return refused("own", "a frame of this process came back")
     const key = keys.find(header.keyId)
     if (header.mode !== "plain" && key === undefined) {
-      return refused(
-        "unknown_key",
-        `key ${header.keyId.toString(16).padStart(8, "0")} is not in the key ring`
-      )
+      return refused("unknown_key", `key ${header.keyId.toString(16).padStart(8, "0")} is not in the key ring`)
     }
     return { _tag: "Prefix", header, key, bytes: bytes.subarray(0, headerBytes(header.sender.id)) }
   }
@@ -136,8 +127,7 @@ export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
 }
 
 /** `FrameHeader.labelHash` of a cluster. */
-export const hashLabel = (label: string): number =>
-  createHash("sha256").update(label).digest().readUInt32BE(0)
+export const hashLabel = (label: string): number => createHash("sha256").update(label).digest().readUInt32BE(0)
 
 /** The keys as they are at the moment of each call. */
 interface CurrentKeys {
@@ -148,8 +138,7 @@ interface CurrentKeys {
 
 const readKeys = (keys: FrameKeys): CurrentKeys => {
   if (keys.mode === "plain") return { mode: () => "plain", primary: () => undefined, find: () => undefined }
-  if (keys.mode !== "changing")
-    return { mode: () => keys.mode, primary: keys.keyring.primary, find: keys.keyring.find }
+  if (keys.mode !== "changing") return { mode: () => keys.mode, primary: keys.keyring.primary, find: keys.keyring.find }
   let key: SwimKey | undefined
   const primary = () => {
     const bytes = keys.currentKey()

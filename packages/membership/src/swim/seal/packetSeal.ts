@@ -54,8 +54,7 @@ export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
       writePacketBody(writer, body)
       const key = trust.primary()
       const prefix = trust.nextHeader("packet", sender, key)
-      if (prefix.bytes.length + writer.offset + sealBytes(trust.mode) > wireLimits.packetBytesMax)
-        return undefined
+      if (prefix.bytes.length + writer.offset + sealBytes(trust.mode) > wireLimits.packetBytesMax) return undefined
       const subkey = key === undefined ? noSubkey : ownSubkey(prefix, key)
       const sealed = sealBody(sealOf(trust, prefix, subkey), scratch.subarray(0, writer.offset))
       return Buffer.concat([prefix.bytes, ...sealed])
@@ -75,8 +74,7 @@ export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
       }
       const subkey = known?.subkey ?? packetSubkey(prefix, prefix.key)
       const body = openBody(sealOf(trust, prefix, subkey), sealed)
-      if (body === undefined)
-        return refused("forged", `not authenticated as coming from ${prefix.header.sender.id}`)
+      if (body === undefined) return refused("forged", `not authenticated as coming from ${prefix.header.sender.id}`)
       trust.senders.note(name, subkey, seq)
       return read(prefix.header, body)
     }

@@ -28,12 +28,12 @@ const nonceBytes = 12
 export const sealBytes = (mode: FrameMode): number => (mode === "plain" ? 0 : tagBytes)
 
 /**
- * HKDF-SHA256 (RFC 5869) of a key for one purpose and what makes it unique: no salt, 32 bytes. Node's `hkdfSync` would repeat the first step for
- * each stream, at about twice the cost. A key object costs a third of raw bytes at every use.
+ * HKDF-SHA256 (RFC 5869) of a key for one purpose and what makes it unique: no salt, 32 bytes. Node's `hkdfSync` would
+ * repeat the first step for each stream, at about twice the cost. A key object costs a third of raw bytes at every
+ * use.
  */
 export const deriveSubkey = (key: Uint8Array, purpose: string, unique: Uint8Array): KeyObject => {
-  const extracted =
-    extractedKeys.get(key) ?? createSecretKey(createHmac("sha256", noSubkey).update(key).digest())
+  const extracted = extractedKeys.get(key) ?? createSecretKey(createHmac("sha256", noSubkey).update(key).digest())
   extractedKeys.set(key, extracted)
   const info = Buffer.concat([Buffer.from(`${purpose}\0`), unique, firstBlock])
   return createSecretKey(createHmac("sha256", extracted).update(info).digest())

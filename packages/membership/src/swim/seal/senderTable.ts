@@ -1,8 +1,8 @@
 /**
  * Replay protection: the sequence numbers seen from each sender that proved to hold a key. Other senders take no room.
  *
- * Recent senders keep their subkey and window. For older ones only the highest sequence number is kept, and nothing below it is accepted, so evicting
- * a sender allows no replay. Both tables are bounded.
+ * Recent senders keep their subkey and window. For older ones only the highest sequence number is kept, and nothing
+ * below it is accepted, so evicting a sender allows no replay. Both tables are bounded.
  */
 import type { KeyObject } from "node:crypto"
 

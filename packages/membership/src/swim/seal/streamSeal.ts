@@ -1,8 +1,9 @@
 /**
- * Streams of one node: each direction is a header and then messages, each sealed by itself under a key of this stream and direction.
+ * Streams of one node: each direction is a header and then messages, each sealed by itself under a key of this stream
+ * and direction.
  *
- * The header of the opener is used once, and the answers are bound to it, so that neither can be taken from another stream, replayed,
- * reordered or sent back. A stream that is cut short shows by the missing `last` of its messages.
+ * The header of the opener is used once, and the answers are bound to it, so that neither can be taken from another
+ * stream, replayed, reordered or sent back. A stream that is cut short shows by the missing `last` of its messages.
  */
 import type { KeyObject } from "node:crypto"
 
@@ -23,9 +24,15 @@ import { packetSubkey } from "./packetSeal.ts"
 import { deriveSubkey, noSubkey, openBody, sealBody, sealBytes } from "./seal.ts"
 
 export interface StreamEnd {
-  /** The bytes of the next message; an answering end has nothing to say before it received. Dies on a message beyond `wireLimits`. */
+  /**
+   * The bytes of the next message; an answering end has nothing to say before it received. Dies on a message beyond
+   * `wireLimits`.
+   */
   readonly seal: (message: StreamMessage) => Uint8Array
-  /** The messages that are complete with these bytes, or a refusal, after which the stream is of no more use. Never throws. */
+  /**
+   * The messages that are complete with these bytes, or a refusal, after which the stream is of no more use. Never
+   * throws.
+   */
   readonly receive: (bytes: Uint8Array) => ReadonlyArray<StreamMessage> | Refused
   /** Who is at the other end; proven with the first message received, unless plain. */
   readonly peer: () => Sender | undefined
@@ -41,9 +48,7 @@ interface Channel {
 export const openStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
   const key = trust.primary()
   const asking = trust.nextHeader("open", own, key)
-  const outgoing = makeChannel(trust, () =>
-    deriveSubkey(key?.bytes ?? noKey, openPurpose(trust), asking.bytes)
-  )
+  const outgoing = makeChannel(trust, () => deriveSubkey(key?.bytes ?? noKey, openPurpose(trust), asking.bytes))
   let prelude: Uint8Array = asking.bytes
 
   const reader = makeReader(trust, (bytes) => {
@@ -119,12 +124,7 @@ const lengthBytes = 4
 
 const openPurpose = ({ mode }: FrameTrust): string => `coterie swim stream ${mode}`
 
-const answerSubkey = (
-  { mode }: FrameTrust,
-  key: Uint8Array,
-  asking: FramePrefix,
-  answering: FramePrefix
-): KeyObject =>
+const answerSubkey = ({ mode }: FrameTrust, key: Uint8Array, asking: FramePrefix, answering: FramePrefix): KeyObject =>
   deriveSubkey(key, `coterie swim answer ${mode}`, Buffer.concat([asking.bytes, answering.bytes]))
 
 const bodyOf = (message: StreamMessage): Uint8Array => {

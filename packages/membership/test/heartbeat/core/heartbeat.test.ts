@@ -67,8 +67,7 @@ const contact = (state: HeartbeatState, id: string) => {
   return peer && addressOf(peer)
 }
 
-const transitions = (effects: ReadonlyArray<HeartbeatEffect>) =>
-  ["b", "c"].map((id) => changesOf(effects, id))
+const transitions = (effects: ReadonlyArray<HeartbeatEffect>) => ["b", "c"].map((id) => changesOf(effects, id))
 
 describe("liveness", () => {
   it("doubts a peer until it is heard, and gives it up after the whole silence", () => {

@@ -1,12 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import {
-  type HeartbeatEvent,
-  type HeartbeatState,
-  initial,
-  step
-} from "../../../src/heartbeat/core/heartbeat.ts"
+import { type HeartbeatEvent, type HeartbeatState, initial, step } from "../../../src/heartbeat/core/heartbeat.ts"
 import { reportOf } from "../../../src/heartbeat/core/heartbeatRing.ts"
 
 interface Node {
@@ -82,8 +77,7 @@ const makeCluster = (phases: ReadonlyArray<number>) => {
   return cluster
 }
 
-const evenCluster = (count: number) =>
-  makeCluster(Array.from({ length: count }, (_, place) => (place * 389) % 1000))
+const evenCluster = (count: number) => makeCluster(Array.from({ length: count }, (_, place) => (place * 389) % 1000))
 const anyPhases = fc.array(fc.nat(intervalMillis - 1), { minLength: 11, maxLength: 24 })
 const between = (one: string, other: string) => (from: string, to: string) =>
   (from === one && to === other) || (from === other && to === one)
@@ -121,8 +115,7 @@ describe("a death", () => {
     const cluster = evenCluster(51)
     cluster.hung.add(idOf(20))
     assert.isAtMost(cluster.run(7), 7 * 3 * 51)
-    for (const id of cluster.ids.filter((id) => id !== idOf(20)))
-      assert.deepStrictEqual(cluster.deadAt(id), [idOf(20)])
+    for (const id of cluster.ids.filter((id) => id !== idOf(20))) assert.deepStrictEqual(cluster.deadAt(id), [idOf(20)])
   })
 
   it("of any members is known to all others within eight rounds, and no other is declared", () => {
@@ -147,8 +140,7 @@ describe("a death", () => {
     cluster.run(30)
     cluster.hung.add(idOf(20))
     cluster.run(11)
-    for (const id of cluster.ids.filter((id) => id !== idOf(20)))
-      assert.deepStrictEqual(cluster.deadAt(id), [idOf(20)])
+    for (const id of cluster.ids.filter((id) => id !== idOf(20))) assert.deepStrictEqual(cluster.deadAt(id), [idOf(20)])
   })
 
   it("reaches a node that the member's watcher cannot tell", () => {

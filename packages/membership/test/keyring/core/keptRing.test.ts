@@ -5,7 +5,10 @@ import { ringAtStart } from "../../../src/keyring/core/keptRing.ts"
 const named = (keys: string) => keys.split("").map((key) => ({ key, name: `#${key}` }))
 const names = (keys: string) => named(keys).map(({ name }) => name)
 
-/** Keys are letters: those of the configuration now, those that were kept, those of the configuration then; the first of each seals. */
+/**
+ * Keys are letters: those of the configuration now, those that were kept, those of the configuration then; the first of
+ * each seals.
+ */
 const cases: Readonly<Record<string, readonly [string, readonly [string, string] | undefined, string]>> = {
   "the first start has the configured keys": ["ab", undefined, "ab"],
   "without changes a restart has what it had": ["a", ["a", "a"], "a"],

@@ -57,10 +57,9 @@ const startAsking = Effect.fnUntraced(function* (state = startA()) {
     countFailed: (kind) => failed.push(kind)
   })
   const call = (peer: string, replyBytesMax?: number) =>
-    Effect.forkChild(
-      Effect.result(calls.call(peer, { name: "x", payload: 1, timeout: "1 second", replyBytesMax })),
-      { startImmediately: true }
-    )
+    Effect.forkChild(Effect.result(calls.call(peer, { name: "x", payload: 1, timeout: "1 second", replyBytesMax })), {
+      startImmediately: true
+    })
   return { calls, call, posted, failed }
 })
 
@@ -276,9 +275,7 @@ describe("answers of a node", () => {
 
   it.effect("are worked on in a bounded number, of one caller too, and no longer than the caller waits", () =>
     Effect.gen(function* () {
-      const callers = Array.from({ length: answersMax / answersPerCallerMax + 1 }, (_, index) =>
-        recordOf(`m${index}`)
-      )
+      const callers = Array.from({ length: answersMax / answersPerCallerMax + 1 }, (_, index) => recordOf(`m${index}`))
       const { hear, posted, refused } = yield* startAnswering(startA(callers))
       const [first = recordOf("m0"), ...others] = callers
       for (let count = 0; count < answersPerCallerMax; count++) hear(heard(first, { name: "slow" }))

@@ -58,20 +58,17 @@ describe("a join", () => {
     assert.strictEqual(bench.state.counters.inboundIgnored, 1)
   })
 
-  it.each([0, 10_000])(
-    "that a goodbye breaks off fails, and an answer %i ms later does nothing",
-    (millis) => {
-      const bench = new Bench()
-      join(bench)
-      bench.tell({ _tag: "Leave" })
-      assert.deepStrictEqual(bench.news, ["JoinFailed"])
-      bench.pass(millis)
-      answer(bench)
-      assert.deepStrictEqual(bench.effects, [])
-      bench.pass(10_000)
-      assert.strictEqual(bench.state.phase, "left")
-    }
-  )
+  it.each([0, 10_000])("that a goodbye breaks off fails, and an answer %i ms later does nothing", (millis) => {
+    const bench = new Bench()
+    join(bench)
+    bench.tell({ _tag: "Leave" })
+    assert.deepStrictEqual(bench.news, ["JoinFailed"])
+    bench.pass(millis)
+    answer(bench)
+    assert.deepStrictEqual(bench.effects, [])
+    bench.pass(10_000)
+    assert.strictEqual(bench.state.phase, "left")
+  })
 
   it("is followed by a goodbye that a lone node need not tell, whatever it has to say of itself", () => {
     const bench = new Bench()

@@ -189,10 +189,7 @@ describe("bounds", () => {
       bench.hearDeath({ ...dead(0), id, instance: recordOf(id).instance })
     }
     const { counters, table } = bench.state
-    assert.deepStrictEqual(
-      [table.ghosts, table.dead, counters.ghostsEvicted, counters.tombstonesEvicted],
-      [2, 2, 1, 1]
-    )
+    assert.deepStrictEqual([table.ghosts, table.dead, counters.ghostsEvicted, counters.tombstonesEvicted], [2, 2, 1, 1])
     assert.deepStrictEqual(bench.changes, ["Failed suspect>dead", "Reaped dead>-"])
     bench.nowMillis += tombstoneTtlMillis
     bench.state.due.sweep = bench.nowMillis
@@ -252,13 +249,9 @@ describe("bounds", () => {
       bench.tell({ _tag: "Broadcast", name, payload: new Uint8Array(bytes) })
       return bench.effects.map((effect) => (effect._tag === "Emit" ? effect.news : effect))
     }
-    assert.deepStrictEqual(broadcast("large", 1400), [
-      { _tag: "BroadcastRefused", name: "large", reason: "TooLarge" }
-    ])
+    assert.deepStrictEqual(broadcast("large", 1400), [{ _tag: "BroadcastRefused", name: "large", reason: "TooLarge" }])
     assert.deepStrictEqual(broadcast("one", 10), [])
-    assert.deepStrictEqual(broadcast("two", 10), [
-      { _tag: "BroadcastRefused", name: "two", reason: "QueueFull" }
-    ])
+    assert.deepStrictEqual(broadcast("two", 10), [{ _tag: "BroadcastRefused", name: "two", reason: "QueueFull" }])
   })
 
   it("starts with members that it knows, without telling anybody", () => {

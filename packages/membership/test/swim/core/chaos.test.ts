@@ -65,8 +65,7 @@ const act = (world: SwimWorld, random: () => number, generations: Map<string, nu
     world.start(one, { generation: Math.max(0, generations.get(one) ?? 1) })
   } else if (dice < 0.7) world.cut(one, other)
   else if (dice < 0.75) world.heal()
-  else if (dice < 0.85)
-    world.weather = { loss: random() * 0.3, delayMillis: [1, 1 + random() * 300], duplicate: 0.1 }
+  else if (dice < 0.85) world.weather = { loss: random() * 0.3, delayMillis: [1, 1 + random() * 300], duplicate: 0.1 }
   else if (dice < 0.9) world.tell(one, { _tag: "Leave" })
   else if (node.state.phase === "left") world.tell(one, { _tag: "Join", seeds: [`${other}:1`] })
   else world.tell(one, { _tag: "UpdateSelf", change: { metadata: { mark: String(random()) } } })

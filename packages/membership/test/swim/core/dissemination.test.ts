@@ -126,10 +126,7 @@ describe("gossip queue", () => {
   it("starts the count again for a newer fact, and drops an item at its limit", () => {
     const queue = makeGossipQueue()
     enqueueFact(queue, recordOf("x"), 10, false)
-    assert.deepStrictEqual(
-      [names(queue, 100, 2), names(queue, 100, 2), names(queue, 100, 2)],
-      [["x"], ["x"], []]
-    )
+    assert.deepStrictEqual([names(queue, 100, 2), names(queue, 100, 2), names(queue, 100, 2)], [["x"], ["x"], []])
     assert.isFalse(isQueued(queue, "x"))
     enqueueFact(queue, recordOf("x", { incarnation: 1 }), 10, false)
     assert.isTrue(isQueued(queue, "x"))

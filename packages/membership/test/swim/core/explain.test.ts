@@ -10,10 +10,7 @@ const silence: Evidence = { cause: "silence", helpers: 0, nacks: 0, stream: fals
 describe("explanations", () => {
   it.each([
     [silence, "direct probe failed"],
-    [
-      { ...silence, helpers: 3, nacks: 2 },
-      "direct and 3 indirect probes failed, 2 of 3 helpers heard nothing either"
-    ],
+    [{ ...silence, helpers: 3, nacks: 2 }, "direct and 3 indirect probes failed, 2 of 3 helpers heard nothing either"],
     [
       { ...silence, helpers: 1, nacks: 1, stream: true },
       "direct, 1 indirect probe and a stream probe failed, 1 of 1 helpers heard nothing either"
@@ -60,8 +57,7 @@ describe("explanations", () => {
         effect._tag === "Emit" && effect.news._tag === "MemberChanged" ? [explainChange(effect.news)] : []
       )
     })
-    const evidence =
-      "direct, 3 indirect probes and a stream probe failed, 3 of 3 helpers heard nothing either"
+    const evidence = "direct, 3 indirect probes and a stream probe failed, 3 of 3 helpers heard nothing either"
     assert.deepStrictEqual(reasons, [
       ["announced itself"],
       [`suspected by n3: ${evidence}`],

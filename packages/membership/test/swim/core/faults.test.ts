@@ -4,8 +4,7 @@ import { instanceHash } from "../../../src/swim/core/messages.ts"
 import { suspicionMinMillis } from "../../../src/swim/core/suspicion.ts"
 import { SwimWorld } from "./swimWorld.ts"
 
-const without = (ids: ReadonlyArray<string>, ...gone: ReadonlyArray<string>) =>
-  ids.filter((id) => !gone.includes(id))
+const without = (ids: ReadonlyArray<string>, ...gone: ReadonlyArray<string>) => ids.filter((id) => !gone.includes(id))
 
 /** Every node of `ids` sees all of `ids` alive. */
 const agree = (world: SwimWorld, ids: ReadonlyArray<string>) =>

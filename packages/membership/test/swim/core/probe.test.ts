@@ -172,18 +172,9 @@ describe("prober", () => {
   })
 
   it.each([
-    [
-      "another sequence number",
-      (bench: Bench, ping: Ping) => bench.receive("x", ackOf({ seq: ping.seq + 1 }))
-    ],
-    [
-      "another process",
-      (bench: Bench, ping: Ping) => bench.receive("x", ackOf(ping, { ...targetX, generation: 2 }))
-    ],
-    [
-      "another member",
-      (bench: Bench, ping: Ping) => bench.receive("x", ackOf(ping, { ...targetX, id: "a" }))
-    ],
+    ["another sequence number", (bench: Bench, ping: Ping) => bench.receive("x", ackOf({ seq: ping.seq + 1 }))],
+    ["another process", (bench: Bench, ping: Ping) => bench.receive("x", ackOf(ping, { ...targetX, generation: 2 }))],
+    ["another member", (bench: Bench, ping: Ping) => bench.receive("x", ackOf(ping, { ...targetX, id: "a" }))],
     ["a member that was not asked", (bench: Bench, ping: Ping) => bench.receive("a", ackOf(ping))],
     [
       "another address in the open",
@@ -339,9 +330,7 @@ describe("helper", () => {
     bench.pass(359)
     assert.deepStrictEqual(bench.sent("Nack"), [])
     bench.pass(1)
-    assert.deepStrictEqual(bench.sent("Nack"), [
-      { to: "p", message: { _tag: "Nack", seq: 77, reason: "no_answer" } }
-    ])
+    assert.deepStrictEqual(bench.sent("Nack"), [{ to: "p", message: { _tag: "Nack", seq: 77, reason: "no_answer" } }])
     bench.pass(50)
     bench.receive("x", ackOf(ping.message))
     assert.strictEqual(bench.sent("Ack")[0]?.message.seq, 77)

@@ -24,13 +24,7 @@ const selfCases: ReadonlyArray<
   readonly [row: string, fact: MemberFact, self: string, reply: ReadonlyArray<string>, awareness: number]
 > = [
   ["suspect at own incarnation", aboutMe({ kind: "suspect" }), "1/1", ["z@z:9 alive 1/1"], 1],
-  [
-    "dead at a much higher incarnation",
-    aboutMe({ kind: "dead", incarnation: 70 }),
-    "1/71",
-    ["z@z:9 alive 1/71"],
-    1
-  ],
+  ["dead at a much higher incarnation", aboutMe({ kind: "dead", incarnation: 70 }), "1/71", ["z@z:9 alive 1/71"], 1],
   [
     "dead at the last incarnation there is",
     aboutMe({ kind: "dead", incarnation: 2 ** 32 - 1 }),
@@ -122,8 +116,7 @@ describe("self in the state table", () => {
         const { generation, instance } = bench.state.self
         const past = kind === "left" ? { instance } : { generation: generation + 1000 }
         bench.receive("z", { _tag: "Gossip" }, [aboutMe({ kind, generation, ...past })])
-        for (const effect of bench.effects)
-          if (effect._tag === "SaveGeneration") saved.push(effect.generation)
+        for (const effect of bench.effects) if (effect._tag === "SaveGeneration") saved.push(effect.generation)
         assert.strictEqual(bench.state.self.generation, saved.at(-1))
       }
       for (let count = 0; count < 1000; count += 1) flood()

@@ -74,8 +74,7 @@ describe("suspicion", () => {
           assert.isAtMost(suspicion.deadlineMillis, before)
           assert.isAtLeast(suspicion.deadlineMillis, suspicion.minMillis - 0.001)
         }
-        if (suspicion.confirmationsMax > 0)
-          assert.approximately(suspicion.deadlineMillis, suspicion.minMillis, 0.001)
+        if (suspicion.confirmationsMax > 0) assert.approximately(suspicion.deadlineMillis, suspicion.minMillis, 0.001)
       })
     )
   })

@@ -47,9 +47,7 @@ describe("a cluster", () => {
       if (count > 4) assert.strictEqual(world.state(id).awareness, 0, `local health of ${id}`)
     }
     assert.deepStrictEqual(
-      world
-        .told("Suspected", "Failed")
-        .filter((line) => !line.includes("n2 Suspected") && !line.includes("n2 Failed")),
+      world.told("Suspected", "Failed").filter((line) => !line.includes("n2 Suspected") && !line.includes("n2 Failed")),
       []
     )
   })

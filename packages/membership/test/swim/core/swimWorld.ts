@@ -30,10 +30,7 @@ export const sizes: PacketSizes = {
 }
 
 /** An announcement; its instance is 32 digits made from `process`. */
-export const recordOf = (
-  id: string,
-  more: Partial<MemberRecord> & { process?: number } = {}
-): MemberRecord => {
+export const recordOf = (id: string, more: Partial<MemberRecord> & { process?: number } = {}): MemberRecord => {
   const { process = 1, ...rest } = more
   return {
     kind: "alive",
@@ -89,7 +86,10 @@ export class SwimWorld {
     this.#random = randomFrom(seed)
   }
 
-  /** Starts a node under a name that is its id unless `more` says otherwise, and lets it join through the first node that runs. */
+  /**
+   * Starts a node under a name that is its id unless `more` says otherwise, and lets it join through the first node
+   * that runs.
+   */
   start(id: string, more: Parameters<typeof recordOf>[1] = {}, seeds?: ReadonlyArray<string>): void {
     const self = recordOf(id, { process: Math.floor(this.#random() * 2 ** 31), ...more })
     const through =
@@ -174,8 +174,7 @@ export class SwimWorld {
       this.changes(id)
         .filter(({ change }) => names.includes(change))
         .map(
-          (change) =>
-            `${Math.round(change.atMillis)} ${id}: ${change.id} ${change.change} (${explainChange(change)})`
+          (change) => `${Math.round(change.atMillis)} ${id}: ${change.id} ${change.change} (${explainChange(change)})`
         )
     )
   }
@@ -290,10 +289,7 @@ export class SwimWorld {
     }
   }
 
-  readonly #streams = new Map<
-    string,
-    (effect: Extract<SwimEffect, { _tag: "AnswerSync" | "PushSync" }>) => void
-  >()
+  readonly #streams = new Map<string, (effect: Extract<SwimEffect, { _tag: "AnswerSync" | "PushSync" }>) => void>()
 
   #send(from: string, { address, gossip, message }: Extract<SwimEffect, { _tag: "Send" }>): void {
     this.packets += 1
@@ -320,12 +316,7 @@ export class SwimWorld {
 
   #streamPing(
     from: string,
-    {
-      address,
-      seq,
-      target,
-      timeoutMillis
-    }: { address: string; seq: number; target: PingTarget; timeoutMillis: number }
+    { address, seq, target, timeoutMillis }: { address: string; seq: number; target: PingTarget; timeoutMillis: number }
   ): void {
     this.#later(this.#delay() * 3, () => {
       const to = this.#reaches(from, address)
@@ -338,10 +329,7 @@ export class SwimWorld {
     })
   }
 
-  #sync(
-    from: string,
-    { address, exchange, request, timeoutMillis }: Extract<SwimEffect, { _tag: "OpenSync" }>
-  ): void {
+  #sync(from: string, { address, exchange, request, timeoutMillis }: Extract<SwimEffect, { _tag: "OpenSync" }>): void {
     const inbound = (this.#exchanges += 1)
     const fail = (after: number, refused: boolean, detail: string) =>
       this.#later(after, () => this.tell(from, { _tag: "SyncFailed", exchange, refused, detail }))

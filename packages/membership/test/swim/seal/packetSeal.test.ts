@@ -185,9 +185,7 @@ describe.for(modes.slice(0, 2))("sealed packets in mode $mode", (keys) => {
   it.effect("are not lost while a key is rotated: install, use, remove", () =>
     Effect.gen(function* () {
       const rings = [ringOf("one"), ringOf("one"), ringOf("one")]
-      const nodes = rings.map((keyring) =>
-        sealing({ keys: { mode: keys.mode === "hmac" ? "hmac" : "aes", keyring } })
-      )
+      const nodes = rings.map((keyring) => sealing({ keys: { mode: keys.mode === "hmac" ? "hmac" : "aes", keyring } }))
       let seq = 0
       const everybodyHears = () => {
         for (const from of nodes) {

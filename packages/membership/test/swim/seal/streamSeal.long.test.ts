@@ -103,19 +103,15 @@ describe.for(modes)("streams in mode $mode", (keys) => {
 
   it("never throw, whatever arrives", () => {
     fc.assert(
-      fc.property(
-        fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 4 }),
-        fc.boolean(),
-        (chunks, begun) => {
-          const { answerer, opener } = pair(keys)
-          if (begun) answerer.receive(opener.seal(question))
-          for (const chunk of chunks) {
-            for (const end of [answerer, opener]) {
-              assert.doesNotThrow(() => end.receive(chunk))
-            }
+      fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 4 }), fc.boolean(), (chunks, begun) => {
+        const { answerer, opener } = pair(keys)
+        if (begun) answerer.receive(opener.seal(question))
+        for (const chunk of chunks) {
+          for (const end of [answerer, opener]) {
+            assert.doesNotThrow(() => end.receive(chunk))
           }
         }
-      )
+      })
     )
   })
 })

@@ -6,7 +6,10 @@ export const userHeader = "coterie-user"
 /** Why the change is made. */
 export const reasonHeader = "coterie-reason"
 
-/** The agent's own page sends its origin in this header. A browser lets no page of another origin send it, because the API allows no CORS. */
+/**
+ * The agent's own page sends its origin in this header. A browser lets no page of another origin send it, because the
+ * API allows no CORS.
+ */
 export const pageHeader = "coterie-page"
 
 /** Carries a token if a proxy uses `Authorization` for its own credentials. */
@@ -15,5 +18,8 @@ export const tokenHeader = "coterie-token"
 /** In answers to the agent's own page: why its user may not change anything, percent-encoded. Absent if the user may. */
 export const readOnlyHeader = "coterie-read-only"
 
-/** The cluster that a request is meant for. A tunnel or a proxy may lead to another cluster by the time the request is sent. */
+/**
+ * The cluster that a request is meant for. A tunnel or a proxy may lead to another cluster by the time the request is
+ * sent.
+ */
 export const clusterHeader = "coterie-cluster"

@@ -53,8 +53,7 @@ const guarded = (operation: Operation, method: string, route: string) => {
     content
   }
   // Every token has at least the role of a probe.
-  const forbidden =
-    role === "probe" ? {} : { 403: { description: `The token lacks the role ${role}.`, content } }
+  const forbidden = role === "probe" ? {} : { 403: { description: `The token lacks the role ${role}.`, content } }
   return {
     ...operation,
     // The empty requirement makes the token optional.

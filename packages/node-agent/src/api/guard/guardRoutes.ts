@@ -1,15 +1,9 @@
 /**
- * The middleware in front of every route. It refuses unauthorized callers, passes the caller to the handler, and writes an audit line for
- * each change.
+ * The middleware in front of every route. It refuses unauthorized callers, passes the caller to the handler, and writes
+ * an audit line for each change.
  */
 import { Effect, Exit, Metric, Option, Schema } from "effect"
-import {
-  HttpRouter,
-  HttpServerRequest,
-  HttpServerRespondable,
-  HttpServerResponse,
-  ProblemDetails
-} from "effect/http"
+import { HttpRouter, HttpServerRequest, HttpServerRespondable, HttpServerResponse, ProblemDetails } from "effect/http"
 
 import { type ApiTokens, parseTokens } from "../../config/files/apiTokens.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
@@ -54,11 +48,7 @@ export const guardRoutes = (
   ).layer
 
 /** Tells the agent's own page whether a change would be refused, so that it can say so before its user tries. */
-const markReadOnly = (
-  response: HttpServerResponse.HttpServerResponse,
-  asking: Asking,
-  rules: AccessRules
-) => {
+const markReadOnly = (response: HttpServerResponse.HttpServerResponse, asking: Asking, rules: AccessRules) => {
   const refusal = refusalOf({ ...asking, method: "POST", route: "*", isPage: true }, rules)
   return refusal === undefined
     ? response

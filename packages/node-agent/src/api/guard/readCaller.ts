@@ -60,20 +60,15 @@ export const ownPageOf = (headers: RequestHeaders): Asking["ownPage"] => {
   return { isLoopback: isLoopback(hostOf(URL.parse(claimed)?.host ?? "unknown")) }
 }
 
-const whoIs = (name: string | undefined, from: string): string =>
-  name === undefined ? from : `${name}@${from}`
+const whoIs = (name: string | undefined, from: string): string => (name === undefined ? from : `${name}@${from}`)
 
 /** An IPv4 address as such, also where the listener takes both kinds. */
 const plainAddress = (address = "unknown"): string => address.replace(/^::ffff:/, "")
 
-const hostOf = (header: string): string =>
-  URL.parse(`http://${header}`)?.hostname.replace(/^\[|\]$/g, "") ?? header
+const hostOf = (header: string): string => URL.parse(`http://${header}`)?.hostname.replace(/^\[|\]$/g, "") ?? header
 
 /** Other schemes are left to a proxy before this node, which may pass its own credentials on. */
-const holderOf = (
-  headers: RequestHeaders,
-  tokens: ApiTokens | undefined
-): TokenHolder | "unknown" | undefined => {
+const holderOf = (headers: RequestHeaders, tokens: ApiTokens | undefined): TokenHolder | "unknown" | undefined => {
   const token = headers[tokenHeader] ?? /^bearer +(\S+)$/i.exec(headers["authorization"] ?? "")?.[1]
   return token === undefined || tokens === undefined ? undefined : (tokens.get(hashToken(token)) ?? "unknown")
 }

@@ -5,13 +5,7 @@ import { createServer as createTlsServer } from "node:https"
 import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { ByteSize, Duration, Effect, Layer, Metric } from "effect"
-import {
-  HttpIncomingMessage,
-  HttpRouter,
-  HttpServer,
-  type HttpServerError,
-  ProblemDetails
-} from "effect/http"
+import { HttpIncomingMessage, HttpRouter, HttpServer, type HttpServerError, ProblemDetails } from "effect/http"
 import { PrometheusMetrics } from "effect/observability"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -49,9 +43,7 @@ export const limits = {
 }
 
 /** Serves `Routes` on `api.ops` until the scope closes. Fails with `AgentFailed` when the port cannot be opened. */
-export const listen = (
-  config: RuntimeConfig
-): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
+export const listen = (config: RuntimeConfig): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
   Layer.effect(ApiServer, announce(config.api.tls !== undefined)).pipe(
     Layer.provide(
       HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), {
@@ -95,9 +87,7 @@ export const serveOn = (server: Server, address: HostPort, key: string) => {
   )
   return closeConnections.pipe(
     Layer.provideMerge(NodeHttpServer.layerServer(() => server, { ...address, gracefulShutdownTimeout })),
-    Layer.catch((error) =>
-      Layer.effect(HttpServer.HttpServer, Effect.fail(listenFailed(address, key, error)))
-    )
+    Layer.catch((error) => Layer.effect(HttpServer.HttpServer, Effect.fail(listenFailed(address, key, error))))
   )
 }
 
@@ -152,9 +142,7 @@ const guardedRoutes = Effect.fnUntraced(function* (config: RuntimeConfig) {
     PrometheusMetrics.layerHttp({ prefix: "coterie" }),
     unknownPaths
   ).pipe(
-    Layer.provide(
-      guardRoutes(config, routesMarked(groups, CarriesSecrets), routesMarked(groups, CarriesFiles))
-    ),
+    Layer.provide(guardRoutes(config, routesMarked(groups, CarriesSecrets), routesMarked(groups, CarriesFiles))),
     Layer.merge(HttpRouter.addAll(yield* routes.static))
   )
 })

@@ -1,4 +1,7 @@
-/** A request's body must arrive quickly, unless an authorized caller uploads a file. Node's own limit allows no such exception. */
+/**
+ * A request's body must arrive quickly, unless an authorized caller uploads a file. Node's own limit allows no such
+ * exception.
+ */
 import { IncomingMessage, type Server } from "node:http"
 import { finished } from "node:stream/promises"
 
@@ -15,9 +18,7 @@ export const limitBodies = <S extends Server>(server: S): S => {
   return server.on("request", (request, response) => {
     // While no routes are served, Effect's own listener responds with 503, but only if it is the only one.
     if (server.listenerCount("request") <= 2)
-      return void response
-        .writeHead(503, { connection: "close", "retry-after": "1" })
-        .end("service unavailable")
+      return void response.writeHead(503, { connection: "close", "retry-after": "1" }).end("service unavailable")
     const { headers, socket } = request
     if (headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0) return
     const cut = () => {
@@ -34,7 +35,10 @@ export const limitBodies = <S extends Server>(server: S): S => {
 /** An upload may take any time, but not pause for longer than this. */
 const pauseMillisMax = 60_000
 
-/** Runs `use` on the body. The rest of the body is then skipped, because a client that is still sending would miss the response. */
+/**
+ * Runs `use` on the body. The rest of the body is then skipped, because a client that is still sending would miss the
+ * response.
+ */
 export const withUpload = <A, E, R>(
   request: HttpServerRequest.HttpServerRequest,
   use: (bytes: AsyncIterable<Uint8Array>) => Effect.Effect<A, E, R>
@@ -46,8 +50,5 @@ export const withUpload = <A, E, R>(
     body.setTimeout(pauseMillisMax, () => body.destroy())
     body.once("end", () => body.socket.setTimeout(0))
     const skipRest = Effect.promise(() => finished(body.resume()).catch(() => {}))
-    return Effect.exit(use(body.iterator({ destroyOnReturn: false }))).pipe(
-      Effect.tap(skipRest),
-      Effect.flatten
-    )
+    return Effect.exit(use(body.iterator({ destroyOnReturn: false }))).pipe(Effect.tap(skipRest), Effect.flatten)
   })

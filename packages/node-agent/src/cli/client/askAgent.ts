@@ -40,16 +40,15 @@ export const orEngine = orWithoutAgents(
   "add --engine with the address of a member, or --no-agent to use ETCDCTL_ENDPOINTS or NATS_URL"
 )
 
-/** Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their time. */
+/**
+ * Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their
+ * time.
+ */
 export const ask = Effect.fnUntraced(function* <
   Group extends HttpApiGroup.Constraint,
   A,
   E extends { readonly _tag: string; readonly message: string }
->(
-  routes: Group,
-  question: (agent: Agent<Group>) => Effect.Effect<A, E>,
-  needs: Duration.Duration = Duration.zero
-) {
+>(routes: Group, question: (agent: Agent<Group>) => Effect.Effect<A, E>, needs: Duration.Duration = Duration.zero) {
   const endpoints = yield* Endpoint
   const endpoint = endpoints.join(" or ")
   const timeout = Duration.max(yield* Timeout, needs)
@@ -60,9 +59,7 @@ export const ask = Effect.fnUntraced(function* <
       // The question may have worded it itself.
       (error): error is E => !(error instanceof CliFailure),
       (error) =>
-        Effect.flatMap(problemOf(error), (problem) =>
-          Effect.fail(problem ?? explain(error, endpoints, nothingAnswers))
-        )
+        Effect.flatMap(problemOf(error), (problem) => Effect.fail(problem ?? explain(error, endpoints, nothingAnswers)))
     ),
     Effect.timeoutOrElse({
       duration: timeout,
@@ -71,7 +68,10 @@ export const ask = Effect.fnUntraced(function* <
   )
 })
 
-/** Asks only to learn whether the agent knows a name, and prints its message if it does not. Returns whether it printed one, and never fails. */
+/**
+ * Asks only to learn whether the agent knows a name, and prints its message if it does not. Returns whether it printed
+ * one, and never fails.
+ */
 export const noteIfUnknown = <
   Group extends HttpApiGroup.Constraint,
   A,
@@ -130,9 +130,7 @@ const explain = (
   const url = error instanceof HttpClientError.HttpClientError ? error.request.url : ""
   const endpoint = endpoints.find((one) => url.startsWith(one.replace(/\/?$/, "/"))) ?? endpoints.join(" or ")
   if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
-    return unreachable(
-      explainSilence(endpoint, error.request.method, codeOf(error.reason.cause)) ?? nothingAnswers
-    )
+    return unreachable(explainSilence(endpoint, error.request.method, codeOf(error.reason.cause)) ?? nothingAnswers)
   // The listener answers so until its routes are mounted.
   if (error instanceof HttpClientError.HttpClientError && error.response?.status === 503)
     return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)

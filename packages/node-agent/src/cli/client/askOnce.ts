@@ -5,7 +5,10 @@ import type { HttpApiGroup } from "effect/http-api"
 import { ask } from "./askAgent.ts"
 import { httpClient } from "./httpClient.ts"
 
-/** Asks the agent that `--endpoint` names, with the caller's token and `--timeout`. A failure ends the command with a sentence and its exit code. */
+/**
+ * Asks the agent that `--endpoint` names, with the caller's token and `--timeout`. A failure ends the command with a
+ * sentence and its exit code.
+ */
 export const askAgent = <
   Group extends HttpApiGroup.Constraint,
   A,

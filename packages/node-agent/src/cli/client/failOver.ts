@@ -68,8 +68,7 @@ export const failOver = (
         return former === chosen ? Effect.void : note(`coterie: ${former} is unavailable; using ${chosen}`)
       }),
       Effect.catchIf(
-        ({ reason }) =>
-          request.method === "GET" && others.length > 0 && codeOf(reason.cause) === "ECONNRESET",
+        ({ reason }) => request.method === "GET" && others.length > 0 && codeOf(reason.cause) === "ECONNRESET",
         () => send(request, others)
       )
     )

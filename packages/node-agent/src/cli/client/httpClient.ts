@@ -34,9 +34,7 @@ const connections = Layer.unwrap(
     const file = Option.orElse(yield* CaFile, () =>
       Option.filter(Option.fromUndefinedOr(environment["COTERIE_CA_FILE"]), (name) => name !== "")
     )
-    const ca = Option.isNone(file)
-      ? undefined
-      : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
+    const ca = Option.isNone(file) ? undefined : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))
     return (yield* Endpoint).every((endpoint) => endpoint.startsWith("http:"))
       ? plainConnections
       : NodeHttpClient.layerNodeHttpOptions({ ca })

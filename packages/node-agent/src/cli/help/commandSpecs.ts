@@ -14,11 +14,7 @@ export const childrenOf = (root: Command.Command.Any, { path, subcommands }: Com
   subcommands.filter(({ unlisted }) => !unlisted).map(({ name }) => specAt(root, [...path, name]))
 
 /** The flags that have an effect on the command. */
-export const usedFlags = ({
-  annotations,
-  flags,
-  path
-}: CommandSpec.Spec): ReadonlyArray<CommandSpec.Flag> => {
+export const usedFlags = ({ annotations, flags, path }: CommandSpec.Spec): ReadonlyArray<CommandSpec.Flag> => {
   const uses: ReadonlyArray<string> | undefined =
     path.length === 1 ? ["version"] : Context.getOrUndefined(annotations, Help)?.uses
   const isUsed = (name: string) => name === "help" || (uses?.includes(name) ?? name !== "version")

@@ -18,8 +18,7 @@ export const printHelp = (root: Command.Command.Any, path: ReadonlyArray<string>
     ({ helpText }) => Console.log(helpText(root, path))
   )
 
-const subcommandsOf = ({ subcommands }: Command.Command.Any) =>
-  subcommands.flatMap(({ commands }) => commands)
+const subcommandsOf = ({ subcommands }: Command.Command.Any) => subcommands.flatMap(({ commands }) => commands)
 
 const listedNames = (command: Command.Command.Any) =>
   subcommandsOf(command).flatMap(({ name, unlisted }) => (unlisted ? [] : name))
@@ -87,9 +86,7 @@ export const completionCommand = (root: Root, features: ReadonlyArray<Feature>) 
   Command.make(
     "completion",
     {
-      shell: Argument.Literals("shell", shells).pipe(
-        Argument.withDescription("bash, zsh, fish or powershell")
-      )
+      shell: Argument.Literals("shell", shells).pipe(Argument.withDescription("bash, zsh, fish or powershell"))
     },
     ({ shell }) => printCompletions(root, features, shell)
   ).pipe(

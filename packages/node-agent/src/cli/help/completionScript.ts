@@ -57,7 +57,10 @@ const describeFlag = async (wanted: Wanted, flag: CommandSpec.Flag): Promise<Com
   }
 }
 
-/** Files are strings to the parser, because each command explains by itself why it cannot read one. So the placeholder decides. */
+/**
+ * Files are strings to the parser, because each command explains by itself why it cannot read one. So the placeholder
+ * decides.
+ */
 const typeOf = async (
   { features, shell }: Wanted,
   { annotations, type }: CommandSpec.Argument,

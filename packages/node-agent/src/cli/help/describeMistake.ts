@@ -45,7 +45,10 @@ const ownerOf = ({ path }: CommandSpec.Spec, name: string): string | undefined =
 const orMeant = (guesses: ReadonlyArray<string>): string =>
   guesses.length === 0 ? "" : `; did you mean ${guesses.join(" or ")}?`
 
-/** The flags that begin as this one does, such as `--password-file` for `--password`; or else the one with the closest spelling. */
+/**
+ * The flags that begin as this one does, such as `--password-file` for `--password`; or else the one with the closest
+ * spelling.
+ */
 const similarFlags = (spec: CommandSpec.Spec, option: string): ReadonlyArray<string> => {
   const given = option.replace(/^-+/, "")
   if (given.length < 2) return []
@@ -63,8 +66,7 @@ const placeholderOf = (spec: CommandSpec.Spec, name: string): string => {
 
 const describeValue = (spec: CommandSpec.Spec, { expected, kind, option, value }: CliError.InvalidValue) => {
   const flag = kind === "flag" ? spec.flags.find(({ name }) => name === option) : undefined
-  if (flag !== undefined && value === "")
-    return `--${option} needs a value: ${valueName(flag) ?? "true or false"}`
+  if (flag !== undefined && value === "") return `--${option} needs a value: ${valueName(flag) ?? "true or false"}`
   const parameter = flag ?? spec.arguments.find(({ name }) => name === option)
   const name = kind === "flag" ? `--${option}` : placeholderOf(spec, option)
   return `${name} cannot be ${JSON.stringify(value)}: ${expectationOf(parameter?.type, value) ?? withoutPreamble(expected)}`

@@ -38,10 +38,7 @@ export const helpPage = (root: Command.Command.Any, path: ReadonlyArray<string>)
     ],
     commands: tasks.map(([task, commands]) => ({
       task,
-      rows: commands.map(({ description, name, shortDescription }) => [
-        name,
-        shortDescription ?? description ?? ""
-      ])
+      rows: commands.map(({ description, name, shortDescription }) => [name, shortDescription ?? description ?? ""])
     })),
     examples: [...spec.examples, ...borrowed.flatMap(({ examples }) => examples.slice(0, 1))],
     args: spec.arguments.map((argument) => [argumentName(argument), argument.description ?? ""]),
@@ -85,9 +82,7 @@ export const helpText = (root: Command.Command.Any, path: ReadonlyArray<string>)
   const codes = exitMeanings.map(([code, meaning]): Row => [String(code), meaning])
   const sections: ReadonlyArray<readonly [title: string, lines: ReadonlyArray<string>]> = [
     ["USAGE", usages.flatMap((usage) => wrap(usage, "  ", "      "))],
-    ...commands.map(
-      ({ rows, task }) => [task === undefined ? "COMMANDS" : `${task}:`, columns(rows, names)] as const
-    ),
+    ...commands.map(({ rows, task }) => [task === undefined ? "COMMANDS" : `${task}:`, columns(rows, names)] as const),
     [
       "EXAMPLES",
       // A command stays on one line, so that it can be copied.
@@ -98,10 +93,7 @@ export const helpText = (root: Command.Command.Any, path: ReadonlyArray<string>)
     [flags.length === 0 ? "FLAGS" : "COMMON FLAGS", columns(commonFlags, parameters)],
     ["EXIT CODES", path.length === 1 ? columns(codes, codes) : []]
   ]
-  return [
-    wrap(description, ""),
-    ...sections.map(([title, lines]) => (lines.length === 0 ? [] : [title].concat(lines)))
-  ]
+  return [wrap(description, ""), ...sections.map(([title, lines]) => (lines.length === 0 ? [] : [title].concat(lines)))]
     .filter(({ length }) => length > 0)
     .map((lines) => lines.join("\n"))
     .join("\n\n")

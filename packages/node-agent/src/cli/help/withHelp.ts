@@ -11,16 +11,17 @@ export interface CommandHelp {
   readonly description: string
   /** What each command line does. Write the program as `coterie`; the help shows its real name. */
   readonly examples: Readonly<Record<string, string>>
-  /** The common flags that the command uses, such as `json`. It accepts the others too, but its help omits them. Default: all. */
+  /**
+   * The common flags that the command uses, such as `json`. It accepts the others too, but its help omits them.
+   * Default: all.
+   */
   readonly uses?: ReadonlyArray<CommonFlag>
   /** What follows the command's name in its usage line. Default: its arguments, then `[flags]`. */
   readonly usage?: string
 }
 
 /** The annotation of a command that has its help from `withHelp`. */
-export class Help extends Context.Service<Help, CommandHelp>()(
-  "@coterie/node-agent/cli/help/withHelp/Help"
-) {}
+export class Help extends Context.Service<Help, CommandHelp>()("@coterie/node-agent/cli/help/withHelp/Help") {}
 
 /** Gives a command its description and examples. A command with subcommands also shows the first example of each. */
 export const withHelp =
@@ -40,9 +41,7 @@ export const withHelp =
     )
 
 /** The annotation of the root command with the program's version. */
-export class Version extends Context.Service<Version, string>()(
-  "@coterie/node-agent/cli/help/withHelp/Version"
-) {}
+export class Version extends Context.Service<Version, string>()("@coterie/node-agent/cli/help/withHelp/Version") {}
 
 /** The annotation of a flag or an argument whose values the shell can complete. */
 export class Values extends Context.Service<

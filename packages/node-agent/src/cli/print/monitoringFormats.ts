@@ -36,10 +36,7 @@ export const nagiosFailure = ({
 
 /** Prints a plugin's output, and ends with its exit code. */
 export const printPluginResult = ({ code, lines }: PluginResult): Effect.Effect<void, CliFailure> =>
-  Effect.andThen(
-    Console.log(lines.join("\n")),
-    code === 0 ? Effect.void : new CliFailure({ code, detail: "" })
-  )
+  Effect.andThen(Console.log(lines.join("\n")), code === 0 ? Effect.void : new CliFailure({ code, detail: "" }))
 
 /** One value of a gauge; left out if it is undefined. */
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number | boolean | undefined]
@@ -54,7 +51,5 @@ export const gauges =
       const pairs = Object.entries({ ...common, ...labels }).map(([key, text]) => `${key}=${quoted(text)}`)
       return value === undefined ? [] : `${prefix}_${name}{${pairs.join(",")}} ${Number(value)}`
     })
-    return lines.length === 0
-      ? []
-      : [`# HELP ${prefix}_${name} ${help}`, `# TYPE ${prefix}_${name} gauge`, ...lines]
+    return lines.length === 0 ? [] : [`# HELP ${prefix}_${name} ${help}`, `# TYPE ${prefix}_${name} gauge`, ...lines]
   }

@@ -26,9 +26,7 @@ export const printReport = Effect.fnUntraced(function* <A, I>(
   lines: (paint: Paint) => ReadonlyArray<string>
 ) {
   if (yield* Json)
-    return yield* Console.log(
-      JSON.stringify(yield* Effect.orDie(Schema.encodeEffect(schema)(report)), null, 2)
-    )
+    return yield* Console.log(JSON.stringify(yield* Effect.orDie(Schema.encodeEffect(schema)(report)), null, 2))
   const { canColor } = yield* TerminalCapabilities.TerminalCapabilities
   const text = lines(canColor && !(yield* NoColor) ? colours : plain)
   if (text.length > 0) yield* Console.log(text.join("\n"))

@@ -10,9 +10,7 @@ const logger = Logger.make<unknown, void>(({ cause, fiber, message }) => {
   const parts: ReadonlyArray<unknown> = [message, fiber.getRef(References.CurrentLogAnnotations)].flat()
   const texts = parts.flatMap((part) =>
     Predicate.isObject(part) && !Predicate.isError(part)
-      ? Object.entries(part).flatMap(([name, value]) =>
-          value === undefined ? [] : `${name}: ${show(value)}`
-        )
+      ? Object.entries(part).flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${show(value)}`))
       : show(part)
   )
   if (cause.reasons.length > 0) texts.push(show(Cause.squash(cause)))

@@ -6,7 +6,10 @@ import { Json } from "../options.ts"
 
 const clearScreen = "\u001b[H\u001b[2J"
 
-/** Prints until it is interrupted. A failure is printed in its turn, as the next one may succeed. Where a program reads the output, as with `--json`, only data goes there. */
+/**
+ * Prints until it is interrupted. A failure is printed in its turn, as the next one may succeed. Where a program reads
+ * the output, as with `--json`, only data goes there.
+ */
 export const printAgain = Effect.fnUntraced(function* <A, E, R>(
   show: Effect.Effect<A, E, R>,
   interval: Duration.Duration,
@@ -20,8 +23,7 @@ export const printAgain = Effect.fnUntraced(function* <A, E, R>(
     const keep = (...words: ReadonlyArray<unknown>) => void lines.push(words.join(" "))
     const remark = isOnlyData ? (text: string) => console.error(text) : keep
     const keeping = new Proxy(console, {
-      get: (all, name): unknown =>
-        name === "log" ? keep : name === "error" ? remark : Reflect.get(all, name)
+      get: (all, name): unknown => (name === "log" ? keep : name === "error" ? remark : Reflect.get(all, name))
     })
     const exit = yield* Effect.exit(Effect.provideService(show, Console.Console, keeping))
     if (Exit.isFailure(exit)) {

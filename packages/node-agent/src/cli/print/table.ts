@@ -1,7 +1,10 @@
 /** Text tables. */
 import { CliOutput } from "effect/cli"
 
-/** Lines of a table under upper-case headings; columns are as wide as their widest cell, and a line has no trailing spaces. */
+/**
+ * Lines of a table under upper-case headings; columns are as wide as their widest cell, and a line has no trailing
+ * spaces.
+ */
 export const tableLines = (
   headings: ReadonlyArray<string>,
   rows: ReadonlyArray<ReadonlyArray<string>>
@@ -25,7 +28,10 @@ export const fieldLines = (fields: Readonly<Record<string, string | undefined>>)
   return shown.map(([name, value]) => `${pad(name, width)}  ${printable(value)}`)
 }
 
-/** Names and labels come from other machines: what would move the cursor or rename the window is shown as a dot; colours stay. */
+/**
+ * Names and labels come from other machines: what would move the cursor or rename the window is shown as a dot; colours
+ * stay.
+ */
 export const printable = (text: string): string =>
   text.replaceAll(colourOrControl, (found) => (found.length > 1 ? found : "·"))
 

@@ -6,8 +6,8 @@ import { join } from "node:path"
 /**
  * Turns on Node's compile cache, unless `NODE_COMPILE_CACHE` has already done so.
  *
- * Node runs cached code without checking who wrote it, and any user can create its default directory in `/tmp`. So we use a directory that
- * only this user can access, or no cache at all.
+ * Node runs cached code without checking who wrote it, and any user can create its default directory in `/tmp`. So we
+ * use a directory that only this user can access, or no cache at all.
  */
 export const cacheCompiledCode = (): void => {
   if (getCompileCacheDir() !== undefined) return

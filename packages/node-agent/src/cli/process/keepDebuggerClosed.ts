@@ -4,7 +4,10 @@ import { setImmediate } from "node:timers"
 import { environment } from "./environment.ts"
 import { embeddedFolder } from "./nodeCommand.ts"
 
-/** Listens for SIGUSR1, and closes a debugger that the signal opened while Node was starting. One that `--inspect` opened stays. */
+/**
+ * Listens for SIGUSR1, and closes a debugger that the signal opened while Node was starting. One that `--inspect`
+ * opened stays.
+ */
 export const keepDebuggerClosed = (): void => {
   process.on("SIGUSR1", () => {})
   // The single executable ignores NODE_OPTIONS.

@@ -6,11 +6,15 @@ import { Effect } from "effect"
 import { exitCode } from "../exit.ts"
 import type { StopReason, StopSignal } from "../StopSignal.ts"
 
-/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+/**
+ * One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own
+ * signal on.
+ */
 const repeatMillis = 500
 
 /**
- * Listens from now on. The first signal goes to the command that claimed it, or else calls `interrupt`; a later one ends the process at once.
+ * Listens from now on. The first signal goes to the command that claimed it, or else calls `interrupt`; a later one
+ * ends the process at once.
  */
 export const listenForSignals = (interrupt: () => void): StopSignal["Service"] => {
   let claimed: ((reason: StopReason) => void) | undefined
@@ -21,8 +25,7 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
   const onSignal = (signal: StopReason) => {
     if (deferTo !== undefined) return deferTo(signal)
     receivedAtMillis ??= performance.now()
-    if (performance.now() - receivedAtMillis > repeatMillis && !ignoresRepeats)
-      process.exit(exitCode.interrupted)
+    if (performance.now() - receivedAtMillis > repeatMillis && !ignoresRepeats) process.exit(exitCode.interrupted)
     if (claimed === undefined) interrupt()
     else claimed(signal)
   }
@@ -55,10 +58,6 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
       return Effect.acquireRelease(Effect.sync(begin), () => Effect.sync(end))
     },
     endWithin: (millis, code) =>
-      Effect.sleep(millis).pipe(
-        Effect.andThen(Effect.sync(() => process.exit(code))),
-        Effect.forkDetach,
-        Effect.asVoid
-      )
+      Effect.sleep(millis).pipe(Effect.andThen(Effect.sync(() => process.exit(code))), Effect.forkDetach, Effect.asVoid)
   }
 }

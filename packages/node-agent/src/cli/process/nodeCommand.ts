@@ -1,4 +1,7 @@
-/** How the program starts one of its own scripts in a new process: with Node, or with the single executable that contains the script. */
+/**
+ * How the program starts one of its own scripts in a new process: with Node, or with the single executable that
+ * contains the script.
+ */
 import { existsSync } from "node:fs"
 
 /** On Linux, the file that this process runs, even after an upgrade has replaced it. */

@@ -46,10 +46,7 @@ const endProcess = (code: number, outputError: NodeJS.ErrnoException | null): ne
 }
 
 /** Runs the command line and ends the process. */
-export const runMain = (
-  root: ReturnType<typeof commandLine>,
-  { savesMemory = false }: Program = {}
-): void => {
+export const runMain = (root: ReturnType<typeof commandLine>, { savesMemory = false }: Program = {}): void => {
   let code: number = exitCode.ok
   writeFilesWhole()
   process.stdout.on("error", (error: Error) => endProcess(code, error))

@@ -37,7 +37,10 @@ const ownPlace = ({ node, peer: { listen } }: RuntimeConfig): string | undefined
   return listen.port === 0 || isWildcard(listen.host) ? undefined : placeOf(formatHostPort(listen))
 }
 
-/** One spelling for every way to write a place: with or without `http://`, a slash at the end, capitals in the host's name. */
+/**
+ * One spelling for every way to write a place: with or without `http://`, a slash at the end, capitals in the host's
+ * name.
+ */
 const placeOf = (address: string): string => {
   const url = URL.parse(address.includes("://") ? address : `http://${address}`)
   return url === null ? address : `${url.host}${url.pathname.replace(/\/$/, "")}`

@@ -94,15 +94,8 @@ const reachable: Rule = ({ membership, node, peer }) => [
           `is not a URL; mode "${membership.mode}" needs a URL such as http://${node.advertise}`
         )
       ]),
-  ...(isWildcard(peer.listen.host) &&
-  ownAddress({ membership, node }) === undefined &&
-  membership.peers.length > 0
-    ? [
-        issueAt(
-          ["node", "advertise"],
-          `is required: peers cannot dial peer.listen (${formatHostPort(peer.listen)})`
-        )
-      ]
+  ...(isWildcard(peer.listen.host) && ownAddress({ membership, node }) === undefined && membership.peers.length > 0
+    ? [issueAt(["node", "advertise"], `is required: peers cannot dial peer.listen (${formatHostPort(peer.listen)})`)]
     : []),
   ...(membership.mode === "heartbeat" &&
   isLoopback(peer.listen.host) &&
@@ -125,15 +118,7 @@ const engines: Rule = ({ backend, backends }) =>
     ? [issueAt(["backends"], "cannot be combined with backend; move that engine into this list")]
     : []
 
-const rules: ReadonlyArray<Rule> = [
-  ownEntry,
-  addressProblems,
-  swimProblems,
-  election,
-  voters,
-  listeners,
-  engines
-]
+const rules: ReadonlyArray<Rule> = [ownEntry, addressProblems, swimProblems, election, voters, listeners, engines]
 
 /** Problems between keys that are each valid on their own. Empty if there are none. */
 export const crossFieldProblems: Rule = (config) => rules.flatMap((rule) => rule(config))

@@ -1,4 +1,7 @@
-/** Warnings about what a configuration exposes to anyone who reaches a port. The exposure may be intended, so it is only logged at each start. */
+/**
+ * Warnings about what a configuration exposes to anyone who reaches a port. The exposure may be intended, so it is only
+ * logged at each start.
+ */
 import { formatHostPort, isLoopback } from "@coterie/membership/hostPort"
 
 import { arePeersProven } from "../peerTrust.ts"
@@ -26,9 +29,7 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
         ]
       : []),
     ...(isOpen && api.tls === undefined
-      ? [
-          `${where} has no TLS, because api.allowPlaintext is set: responses and tokens cross the network unencrypted`
-        ]
+      ? [`${where} has no TLS, because api.allowPlaintext is set: responses and tokens cross the network unencrypted`]
       : []),
     ...(api.allowRemoteChanges || api.allowRemoteDrain
       ? [
@@ -45,8 +46,6 @@ const peerNotices = (config: RuntimeConfig): ReadonlyArray<string> => {
   if (isLoopback(config.peer.listen.host) || arePeersProven(config)) return []
   return [
     "peers are trusted without keys; keep peer.listen on a network that only they can reach" +
-      (config.membership.keys === undefined
-        ? ""
-        : ", and remove membership.plaintext when all nodes have their keys")
+      (config.membership.keys === undefined ? "" : ", and remove membership.plaintext when all nodes have their keys")
   ]
 }

@@ -21,16 +21,9 @@ const at = (key: string, issue: string) => ({ path: ["membership", key], issue }
 const seeds = (config: RuntimeConfig): Problems => {
   const count = seedsOf(config).length
   if (count > seedsMax)
-    return [
-      at("seeds", `has more than ${seedsMax} entries, including the addresses of the peers; a few are enough`)
-    ]
+    return [at("seeds", `has more than ${seedsMax} entries, including the addresses of the peers; a few are enough`)]
   return count === 0 && votersOf(config).some((id) => id !== config.node.id)
-    ? [
-        at(
-          "seeds",
-          "is required with SWIM, unless a peer has an address: nodes cannot be found by their ids alone"
-        )
-      ]
+    ? [at("seeds", "is required with SWIM, unless a peer has an address: nodes cannot be found by their ids alone")]
     : []
 }
 
@@ -39,10 +32,7 @@ const voters = (config: RuntimeConfig): Problems => {
   if (election.voters !== undefined) return []
   if (membership.peers.length > votersMax)
     return [
-      at(
-        "peers",
-        `lists the voters of the election with SWIM, at most ${votersMax}: name them in election.voters`
-      )
+      at("peers", `lists the voters of the election with SWIM, at most ${votersMax}: name them in election.voters`)
     ]
   return membership.peers.length === 0 && election.strategy !== "none" && !electsByStore(config)
     ? [
@@ -85,5 +75,4 @@ const addresses = (config: RuntimeConfig): Problems => {
   ]
 }
 
-const isElsewhere = (seed: string): boolean =>
-  seed.startsWith("srv:") || !isLoopback(parseHostPort(seed)?.host ?? "")
+const isElsewhere = (seed: string): boolean => seed.startsWith("srv:") || !isLoopback(parseHostPort(seed)?.host ?? "")

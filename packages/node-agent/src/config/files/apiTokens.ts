@@ -20,11 +20,13 @@ export const holderName = /^[\w.@-]{1,64}$/
 
 export const newToken = (): string => `cot_${randomBytes(32).toString("base64url")}`
 
-/** The hash that the file stores for a token. A token has 256 random bits and cannot be guessed, so a plain hash is enough. */
+/**
+ * The hash that the file stores for a token. A token has 256 random bits and cannot be guessed, so a plain hash is
+ * enough.
+ */
 export const hashToken = (token: string): string => createHash("sha256").update(token).digest("hex")
 
-export const tokenLine = (token: string, { name, role }: TokenHolder): string =>
-  `${name} ${role} ${hashToken(token)}`
+export const tokenLine = (token: string, { name, role }: TokenHolder): string => `${name} ${role} ${hashToken(token)}`
 
 /** Reads the file: a token on each line, comments after `#`. Fails with what is wrong, in a clause. */
 export const parseTokens = (text: string): Result.Result<ApiTokens, string> => {

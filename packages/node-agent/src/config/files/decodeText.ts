@@ -7,8 +7,7 @@ import { Result } from "effect"
 export const decodeText = (bytes: Uint8Array): Result.Result<string, string> => {
   const wide = wideEncoding(bytes)
   const text = new TextDecoder(wide ?? "utf-8").decode(bytes)
-  if (text.includes("\0"))
-    return Result.fail("is not text, or is UTF-16 without a byte-order mark; save it as UTF-8")
+  if (text.includes("\0")) return Result.fail("is not text, or is UTF-16 without a byte-order mark; save it as UTF-8")
   const isRight = wide === undefined ? isUtf8(bytes) : !text.includes(replacement)
   return isRight
     ? Result.succeed(text)

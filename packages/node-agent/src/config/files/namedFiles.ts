@@ -42,8 +42,7 @@ const readValue = (value: unknown, path: Path, source: Source): Read<unknown> =>
     return Effect.forEach(value, (item: unknown, index) =>
       Redacted.isRedacted(item) ? Effect.succeed(item) : readValue(item, [...path, index], source)
     )
-  if (!Predicate.isObject(value) || Object.getPrototypeOf(value) !== Object.prototype)
-    return Effect.succeed(value)
+  if (!Predicate.isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return Effect.succeed(value)
   return Effect.map(
     Effect.forEach(Object.entries(value), ([key, inner]) => readKey(inner, [...path, key], source)),
     (entries) => Object.fromEntries(entries.flat())
@@ -59,8 +58,7 @@ const readKey = Effect.fnUntraced(function* (
   const { folder, origins, schema } = source
   const key = String(path.at(-1))
   const content = fileContentAt(schema, path)
-  if (content === undefined || typeof value !== "string")
-    return [[key, yield* readValue(value, path, source)]]
+  if (content === undefined || typeof value !== "string") return [[key, yield* readValue(value, path, source)]]
   const file = resolve(folder, value)
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))

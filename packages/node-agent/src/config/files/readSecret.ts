@@ -6,5 +6,4 @@ import { readBounded } from "./readBounded.ts"
 const secretBytesMax = 64 * 1024
 
 /** The secret without the line breaks and blanks at its end, or a clause that says why it cannot be read. */
-export const readSecret = (file: string) =>
-  Effect.map(readBounded(file, secretBytesMax), (text) => text.trimEnd())
+export const readSecret = (file: string) => Effect.map(readBounded(file, secretBytesMax), (text) => text.trimEnd())

@@ -70,10 +70,7 @@ const problems = (api: Fields): ReadonlyArray<Schema.FilterIssue> => [
 ]
 
 const missingGuards = ({ ops, tls, tokens_file }: Fields): ReadonlyArray<Schema.FilterIssue> => {
-  const missing = [
-    ...(tls === undefined ? ["api.tls"] : []),
-    ...(tokens_file === undefined ? ["api.tokens_file"] : [])
-  ]
+  const missing = [...(tls === undefined ? ["api.tls"] : []), ...(tokens_file === undefined ? ["api.tokens_file"] : [])]
   return missing.length === 0
     ? []
     : [

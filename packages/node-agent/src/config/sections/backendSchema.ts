@@ -15,9 +15,7 @@ export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.
     const [, other] = titles[kind]?.split(" or ") ?? []
     return other === undefined ? kind : `${kind} (also for ${other})`
   }
-  const isValid = Schema.makeFilter((engine: unknown, _, options) =>
-    isEngine(engine) ? check(engine, options) : []
-  )
+  const isValid = Schema.makeFilter((engine: unknown, _, options) => (isEngine(engine) ? check(engine, options) : []))
   const only = sectionBy({
     tag: "kind",
     label,

@@ -54,8 +54,7 @@ export const tlsKeys = {
 export const loginKeyNames: ReadonlyArray<string> = Object.keys({ ...userKeys, ...tlsKeys })
 
 /** Describes `url`. */
-export const localNode =
-  "Address of the local engine node. With rqlite and etcd its group is called `default`."
+export const localNode = "Address of the local engine node. With rqlite and etcd its group is called `default`."
 
 /** Engines whose servers list each other. */
 export const clusteredKeys = (url: Schema.String) => ({

@@ -68,10 +68,9 @@ const modes = {
   heartbeat: { ...listed, ...keys },
   swim: {
     peers: withDefault(
-      listOf(
-        section({ id, address: optional(SwimAddress, `${address} It is also used as a seed.`) }),
-        peersMax
-      ).check(eachOnce),
+      listOf(section({ id, address: optional(SwimAddress, `${address} It is also used as a seed.`) }), peersMax).check(
+        eachOnce
+      ),
       [],
       "The voters, unless `election.voters` names them: at most nine. Use the same list on every node, so a voter lists itself too. Their addresses also serve as seeds."
     ),
@@ -145,9 +144,7 @@ export const MembershipSection = sectionBy({
 
 const trustProblems = (mode: string, hasKeys: boolean, plaintext: boolean | undefined) => {
   if (mode === "heartbeat" && plaintext !== undefined && !hasKeys)
-    return [
-      { path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are always unencrypted" }
-    ]
+    return [{ path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are always unencrypted" }]
   if (mode !== "swim" || hasKeys !== (plaintext === true)) return []
   return [
     hasKeys

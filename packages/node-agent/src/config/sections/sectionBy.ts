@@ -12,7 +12,10 @@ type ValueOf<Union, Key> = Union extends unknown ? (Key extends keyof Union ? Un
 type TypeOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Type<All[Name]> }[keyof All]
 type EncodedOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Encoded<All[Name]> }[keyof All]
 
-/** A case as code sees it: every key can be read and replaced without a look at the tag, and those of other cases are undefined. */
+/**
+ * A case as code sees it: every key can be read and replaced without a look at the tag, and those of other cases are
+ * undefined.
+ */
 type Readable<Case, All> = { readonly [Key in keyof Case]: Exclude<ValueOf<All, Key>, undefined> } & {
   readonly [Key in Exclude<KeyOf<All>, keyof Case>]?: Exclude<ValueOf<All, Key>, undefined>
 }
@@ -24,8 +27,8 @@ export type Decoded<Tag extends string, Shared extends Fields, All extends Cases
 }[keyof All]
 
 /**
- * Code may write any key: whether the section takes it is checked when it is decoded. Keep this one alias: of a further intersection, tsc writes out
- * declarations that it then rejects.
+ * Code may write any key: whether the section takes it is checked when it is decoded. Keep this one alias: of a further
+ * intersection, tsc writes out declarations that it then rejects.
  */
 export type Written<
   Tag extends string,
@@ -34,9 +37,7 @@ export type Written<
   Untagged
 > = Schema.Struct.Encoded<Shared> & {
   readonly [Key in KeyOf<EncodedOf<All>>]?: ValueOf<EncodedOf<All>, Key>
-} & ([Untagged] extends [never]
-    ? { readonly [Key in Tag]: keyof All }
-    : { readonly [Key in Tag]?: keyof All })
+} & ([Untagged] extends [never] ? { readonly [Key in Tag]: keyof All } : { readonly [Key in Tag]?: keyof All })
 
 interface SectionBy<Tag extends string, Shared extends Fields, All extends Cases, Untagged> {
   /** The key that all depends on. */

@@ -1,6 +1,4 @@
-/**
- * A configuration before it is checked: plain values, and for each of them where it was written.
- */
+/** A configuration before it is checked: plain values, and for each of them where it was written. */
 
 /** Where a value was written; one that is in no source is a default. */
 export type Origin =
@@ -40,7 +38,7 @@ export interface ConfigProblem {
   readonly message: string
 }
 
-/** Writes `origin  path: message`, leaving out what is not known. */
+/** Writes `origin path: message`, leaving out what is not known. */
 export const formatProblem = ({ message, origin, path }: ConfigProblem): string =>
   [
     ...(origin === undefined ? [] : [`${formatOrigin(origin)}  `]),

@@ -13,10 +13,7 @@ type WithTimes<Written, Value> = Value extends Duration.Duration
     ? ReadonlyArray<WithTimes<Item, Value extends ReadonlyArray<infer Each> ? Each : never>>
     : Written extends object
       ? {
-          readonly [Key in keyof Written]: WithTimes<
-            Written[Key],
-            Key extends keyof Value ? Value[Key] : never
-          >
+          readonly [Key in keyof Written]: WithTimes<Written[Key], Key extends keyof Value ? Value[Key] : never>
         }
       : Written
 
@@ -27,11 +24,8 @@ export const asWritten = (schema: Schema.Top, input: object): Readonly<Record<st
   Object.fromEntries(Object.entries(input).map(([key, value]) => [key, write(schema, value, [key])]))
 
 const write = (schema: Schema.Top, value: unknown, path: Path): unknown => {
-  if (isDurationAt(schema, path))
-    return Option.match(readTime(value), { onNone: () => value, onSome: formatDuration })
+  if (isDurationAt(schema, path)) return Option.match(readTime(value), { onNone: () => value, onSome: formatDuration })
   if (Array.isArray(value)) return value.map((item: unknown, index) => write(schema, item, [...path, index]))
   if (typeof value !== "object" || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([key, inner]) => [key, write(schema, inner, [...path, key])])
-  )
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, write(schema, inner, [...path, key])]))
 }

@@ -1,6 +1,4 @@
-/**
- * Checks a source tree against the schema and words what is wrong for the operator who wrote it.
- */
+/** Checks a source tree against the schema and words what is wrong for the operator who wrote it. */
 import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
@@ -14,14 +12,16 @@ type Options = SchemaAST.ParseOptions & { readonly tree?: SourceTree }
 
 const optionsFor = (tree: SourceTree): Options => ({ errors: "all", onExcessProperty: "error", tree })
 
-/** Lets the check of one section ask about a key of another, even while that one is invalid. Outside of `decodeConfig`, any key may be set. */
+/**
+ * Lets the check of one section ask about a key of another, even while that one is invalid. Outside of `decodeConfig`,
+ * any key may be set.
+ */
 export const maySet = ({ tree }: Options, key: string): boolean =>
   tree === undefined || (writtenAt(tree, key.split(".")) ?? undefined) !== undefined
 
 const writtenAt = (tree: SourceTree, path: Path): unknown =>
   path.reduce<unknown>(
-    (inner, segment) =>
-      typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined,
+    (inner, segment) => (typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined),
     tree.value
   )
 
@@ -81,7 +81,10 @@ const got = (tree: SourceTree, path: Path, message: string): string => {
   return `, got ${shown.length > 60 ? `${shown.slice(0, 60)}...` : shown}${inPlainLetters(value, message)}`
 }
 
-/** Full-width letters, ligatures and the like look nearly as those that are meant; and in names, ü does not count as a letter. */
+/**
+ * Full-width letters, ligatures and the like look nearly as those that are meant; and in names, ü does not count as a
+ * letter.
+ */
 const inPlainLetters = (value: unknown, message: string): string => {
   if (typeof value !== "string") return ""
   if (value.normalize("NFKC") !== value) return "; type it in plain letters"

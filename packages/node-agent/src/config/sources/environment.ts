@@ -60,9 +60,7 @@ const unknownKey = (schema: Schema.Top, path: Path, segment: string): string => 
   if (known.length === 0) return `names no key: ${where} has none`
   const meant = nearestWord(normalise(segment), known)
   const help =
-    meant === undefined
-      ? `known there: ${known.join(", ")}`
-      : `did you mean ${[...path.map(String), meant].join(".")}?`
+    meant === undefined ? `known there: ${known.join(", ")}` : `did you mean ${[...path.map(String), meant].join(".")}?`
   return missingFeature([...path, segment]) ?? `names no key of ${where}; ${help}`
 }
 
@@ -104,8 +102,7 @@ const assign = (tree: SourceTree, path: ReadonlyArray<string>, value: unknown, o
     section = next
   }
   section[path.at(-1) ?? ""] = value
-  for (const key of tree.origins.keys())
-    if (key.startsWith(`${pathKey(path)}\u0000`)) tree.origins.delete(key)
+  for (const key of tree.origins.keys()) if (key.startsWith(`${pathKey(path)}\u0000`)) tree.origins.delete(key)
   tree.origins.set(pathKey(path), origin)
   tree.keys.set(pathKey(path), origin)
 }

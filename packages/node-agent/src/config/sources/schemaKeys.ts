@@ -1,6 +1,4 @@
-/**
- * What the schema allows at a path: which keys, and what shape of value.
- */
+/** What the schema allows at a path: which keys, and what shape of value. */
 import { Schema, SchemaAST } from "effect"
 
 import { isDurationText } from "../configValues.ts"
@@ -46,7 +44,10 @@ export const isDurationAt = (schema: Schema.Top, path: Path): boolean => {
   return ast !== undefined && isDurationText(ast)
 }
 
-/** The shape of the value at the path: `open` is a section of free keys, and `typed` is a number or anything else that YAML's own types fit. */
+/**
+ * The shape of the value at the path: `open` is a section of free keys, and `typed` is a number or anything else that
+ * YAML's own types fit.
+ */
 export const shapeAt = (
   schema: Schema.Top,
   path: Path
@@ -65,12 +66,7 @@ const isText = (ast: SchemaAST.AST): boolean => {
   if (SchemaAST.isUnion(ast)) return ast.types.some(SchemaAST.isString) || ast.types.every(isText)
   if (SchemaAST.isLiteral(ast)) return typeof ast.literal === "string"
   if (SchemaAST.isEnum(ast)) return ast.enums.every(([, value]) => typeof value === "string")
-  return (
-    !SchemaAST.isNumber(ast) &&
-    !SchemaAST.isBoolean(ast) &&
-    !SchemaAST.isObjects(ast) &&
-    !SchemaAST.isArrays(ast)
-  )
+  return !SchemaAST.isNumber(ast) && !SchemaAST.isBoolean(ast) && !SchemaAST.isObjects(ast) && !SchemaAST.isArrays(ast)
 }
 
 /** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */
@@ -83,7 +79,10 @@ export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
   return ast !== undefined && SchemaAST.resolve(ast)?.["mayHoldSecrets"] === true
 }
 
-/** The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a `Secret` named `x`. */
+/**
+ * The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a
+ * `Secret` named `x`.
+ */
 export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
   if (secret === undefined) return undefined

@@ -34,8 +34,7 @@ const messageFor = (character: string): string => {
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")
   if (character === "\u00a0") return "found a no-break space; type a plain one"
   if (new RegExp(`[${spaces}]`).test(character)) return `found an unusual space (U+${code}); type a plain one`
-  if (new RegExp(`[${invisible}]`).test(character))
-    return `found an invisible character (U+${code}); delete it`
+  if (new RegExp(`[${invisible}]`).test(character)) return `found an invisible character (U+${code}); delete it`
   return new RegExp(`[${quotes}]`).test(character)
     ? `found the quotation mark ${character}; type a straight one`
     : `found the full-width character ${character}; type ${character.normalize("NFKC")}`

@@ -12,10 +12,7 @@ export interface SyntaxProblem {
 const problemsMax = 10
 
 /** The only problem where its cause is certain, else all that the parser reports, in the order of the text. */
-export const syntaxProblems = (
-  text: string,
-  errors: ReadonlyArray<YAMLParseError>
-): ReadonlyArray<SyntaxProblem> => {
+export const syntaxProblems = (text: string, errors: ReadonlyArray<YAMLParseError>): ReadonlyArray<SyntaxProblem> => {
   const sorted = errors.toSorted((a, b) => a.pos[0] - b.pos[0])
   const [first] = sorted
   if (first === undefined) return []

@@ -1,7 +1,8 @@
 /**
  * Reads a YAML 1.2 (or JSON) file into values with positions.
  *
- * What the file may hold is bounded before it is looked at: number of values, depth, and no aliases, which could multiply it.
+ * What the file may hold is bounded before it is looked at: number of values, depth, and no aliases, which could
+ * multiply it.
  */
 import {
   type Document,
@@ -50,8 +51,7 @@ export const readYaml = (
   }
   const tree: SourceTree = { value: {}, keys: new Map(), origins: new Map([[pathKey([]), position(1, 1)]]) }
   const document = parseBounded(text, lines)
-  if (document === undefined)
-    return { tree, problems: [{ origin: position(1, 1), path: [], message: tooDeep }] }
+  if (document === undefined) return { tree, problems: [{ origin: position(1, 1), path: [], message: tooDeep }] }
   const syntax = syntaxProblems(text, document.errors)
   if (syntax.length > 0)
     return {
@@ -103,14 +103,15 @@ const readNode = (reading: Reading, node: Node, path: Path): unknown => {
   if (node.range && path.length > 0) reading.tree.origins.set(pathKey(path), reading.position(node.range[0]))
   if (isAlias(node)) return refuse(reading, node, path, "is an alias; write the value out")
   if (isSeq<Node | null>(node))
-    return node.items.map((item, index) =>
-      item === null ? undefined : readNode(reading, item, [...path, index])
-    )
+    return node.items.map((item, index) => (item === null ? undefined : readNode(reading, item, [...path, index])))
   if (isMap<Node, Node | null>(node)) return readMap(reading, node.items, path)
   return isScalar(node) ? readScalar(reading, node, path) : refuse(reading, node, path, "is not a value")
 }
 
-/** Without quotes, `17` and `true` are text where text belongs; an empty value, as in a section whose lines are all comments, is the default. */
+/**
+ * Without quotes, `17` and `true` are text where text belongs; an empty value, as in a section whose lines are all
+ * comments, is the default.
+ */
 const readScalar = (reading: Reading, node: Scalar, path: Path): unknown => {
   if (node.value === null || node.type !== "PLAIN") return node.value ?? undefined
   const { source = "" } = node

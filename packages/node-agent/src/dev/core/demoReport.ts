@@ -1,12 +1,5 @@
 /** The demo in numbers: writes, reads and round trips under the first leader, and under the one that leads in the end. */
-import {
-  agreedLeader,
-  decisionLine,
-  type DemoState,
-  readsUnder,
-  type SeenTransfer,
-  writesLedBy
-} from "./demoState.ts"
+import { agreedLeader, decisionLine, type DemoState, readsUnder, type SeenTransfer, writesLedBy } from "./demoState.ts"
 import { percentile } from "./percentile.ts"
 
 /** How writes and reads went under one leader. */
@@ -44,11 +37,7 @@ export interface DemoReport {
 }
 
 /** Sums the demo up; `reason` says why it is not done. */
-export const demoReport = (
-  state: DemoState,
-  elapsedMillis: number,
-  reason: string | undefined
-): DemoReport => ({
+export const demoReport = (state: DemoState, elapsedMillis: number, reason: string | undefined): DemoReport => ({
   schema: "dev/v1",
   ok: reason === undefined,
   reason: reason ?? null,
@@ -80,9 +69,7 @@ const placementOf = (state: DemoState, leader: string | undefined): Placement =>
     writeP95Millis: roundOrNull(percentile(writes, 0.95)),
     strongReadP50Millis: readP50("strongMillis"),
     boundedReadP50Millis: readP50("boundedMillis"),
-    rttRowMillis: Object.fromEntries(
-      Object.entries(rttRow(state, leader)).map(([id, millis]) => [id, round(millis)])
-    )
+    rttRowMillis: Object.fromEntries(Object.entries(rttRow(state, leader)).map(([id, millis]) => [id, round(millis)]))
   }
 }
 

@@ -62,7 +62,10 @@ export interface ReadSample {
 /** How old the demo's bounded reads may be. */
 export const stalenessSeconds = 2
 
-/** `stopped` freezes the process, `cut` and `slow` act on its links, and `busy` loads the shards that it owns at that moment. */
+/**
+ * `stopped` freezes the process, `cut` and `slow` act on its links, and `busy` loads the shards that it owns at that
+ * moment.
+ */
 export const faults = ["killed", "stopped", "cut", "slow", "busy"] as const
 
 /** One of `faults`. */
@@ -165,8 +168,7 @@ const decide = (state: DemoState, decision: SeenDecision): DemoState => {
   return {
     ...state,
     newest: { ...state.newest, [decision.node]: decision },
-    decisions:
-      repeated || !decision.leads ? state.decisions : [...state.decisions, decision].slice(-decisionsKept)
+    decisions: repeated || !decision.leads ? state.decisions : [...state.decisions, decision].slice(-decisionsKept)
   }
 }
 
@@ -176,12 +178,8 @@ const changeNode = (state: DemoState, id: string, change: Partial<DemoNode>): De
 })
 
 /** Nodes whose process runs and has reported. */
-export const reportingNodes = ({
-  nodes
-}: DemoState): ReadonlyArray<DemoNode & { readonly status: SeenStatus }> =>
-  nodes.flatMap((node) =>
-    isPresent(node) && node.status !== undefined ? [{ ...node, status: node.status }] : []
-  )
+export const reportingNodes = ({ nodes }: DemoState): ReadonlyArray<DemoNode & { readonly status: SeenStatus }> =>
+  nodes.flatMap((node) => (isPresent(node) && node.status !== undefined ? [{ ...node, status: node.status }] : []))
 
 /** Through whom writes go: the first running node that was not the first leader, or that one when no other runs. */
 export const writerNode = ({ firstLeader, nodes }: DemoState): string | undefined => {
@@ -255,8 +253,7 @@ const whyLeaderNotPlaced = (state: DemoState): string | undefined => {
   if (leader === undefined) return "the nodes do not agree on a leader of the group"
   const decision = newestDecision(state, leader)
   if (decision === undefined) return `the agent of the leader ${leader} has not decided anything yet`
-  if (decision.term !== latestTerm(state) || !decision.wellPlaced)
-    return `${leader} leads: ${decision.sentence}`
+  if (decision.term !== latestTerm(state) || !decision.wellPlaced) return `${leader} leads: ${decision.sentence}`
   return whyFirstLeaderNotMeasured(state) ?? whyNextLeaderNotMeasured(state, leader)
 }
 

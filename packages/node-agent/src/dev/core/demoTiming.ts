@@ -1,7 +1,10 @@
 /** Durations of the demo in ms, made for its longest round trip. */
 import type { Latencies } from "./latencies.ts"
 
-/** Everything that waits for an answer waits for longer than the longest round trip; a bid for votes waits for half a heartbeat. */
+/**
+ * Everything that waits for an answer waits for longer than the longest round trip; a bid for votes waits for half a
+ * heartbeat.
+ */
 export const demoTiming = (latencies: Latencies) => {
   const longest = Math.max(0, ...Object.values(latencies).flatMap((row) => Object.values(row)))
   const memberHeartbeatMillis = Math.max(500, 3 * longest)

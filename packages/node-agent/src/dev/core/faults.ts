@@ -12,9 +12,7 @@ export const linksOf = (self: string, latencies: Latencies, nodes: ReadonlyArray
     nodes.some(({ faults, id }) => (id === self || id === other) && faults.includes(fault))
   const others = Object.entries(latencies[self] ?? {}).filter(([other]) => other !== self)
   return {
-    rttMillis: Object.fromEntries(
-      others.map(([other, rtt]) => [other, rtt + (has(other, "slow") ? slowMillis : 0)])
-    ),
+    rttMillis: Object.fromEntries(others.map(([other, rtt]) => [other, rtt + (has(other, "slow") ? slowMillis : 0)])),
     cut: others.map(([other]) => other).filter((other) => has(other, "cut"))
   }
 }
@@ -22,7 +20,10 @@ export const linksOf = (self: string, latencies: Latencies, nodes: ReadonlyArray
 /** What the page shows of the demo itself. */
 export interface ShowroomReport {
   readonly nodes: ReadonlyArray<{ readonly id: string; readonly faults: ReadonlyArray<Fault> }>
-  /** The median of the writes that were acknowledged in each of the latest seconds, oldest first; null where there was none. */
+  /**
+   * The median of the writes that were acknowledged in each of the latest seconds, oldest first; null where there was
+   * none.
+   */
   readonly writeMs: ReadonlyArray<number | null>
   readonly failedWrites: number
 }
@@ -30,10 +31,7 @@ export interface ShowroomReport {
 const secondsShown = 120
 
 /** The report at this time since the demo began. */
-export const showroomReport = (
-  { failedWrites, nodes, writes }: DemoState,
-  nowMillis: number
-): ShowroomReport => {
+export const showroomReport = ({ failedWrites, nodes, writes }: DemoState, nowMillis: number): ShowroomReport => {
   const acknowledged = writes.filter(({ failure }) => failure === undefined)
   const bySecond = Map.groupBy(acknowledged, ({ atMillis }) => Math.floor(atMillis / 1000))
   const now = Math.floor(nowMillis / 1000)

@@ -18,8 +18,7 @@ export const press = (
 ): { readonly pending: PendingKey; readonly action?: KeyAction } => {
   if (key === " ") return { pending }
   const node = findNode(key, nodes)
-  if (pending !== undefined && node !== undefined)
-    return { pending: undefined, action: { _tag: pending, node } }
+  if (pending !== undefined && node !== undefined) return { pending: undefined, action: { _tag: pending, node } }
   switch (key) {
     case "k":
       return { pending: "Kill" }

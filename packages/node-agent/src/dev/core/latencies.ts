@@ -41,9 +41,7 @@ export const parseLink = (text: string, nodes: ReadonlyArray<string>): Link | st
     return `there is no node ${one === undefined ? first : second}; the nodes are ${nodes.join(", ")}`
   if (one === other) return `${one} has no link to itself; name two different nodes`
   const rttMillis = Number(amount) * (unit === "s" ? 1000 : 1)
-  return rttMillis > rttMillisMax
-    ? `a round trip can be at most ${rttMillisMax}ms`
-    : { ends: [one, other], rttMillis }
+  return rttMillis > rttMillisMax ? `a round trip can be at most ${rttMillisMax}ms` : { ends: [one, other], rttMillis }
 }
 
 /** The same round trips but for one link. */

@@ -11,7 +11,10 @@ export interface NodeProcess {
   readonly send: (command: NodeCommand) => Effect.Effect<unknown>
   /** Ends the process at once, as a power failure would. */
   readonly kill: Effect.Effect<void>
-  /** Waits for the end of the process. The last line that it wrote for people, empty for none and for a process that was killed. */
+  /**
+   * Waits for the end of the process. The last line that it wrote for people, empty for none and for a process that was
+   * killed.
+   */
   readonly ended: Effect.Effect<string>
 }
 

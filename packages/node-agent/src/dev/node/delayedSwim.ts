@@ -1,11 +1,14 @@
 /**
- * Delays the packets and streams of SWIM as a long line would. A packet waits at its sender for half the round trip; at a stream's opener both
- * directions wait, as the other end does not know who opened it.
+ * Delays the packets and streams of SWIM as a long line would. A packet waits at its sender for half the round trip; at
+ * a stream's opener both directions wait, as the other end does not know who opened it.
  */
 import { type SwimStream, SwimTransport } from "@coterie/membership"
 import { Duration, Effect, FiberSet, Layer } from "effect"
 
-/** The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link that is cut. */
+/**
+ * The transport below, delayed; `rttMillis` gives the round trip to an address, 0 for none, and `Infinity` for a link
+ * that is cut.
+ */
 export const layerDelayedSwim = (
   rttMillis: (address: string) => number
 ): Layer.Layer<SwimTransport, never, SwimTransport> =>

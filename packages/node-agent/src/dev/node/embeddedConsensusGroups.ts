@@ -28,7 +28,10 @@ type Embedded = EmbeddedGroup["Service"]
 type Operation = ConsensusError["operation"]
 type Reason = ConsensusError["reason"]
 
-/** The embedded group as an engine with one group; `addressOf` says where a voter listens, for people. A transfer waits for `mayTransfer`. */
+/**
+ * The embedded group as an engine with one group; `addressOf` says where a voter listens, for people. A transfer waits
+ * for `mayTransfer`.
+ */
 export const layerEmbeddedConsensusGroups = (
   addressOf: (voter: string) => string,
   mayTransfer: Effect.Effect<void> = Effect.void
@@ -60,10 +63,9 @@ const asEngine = (
     group: string,
     effect: Effect.Effect<A, Reason>
   ): Effect.Effect<A, ConsensusError> =>
-    (group === embeddedGroupName
-      ? effect
-      : Effect.fail(new UnknownGroup({ known: [embeddedGroupName] }))
-    ).pipe(Effect.mapError((reason) => new ConsensusError({ operation, group, reason })))
+    (group === embeddedGroupName ? effect : Effect.fail(new UnknownGroup({ known: [embeddedGroupName] }))).pipe(
+      Effect.mapError((reason) => new ConsensusError({ operation, group, reason }))
+    )
 
   return ConsensusGroups.of({
     engine: "embedded",
@@ -74,11 +76,7 @@ const asEngine = (
     probe: (group, replica) => on("probe", group, probe(embedded, replica)),
     inspect: ({ timeout }) => inspectEmbedded(embedded, embeddedGroupName, timeout),
     transferLeadership: (group, target, options) =>
-      on(
-        "transfer",
-        group,
-        Effect.andThen(mayTransfer, transfer(embedded, status, { target, term: options?.term }))
-      )
+      on("transfer", group, Effect.andThen(mayTransfer, transfer(embedded, status, { target, term: options?.term })))
   })
 }
 

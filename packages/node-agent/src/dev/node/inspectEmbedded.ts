@@ -55,8 +55,7 @@ const readingOf = (name: string, answers: ReadonlyArray<Answer>): EngineReading 
   const copyOf = ({ state, voter: member }: Answer): ReplicaCopy => {
     const copy = { member, canLead: true }
     if (state === undefined) return { ...copy, state: "down" }
-    if ((state.leader ?? undefined) !== leader)
-      return { ...copy, state: "cutOff", follows: state.leader ?? undefined }
+    if ((state.leader ?? undefined) !== leader) return { ...copy, state: "cutOff", follows: state.leader ?? undefined }
     return { ...copy, state: written - state.index > lagMax ? "behind" : "current" }
   }
   return {

@@ -9,13 +9,7 @@ import { builtInFeatures } from "../../features/builtIn.ts"
 import { makeAgent } from "../../makeAgent.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { EmbeddedGroup } from "../EmbeddedGroup.ts"
-import {
-  commandsFrom,
-  type NodeCommand,
-  type NodeReport,
-  type NodeStatus,
-  reportLine
-} from "../nodeProtocol.ts"
+import { commandsFrom, type NodeCommand, type NodeReport, type NodeStatus, reportLine } from "../nodeProtocol.ts"
 import { layerEmbeddedConsensusGroups } from "./embeddedConsensusGroups.ts"
 import {
   agentConfig,
@@ -128,11 +122,7 @@ const start = Effect.fnUntraced(function* (
   }
 })
 
-const write = Effect.fnUntraced(function* (
-  { request, value }: Write,
-  ready: Deferred.Deferred<Group>,
-  report: Report
-) {
+const write = Effect.fnUntraced(function* ({ request, value }: Write, ready: Deferred.Deferred<Group>, report: Report) {
   const group = yield* Deferred.await(ready)
   const outcome = Effect.match(group.write(value), {
     onSuccess: () => undefined,

@@ -50,8 +50,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
 }
 
 /** The zones that go with the default round trips. */
-export const zoneOf = (node: string): string =>
-  node === "echo" ? "singapore" : node < "c" ? "amsterdam" : "frankfurt"
+export const zoneOf = (node: string): string => (node === "echo" ? "singapore" : node < "c" ? "amsterdam" : "frankfurt")
 
 /** Round trips up to which the probes of one data centre have their answers in time. */
 const nearMillisMax = 400

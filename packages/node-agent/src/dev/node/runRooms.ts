@@ -1,4 +1,7 @@
-/** The shards of the demo: chat rooms that do nothing. Their leases, standbys and moves are real; their load is a number that the demo sets. */
+/**
+ * The shards of the demo: chat rooms that do nothing. Their leases, standbys and moves are real; their load is a number
+ * that the demo sets.
+ */
 import { Election } from "@coterie/election"
 import { PeerCalls, Reachability } from "@coterie/membership"
 import { Planner, ShardLease, Shards } from "@coterie/rebalancer"
@@ -37,10 +40,6 @@ export const runRooms = Effect.fnUntraced(function* (
   })
   // Without a planner of its own, a hot shard moves after a minute of overload. An audience does not wait so long.
   yield* Layer.build(
-    Layer.provide(rooms, [
-      Planner.layer(),
-      Layer.succeed(Election, election),
-      Layer.succeed(PeerCalls, calls)
-    ])
+    Layer.provide(rooms, [Planner.layer(), Layer.succeed(Election, election), Layer.succeed(PeerCalls, calls)])
   )
 })

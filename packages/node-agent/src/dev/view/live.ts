@@ -1,4 +1,7 @@
-/** The demo at a terminal: a view that is drawn again and again, and keys. Without a terminal: a line for each change, keys as lines. */
+/**
+ * The demo at a terminal: a view that is drawn again and again, and keys. Without a terminal: a line for each change,
+ * keys as lines.
+ */
 import { Console, Duration, Effect, Ref, Stdio, Stream, Terminal } from "effect"
 
 import { emptyDemo } from "../core/demoState.ts"

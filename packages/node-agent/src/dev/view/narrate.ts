@@ -15,19 +15,13 @@ const writesPerLine = 100
 
 /** One line for each change; none when nothing that a person follows has changed. */
 export const narrate = (before: DemoState, after: DemoState): ReadonlyArray<string> => [
-  ...after.nodes.flatMap((node, index) =>
-    node.phase === before.nodes[index]?.phase ? [] : [phaseLine(node)]
-  ),
+  ...after.nodes.flatMap((node, index) => (node.phase === before.nodes[index]?.phase ? [] : [phaseLine(node)])),
   ...changed(
     agreedAgentsLeader(before),
     agreedAgentsLeader(after),
     (agentsLeader) => `agents' leader: ${agentsLeader}`
   ),
-  ...changed(
-    agreedLeader(before),
-    agreedLeader(after),
-    (leader) => `leader: ${leader} in term ${latestTerm(after)}`
-  ),
+  ...changed(agreedLeader(before), agreedLeader(after), (leader) => `leader: ${leader} in term ${latestTerm(after)}`),
   ...after.decisions.filter((decision) => !before.decisions.includes(decision)).map(decisionLine),
   ...writeLines(before, after)
 ]
@@ -46,9 +40,7 @@ const changed = (
 const writeLines = (before: DemoState, after: DemoState): ReadonlyArray<string> => {
   const leader = agreedLeader(after)
   const writes = writesLedBy(after, leader)
-  const due = [10, writesPerLine].some(
-    (count) => writesLedBy(before, leader).length < count && writes.length >= count
-  )
+  const due = [10, writesPerLine].some((count) => writesLedBy(before, leader).length < count && writes.length >= count)
   const p50 = percentile(writes, 0.5)
   return due && p50 !== undefined
     ? [`writes led by ${leader ?? "no node"}: p50 ${p50.toFixed(1)} ms over ${writes.length}`]

@@ -31,9 +31,7 @@ export const renderView = (state: DemoState, elapsedMillis: number, footer: stri
       ["NODE", "STATE", "ROLE", "RTT FROM LEADER", "API"],
       state.nodes.map((node) => nodeRow(state, node))
     ),
-    ...state.nodes.flatMap(({ id, lastWords }) =>
-      lastWords === "" ? [] : [`${id} ended with: ${lastWords}`]
-    ),
+    ...state.nodes.flatMap(({ id, lastWords }) => (lastWords === "" ? [] : [`${id} ended with: ${lastWords}`])),
     "",
     leaderLine(state),
     writeLine(state),
@@ -63,9 +61,7 @@ const stateOf = (state: DemoState, id: string, phase: DemoNode["phase"]): string
   if (phase === "starting") return phase
   const views = reportingNodes(state)
     .filter((node) => node.id !== id)
-    .flatMap(({ status }) =>
-      status.members.filter((member) => member.id === id).map((member) => member.state)
-    )
+    .flatMap(({ status }) => status.members.filter((member) => member.id === id).map((member) => member.state))
   const beliefs = [...new Set(views)].toSorted().join("/")
   return phase === "dead" ? `down, seen ${beliefs || "by no node"}` : beliefs || "alone"
 }

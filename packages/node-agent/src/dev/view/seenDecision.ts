@@ -16,8 +16,7 @@ export const seenDecision = (node: string, { action, at, leader, row, term }: De
       ...seen,
       gist: `${reason._tag} in term ${term}`,
       transfer: undefined,
-      wellPlaced:
-        reason._tag === "gainTooSmall" && (reason.best === leader || reason.gainMillis < noiseMillis)
+      wellPlaced: reason._tag === "gainTooSmall" && (reason.best === leader || reason.gainMillis < noiseMillis)
     }
   }
   const { outcome, target, tookMillis } = action

@@ -31,16 +31,10 @@ export interface Contact {
 
 /** The time until the deadline. */
 export const timeLeft = ({ deadlineMillis }: Contact): Effect.Effect<Duration.Duration> =>
-  Effect.map(monotonicMillis, (nowMillis) =>
-    Duration.millis(Math.max(1, Math.floor(deadlineMillis - nowMillis)))
-  )
+  Effect.map(monotonicMillis, (nowMillis) => Duration.millis(Math.max(1, Math.floor(deadlineMillis - nowMillis))))
 
 /** Ends a request after `timeout`, or at the deadline if that comes first. */
-export const inTime = <A>(
-  contact: Contact,
-  request: Effect.Effect<A, EngineProblem>,
-  timeout = contact.timeout
-) =>
+export const inTime = <A>(contact: Contact, request: Effect.Effect<A, EngineProblem>, timeout = contact.timeout) =>
   Effect.flatMap(timeLeft(contact), (left) => {
     const duration = Duration.min(timeout, left)
     const detail = Duration.isLessThan(left, timeout)
@@ -60,9 +54,7 @@ export const explainProblem = (contact: Contact, problem: EngineProblem): CliFai
   if (own !== undefined) return refusedError(own)
   if (problem.kind === "Unauthorized") return refusedError(`${engine} ${loginAdvice(contact)}`)
   if (silenceOf(problem.detail).cause === "certificate")
-    return refusedError(
-      `TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`
-    )
+    return refusedError(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
   return problem.kind === "ProtocolViolation"
     ? refusedError(
         `${engine} sends a response that Coterie cannot read (${problem.detail}); check that this is its port for clients: ${usualPorts([kind])}`

@@ -15,14 +15,18 @@ import { tooSlow } from "./tooSlow.ts"
 /** The part of `--timeout` that requests may use. The rest is for the start of the process, and for the report. */
 const requestShare = 0.85
 
-/** Each address has this head start on the next, so that a member that hangs costs little. The addresses after the fifth start together. */
+/**
+ * Each address has this head start on the next, so that a member that hangs costs little. The addresses after the fifth
+ * start together.
+ */
 const headStartMillis = 250
 
-/** `read` must change nothing: when it fails, it runs again at another address. If all fail, the failure has a line for each. */
-export const atAnyMember = <A, R>(
-  endpoints: Endpoints,
-  read: (contact: Contact) => Effect.Effect<A, CliFailure, R>
-) => withStalls((stalls) => tryEach(endpoints, read, stalls))
+/**
+ * `read` must change nothing: when it fails, it runs again at another address. If all fail, the failure has a line for
+ * each.
+ */
+export const atAnyMember = <A, R>(endpoints: Endpoints, read: (contact: Contact) => Effect.Effect<A, CliFailure, R>) =>
+  withStalls((stalls) => tryEach(endpoints, read, stalls))
 
 const tryEach = Effect.fnUntraced(function* <A, R>(
   endpoints: Endpoints,

@@ -3,11 +3,7 @@ import { Effect, Redacted, Struct } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
 import type { Access } from "../../runtime/engines/EngineAddress.ts"
-import {
-  type EngineProblem,
-  engineProblemOf,
-  type EngineSession
-} from "../../runtime/engines/EngineSession.ts"
+import { type EngineProblem, engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
 import { type Contact, inTime } from "./Contact.ts"
 import type { Target } from "./core/target.ts"
 import { openNode } from "./openNode.ts"
@@ -33,17 +29,13 @@ export const chooseLogin = Effect.fnUntraced(function* (
   const isToken = target.username !== undefined && "token" in kind.keys
   if (defaults?.login === undefined) return yield* given
   const { source, value } = defaults.login
-  const withheld = (why: string) => [
-    `not using the credentials from ${source}, because ${target.address} ${why}`
-  ]
+  const withheld = (why: string) => [`not using the credentials from ${source}, because ${target.address} ${why}`]
   if (!isSecure && isForTls(defaults))
     return { ...(yield* given), withheld: hasLogin(access) ? [] : withheld("does not offer TLS") }
   // A system account always demands its login.
-  const system =
-    access.system === undefined && value.system !== undefined ? { system: value.system } : undefined
+  const system = access.system === undefined && value.system !== undefined ? { system: value.system } : undefined
   const fromSystem = system && source
-  if (hasLogin(access) || isToken)
-    return { access: { ...(yield* given).access, ...system }, source: fromSystem }
+  if (hasLogin(access) || isToken) return { access: { ...(yield* given).access, ...system }, source: fromSystem }
   if (yield* demandsLogin(contact)) return { access: yield* completeLogin(contact, defaults.login), source }
   const isIdle = system === undefined || hasLogin(value)
   return {
@@ -93,8 +85,7 @@ const completeLogin = (
   if (username !== undefined && access.username === undefined && !hasLogin(rest) && "token" in kind.keys)
     return Effect.succeed({ ...rest, token: Redacted.make(username) })
   const login = { ...rest, ...(username !== undefined && { username }) }
-  return hasLogin(login) &&
-    (kind.check?.(kind.address.configFor(url, withoutFiles(login))) ?? []).length === 0
+  return hasLogin(login) && (kind.check?.(kind.address.configFor(url, withoutFiles(login))) ?? []).length === 0
     ? Effect.succeed(login)
     : Effect.fail(
         usageError(
@@ -104,9 +95,5 @@ const completeLogin = (
 }
 
 /** A loaded configuration has both a secret and the name of its file, which its rules forbid in the file. */
-const withoutFiles = ({
-  password_file: _password,
-  token_file: _token,
-  system: _system,
-  ...login
-}: Access): Access => login
+const withoutFiles = ({ password_file: _password, token_file: _token, system: _system, ...login }: Access): Access =>
+  login

@@ -49,8 +49,7 @@ const askEachKind = Effect.fnUntraced(function* (
     const sentences = yield* Effect.forEach(
       target.scheme?.kinds ?? kinds,
       (kind) =>
-        kind.address.explainSilence?.(engineAt(port, kind, access.tls !== undefined), timeout) ??
-        Effect.undefined,
+        kind.address.explainSilence?.(engineAt(port, kind, access.tls !== undefined), timeout) ?? Effect.undefined,
       { concurrency: "unbounded" }
     )
     const detail = sentences.find((sentence) => sentence !== undefined)
@@ -66,11 +65,7 @@ const askEachKind = Effect.fnUntraced(function* (
   return yield* failure
 })
 
-const refuseOtherPort = (
-  port: Port,
-  kind: FindableKind,
-  isSecure: boolean
-): Effect.Effect<void, CliFailure> =>
+const refuseOtherPort = (port: Port, kind: FindableKind, isSecure: boolean): Effect.Effect<void, CliFailure> =>
   Effect.flatMap(
     kind.address.explainOtherPort?.(engineAt(port, kind, isSecure), port.timeout) ?? Effect.undefined,
     (detail) => (detail === undefined ? Effect.void : Effect.fail(refusedError(detail)))
@@ -83,10 +78,7 @@ const refusePeerPort = Effect.fnUntraced(function* ({ access, target, timeout }:
   const port = target.port - peerPort.offset
   const address = target.address.replace(/\d+$/, String(port))
   const options = { timeout: Duration.divideUnsafe(timeout, 2), tls: yield* tlsOptions(access) }
-  const found = yield* Effect.orElseSucceed(
-    identify({ ...target, port, address }, [kind], options),
-    () => undefined
-  )
+  const found = yield* Effect.orElseSucceed(identify({ ...target, port, address }, [kind], options), () => undefined)
   if (found?.kind !== undefined)
     return yield* refusedError(
       `${target.address} is probably the ${peerPort.name} port of ${kind.title}; try ${address}`
@@ -100,8 +92,7 @@ const tlsOptions = Effect.fnUntraced(function* ({ tls }: Access) {
   const options = { ...rest, ...(key && { key: Redacted.value(key) }) }
   const secureContext = yield* Effect.try({
     try: () => createSecureContext(options),
-    catch: () =>
-      usageError("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
+    catch: () => usageError("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
   })
   return { secureContext, rejectUnauthorized: tls.verify }
 })

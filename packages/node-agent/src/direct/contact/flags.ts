@@ -28,17 +28,9 @@ const loginFlags = {
     "File with the password, or with a NATS token if you give no user name"
   ),
   credentialsFile: textFlag("credentials-file", "FILE", "NATS: .creds file, with a JWT and its key"),
-  systemUsername: textFlag(
-    "system-username",
-    "NAME",
-    "User name for the system account of NATS, or for the Sentinels"
-  ),
+  systemUsername: textFlag("system-username", "NAME", "User name for the system account of NATS, or for the Sentinels"),
   systemPasswordFile: textFlag("system-password-file", "FILE", "File with the password of --system-username"),
-  systemCredentialsFile: textFlag(
-    "system-credentials-file",
-    "FILE",
-    "NATS: .creds file of the system account"
-  ),
+  systemCredentialsFile: textFlag("system-credentials-file", "FILE", "NATS: .creds file of the system account"),
   tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the CA that signed the engine's certificate"),
   tlsCert: tlsFile("tls-cert", "cert", "PEM file of the client certificate"),
   tlsKey: tlsFile("tls-key", "key", "PEM file of the client certificate's key")
@@ -78,7 +70,10 @@ export const addressFlags = {
 /** Where the engine is, and how to log in. */
 export type AddressFlags = Command.Command.Config.Infer<typeof addressFlags>
 
-/** The flags by which a command asks the engine instead of an agent. Its arguments name nodes, and an address can name a node too. */
+/**
+ * The flags by which a command asks the engine instead of an agent. Its arguments name nodes, and an address can name a
+ * node too.
+ */
 export const engineFlags = {
   addresses: engine("Connect to this member of the engine instead of an agent; may be repeated"),
   noAgent: onOff("no-agent", "Like --engine, with the address from -c FILE, ETCDCTL_ENDPOINTS or NATS_URL"),
@@ -89,6 +84,9 @@ export const engineFlags = {
 /** Where the engine is, and how to log in. */
 export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
 
-/** Whether any of them is given: credentials alone must not be ignored. A variable does not count, because agents may be running on other machines. */
+/**
+ * Whether any of them is given: credentials alone must not be ignored. A variable does not count, because agents may be
+ * running on other machines.
+ */
 export const wantsEngine = ({ addresses, noAgent, ...login }: EngineFlags): boolean =>
   addresses.length > 0 || noAgent || Object.values(login).some(Option.isSome)

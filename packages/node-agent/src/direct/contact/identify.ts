@@ -34,9 +34,7 @@ const listen = Effect.fnUntraced(function* (target: Target, { timeout, request, 
   const place = isSocket(target) ? { path: address } : { host, port }
   const socket = yield* Effect.acquireRelease(
     Effect.sync((): Socket =>
-      tls
-        ? connectSecurely({ ...place, ...tls, ...(isIP(host) === 0 && { servername: host }) })
-        : connect(place)
+      tls ? connectSecurely({ ...place, ...tls, ...(isIP(host) === 0 && { servername: host }) }) : connect(place)
     ),
     (open) => Effect.sync(() => open.destroy())
   )
@@ -61,8 +59,7 @@ const listen = Effect.fnUntraced(function* (target: Target, { timeout, request, 
   yield* Effect.gen(function* () {
     const [roundTrip] = yield* Effect.timed(connected.await)
     // A server such as NATS speaks first, and would log our request as an error.
-    if (!tls && scheme?.kinds.every(speaksHttp) !== true)
-      yield* Effect.sleep(20 + 2 * Duration.toMillis(roundTrip))
+    if (!tls && scheme?.kinds.every(speaksHttp) !== true) yield* Effect.sleep(20 + 2 * Duration.toMillis(roundTrip))
     socket.write(request)
   }).pipe(Effect.forkScoped)
   const error = yield* Effect.timeoutOrElse(Deferred.await(ended), {
@@ -90,8 +87,7 @@ export const identify = Effect.fnUntraced(function* (
   { timeout, tls }: { readonly timeout: Duration.Duration; readonly tls: ConnectionOptions }
 ): Effect.fn.Return<Server | UnknownServer, CliFailure> {
   const isTlsFirst =
-    target.scheme?.isSecure === true &&
-    !target.scheme.kinds.some(({ address }) => address.upgradesToTls === true)
+    target.scheme?.isSecure === true && !target.scheme.kinds.some(({ address }) => address.upgradesToTls === true)
   const attempts: Array<Heard & { readonly isSecure: boolean }> = []
   for (const isSecure of [isTlsFirst, !isTlsFirst]) {
     const call = { timeout, request: question(), tls: isSecure ? tls : undefined }
@@ -100,8 +96,7 @@ export const identify = Effect.fnUntraced(function* (
     const distrust = isSecure ? explainTls(target, first.error) : undefined
     if (distrust !== undefined) return yield* refusedError(distrust)
     // A reverse proxy needs the host's name.
-    const needsHost =
-      first.answer.startsWith("HTTP/") && recognize(kinds, first.answer, isSecure) === undefined
+    const needsHost = first.answer.startsWith("HTTP/") && recognize(kinds, first.answer, isSecure) === undefined
     const heard = needsHost
       ? yield* listen(target, { ...call, request: question(isSocket(target) ? "localhost" : target.address) })
       : first
@@ -112,8 +107,7 @@ export const identify = Effect.fnUntraced(function* (
   }
   const isSecure = attempts.some(
     (attempt) =>
-      isStalled(attempt) ||
-      (attempt.isSecure && !/^(ERR_SSL|EPROTO|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
+      isStalled(attempt) || (attempt.isSecure && !/^(ERR_SSL|EPROTO|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
   )
   const hasHungUp = attempts.every(({ answer }) => answer === "")
   return { kind: undefined, isSecure, hasHungUp, failure: explainUnknownServer(target, kinds, attempts) }
@@ -128,10 +122,7 @@ const explainNoConnection = (
   code: string | undefined
 ): CliFailure => {
   if (code === "ENOENT")
-    return unreachable(
-      `there is no Unix socket at ${address}`,
-      "check the path, and that the server is running"
-    )
+    return unreachable(`there is no Unix socket at ${address}`, "check the path, and that the server is running")
   if (code === "EACCES" && isSocket({ address }))
     return unreachable(`this user may not open ${address}`, "run the command as a user of the socket's group")
   if (code === "ECONNREFUSED")
@@ -158,9 +149,7 @@ const explainUnknownServer = (
   attempts: ReadonlyArray<Heard>
 ): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
-    return refusedError(
-      `${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`
-    )
+    return refusedError(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
   const [proxy] = attempts.flatMap(({ answer }) => proxyIn(answer) ?? [])
   if (proxy !== undefined)
     return refusedError(

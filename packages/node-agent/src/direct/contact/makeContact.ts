@@ -14,7 +14,10 @@ import type { Defaults } from "./readDefaults.ts"
 import type { Endpoints } from "./readEndpoints.ts"
 import { readAccess } from "./readLogin.ts"
 
-/** Fails with one sentence for a wrong flag or kind of server. Behind a load balancer it goes to one member, because the answers of several would mix. */
+/**
+ * Fails with one sentence for a wrong flag or kind of server. Behind a load balancer it goes to one member, because the
+ * answers of several would mix.
+ */
 export const makeContact = Effect.fnUntraced(function* (
   endpoints: Endpoints,
   target: Target,
@@ -51,8 +54,7 @@ const contactAt = Effect.fnUntraced(function* (
   )
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined) return yield* refusedError(`${target.address} ${wrong}`)
-  const contactAs = (kind: FindableKind) =>
-    withLogin(endpoints, target, { ...server, kind }, { given, limits })
+  const contactAs = (kind: FindableKind) => withLogin(endpoints, target, { ...server, kind }, { given, limits })
   for (const kind of endpoints.kinds) {
     const { variantOf } = kind.address
     if (variantOf?.kind !== server.kind.name) continue

@@ -10,8 +10,7 @@ import type { Contact } from "./Contact.ts"
 export const openNode = Effect.fnUntraced(
   function* ({ access, kind, timeout, urls }: Contact, url: string) {
     const engine = kind.address.configFor(url, access, urls)
-    if (kind.open !== undefined)
-      return withDefaults(yield* kind.open(engine, "backend", { lookTimeout: timeout }))
+    if (kind.open !== undefined) return withDefaults(yield* kind.open(engine, "backend", { lookTimeout: timeout }))
     const driver = kind.groups?.(engine, "backend")
     if (driver === undefined) return withDefaults({})
     const built = yield* Effect.provideContext(Layer.build(driver), yield* loneCluster)

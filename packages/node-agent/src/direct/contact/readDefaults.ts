@@ -1,4 +1,7 @@
-/** What applies where the flags give nothing: the engines of a configuration, or else the variables of the engines' own tools. */
+/**
+ * What applies where the flags give nothing: the engines of a configuration, or else the variables of the engines' own
+ * tools.
+ */
 import { resolve } from "node:path"
 
 import { listed } from "@coterie/election/rules"
@@ -93,11 +96,4 @@ export const fromConfig = (
     }
   })
 
-const loginKeys = [
-  "username",
-  "password",
-  "password_file",
-  "token",
-  "token_file",
-  "credentials_file"
-] as const
+const loginKeys = ["username", "password", "password_file", "token", "token_file", "credentials_file"] as const

@@ -14,9 +14,7 @@ import type { LoginFlags } from "./flags.ts"
 /** The absolute path, once the file is known to hold PEM. */
 const pemFile = Effect.fnUntraced(function* (flag: string, file: Option.Option<string>) {
   if (Option.isNone(file)) return undefined
-  yield* Effect.mapError(readArmoured(file.value), (detail) =>
-    usageError(`--${flag}: ${file.value} ${detail}`)
-  )
+  yield* Effect.mapError(readArmoured(file.value), (detail) => usageError(`--${flag}: ${file.value} ${detail}`))
   return resolve(file.value)
 })
 
@@ -30,9 +28,7 @@ const readOne = Effect.fnUntraced(function* (
   const password =
     file === undefined
       ? inUrl?.password
-      : yield* Effect.mapError(readSecret(file), (detail) =>
-          usageError(`--${prefix}password-file: ${file} ${detail}`)
-        )
+      : yield* Effect.mapError(readSecret(file), (detail) => usageError(`--${prefix}password-file: ${file} ${detail}`))
   const credentials = yield* pemFile(`${prefix}credentials-file`, flags.credentialsFile)
   if (credentials !== undefined && (username ?? password) !== undefined)
     return yield* usageError(`--${prefix}credentials-file cannot be combined with a user or a password`)
@@ -59,8 +55,7 @@ export const readAccess = Effect.fnUntraced(function* (target: Target, flags: Lo
   const ca = yield* pemFile("tls-ca", flags.tlsCa)
   const cert = yield* pemFile("tls-cert", flags.tlsCert)
   const key = yield* pemFile("tls-key", flags.tlsKey)
-  if ((cert === undefined) !== (key === undefined))
-    return yield* usageError("--tls-cert and --tls-key go together")
+  if ((cert === undefined) !== (key === undefined)) return yield* usageError("--tls-cert and --tls-key go together")
   const files = {
     ...(ca !== undefined && { ca }),
     ...(cert !== undefined && key !== undefined && { cert, key })
@@ -74,11 +69,7 @@ export const readAccess = Effect.fnUntraced(function* (target: Target, flags: Lo
 })
 
 /** The login as this kind of engine takes it, by the keys that it has. Fails if half of it is missing. */
-export const accessFor = (
-  kind: FindableKind,
-  access: Access,
-  target: Target
-): Effect.Effect<Access, CliFailure> => {
+export const accessFor = (kind: FindableKind, access: Access, target: Target): Effect.Effect<Access, CliFailure> => {
   const { password, password_file, username, ...rest } = access
   const unfit = flagsByKey.find(([key]) => key in access && !(key in kind.keys))
   if (unfit !== undefined)
@@ -94,8 +85,7 @@ export const accessFor = (
   // `nats://TOKEN@host` is how NATS writes a token.
   if (takesToken && username !== undefined && username === target.username)
     return Effect.succeed({ ...rest, token: Redacted.make(username) })
-  if (password === undefined)
-    return Effect.fail(usageError("the user needs a password; give it with --password-file"))
+  if (password === undefined) return Effect.fail(usageError("the user needs a password; give it with --password-file"))
   return needsUser(kind, password)
     ? Effect.fail(usageError("the password needs a user; give it with --username"))
     : Effect.succeed(access)

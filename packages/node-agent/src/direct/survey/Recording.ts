@@ -1,4 +1,7 @@
-/** The members' responses, as `coterie check --save` writes them. Later releases read this format, so they may only add optional fields. */
+/**
+ * The members' responses, as `coterie check --save` writes them. Later releases read this format, so they may only add
+ * optional fields.
+ */
 import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 

@@ -27,7 +27,10 @@ export interface Source {
   readonly hasSystemLogin?: boolean | undefined
 }
 
-/** The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the reading, in which the `unreachable` replicas are down. */
+/**
+ * The groups, and what could not be measured. Without an `inspected` reading of the engine, the groups make the
+ * reading, in which the `unreachable` replicas are down.
+ */
 export const checkGroups = (
   source: Source,
   surveyed: ReadonlyArray<NodeSurvey>,
@@ -36,10 +39,7 @@ export const checkGroups = (
 ) => {
   const nodes = surveyed.map((node) => unlessForeign(node, inspected))
   const observations = nodes.map(({ groups, name }) => ({ agent: name, groups }))
-  const views = viewGroups(
-    observations,
-    healthsOf(nodes, viewGroups(observations, new Map()), inspected, unreachable)
-  )
+  const views = viewGroups(observations, healthsOf(nodes, viewGroups(observations, new Map()), inspected, unreachable))
   const distances = {
     fromHere: new Map(
       nodes.flatMap(({ name, probes }) => {
@@ -84,8 +84,7 @@ export const checkGroups = (
 
 /** What a node of another cluster says about its group must not count for ours. */
 const unlessForeign = (node: NodeSurvey, inspected: EngineReading | undefined): NodeSurvey =>
-  inspected?.members.some(({ name, silence }) => name === node.name && silence?.cause === "otherCluster") ===
-  true
+  inspected?.members.some(({ name, silence }) => name === node.name && silence?.cause === "otherCluster") === true
     ? { ...node, groups: [], problem: { kind: "Unavailable", detail: "it belongs to another cluster" } }
     : node
 
@@ -101,8 +100,7 @@ const unlisted = (
     ? unreadable({
         cause: "timedOut",
         summary: `no node of ${kind.title} lists its groups in time`,
-        remedy:
-          "read the nodes' logs for a group that does not answer; if there are thousands, raise --timeout"
+        remedy: "read the nodes' logs for a group that does not answer; if there are thousands, raise --timeout"
       })
     : []
 
@@ -121,7 +119,10 @@ const readingOf = (
   }
 }
 
-/** A node that cannot be read from here may well be running: behind a firewall, or at an address that only the cluster reaches. */
+/**
+ * A node that cannot be read from here may well be running: behind a firewall, or at an address that only the cluster
+ * reaches.
+ */
 const healthsOf = (
   nodes: ReadonlyArray<NodeSurvey>,
   views: ReadonlyArray<GroupView>,
@@ -133,9 +134,7 @@ const healthsOf = (
       const answers = problem === undefined || problem.kind === "Unauthorized" || groups.length > 0
       return [name, answers ? { answers } : failedWith(problem)] as const
     }),
-    ...(inspected?.members ?? []).map(
-      ({ name, silence }) => [name, { answers: silence === undefined }] as const
-    )
+    ...(inspected?.members ?? []).map(({ name, silence }) => [name, { answers: silence === undefined }] as const)
   ])
   const healthOf = (id: string): ReplicaHealth => {
     const health = known.get(id)
@@ -196,7 +195,6 @@ const groupReport = ({ group, leader, replicas, term }: GroupView, distances: Di
 }
 
 const whyUnknown = ({ hasSystemLogin, kind }: Source): string => {
-  const sooner =
-    "system" in kind.keys && hasSystemLogin !== true ? ", and so does check with --system-username" : ""
+  const sooner = "system" in kind.keys && hasSystemLogin !== true ? ", and so does check with --system-username" : ""
   return `the round trips between the nodes; the agents measure them${sooner}`
 }

@@ -1,4 +1,7 @@
-/** Diagnoses one or two polls, and decides whether a second one is needed. It is pure, so a recording gets the same verdict as the live cluster. */
+/**
+ * Diagnoses one or two polls, and decides whether a second one is needed. It is pure, so a recording gets the same
+ * verdict as the live cluster.
+ */
 import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules, findingKey } from "@coterie/election/rules"
 
@@ -73,7 +76,10 @@ export const mayBeOurFault = (looks: readonly [Look, ...Array<Look>], options: J
   )
 }
 
-/** Whether a request of this poll has timed out, or its verdict depends on how quickly the members were asked one after another. */
+/**
+ * Whether a request of this poll has timed out, or its verdict depends on how quickly the members were asked one after
+ * another.
+ */
 export const dependsOnSpeed = (look: Look, options: JudgeOptions): boolean => {
   const { diagnosis, reading } = judgeLook(look, options)
   const { nodes = [], nodesProblem, problem } = look
@@ -97,7 +103,10 @@ const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) ||
 /** A state that an agent tolerates only this long usually passes before the second poll. */
 const briefMillis = 30_000
 
-/** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
+/**
+ * An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok
+ * meanwhile.
+ */
 const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
   level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
 
@@ -105,9 +114,7 @@ const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Findin
 const staysBehind = (before: EngineReading, now: EngineReading, { members }: Finding): boolean => {
   const behindIn = ({ groups }: EngineReading) =>
     groups
-      .filter(({ copies }) =>
-        copies.some(({ member, state }) => state === "behind" && members.includes(member))
-      )
+      .filter(({ copies }) => copies.some(({ member, state }) => state === "behind" && members.includes(member)))
       .map(({ kind, name }) => `${kind} ${name}`)
   const earlier = new Set(behindIn(before))
   return behindIn(now).some((group) => earlier.has(group))
@@ -131,8 +138,7 @@ const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) 
 const isExpectation = ({ code }: Finding): boolean => expectationRules.some((rule) => rule.code === code)
 
 /** The first finding is the verdict's reason, and the cluster's own problems say more than an unmet expectation. */
-const positionOf = (finding: Finding): number =>
-  finding.level === "note" ? 2 : isExpectation(finding) ? 1 : 0
+const positionOf = (finding: Finding): number => (finding.level === "note" ? 2 : isExpectation(finding) ? 1 : 0)
 
 const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Look, source: Source): Seen => {
   const seen =

@@ -24,7 +24,10 @@ import { probeAddresses } from "./probeAddresses.ts"
 import type { StrayAddress } from "./Recording.ts"
 import { takeLooks } from "./takeLooks.ts"
 
-/** Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and remembers the members. */
+/**
+ * Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and
+ * remembers the members.
+ */
 export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: EngineFlags) {
   if (flags.addresses.length === 0 && !flags.noAgent)
     return yield* new CliFailure({
@@ -54,10 +57,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
     /** Another reading like the first. */
     thorough,
     /** A reading without data and certificates. */
-    fresh:
-      inspect === undefined
-        ? thorough
-        : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
+    fresh: inspect === undefined ? thorough : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
     showsAgents:
       session.showsAgents?.(
         judgement.reading.members.flatMap(({ address, silence }) => (silence ? [] : (address ?? [])))
@@ -67,11 +67,11 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
   }
 })
 
-/** The engine may have forgotten a member that is down. Stopping another could then cost the quorum, and a restart would pass it over. */
-const withUnanswered = (
-  reading: EngineReading,
-  unanswered: ReadonlyArray<StrayAddress> = []
-): EngineReading => ({
+/**
+ * The engine may have forgotten a member that is down. Stopping another could then cost the quorum, and a restart would
+ * pass it over.
+ */
+const withUnanswered = (reading: EngineReading, unanswered: ReadonlyArray<StrayAddress> = []): EngineReading => ({
   ...reading,
   unchecked: [
     ...unanswered

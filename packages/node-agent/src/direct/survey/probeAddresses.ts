@@ -1,4 +1,7 @@
-/** Tries the other addresses that a command was given. The engine may have forgotten a member, and then only the user knows of it. */
+/**
+ * Tries the other addresses that a command was given. The engine may have forgotten a member, and then only the user
+ * knows of it.
+ */
 import type { EngineReading } from "@coterie/election"
 import { Duration, Effect, Fiber } from "effect"
 
@@ -17,8 +20,8 @@ const remedyFor = ({ detail, problem }: CliFailure): string =>
   problem === undefined ? detail : `${problem}; start that server, or correct or drop the address`
 
 /**
- * Starts the probes, so that they run beside the reading. The returned function waits only for the addresses that belong to no member of that
- * reading, and gives those that have failed or lead to another cluster.
+ * Starts the probes, so that they run beside the reading. The returned function waits only for the addresses that
+ * belong to no member of that reading, and gives those that have failed or lead to another cluster.
  */
 export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Contact) {
   const { deadlineMillis, timeout } = contact
@@ -31,9 +34,7 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
       Effect.timeoutOrElse({
         duration,
         orElse: () =>
-          Effect.succeed(
-            `${target.address} does not answer in time; check its host, its process and the network to it`
-          )
+          Effect.succeed(`${target.address} does not answer in time; check its host, its process and the network to it`)
       }),
       Effect.forkScoped,
       Effect.map((probe) => ({
@@ -52,9 +53,7 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
       unclaimed(probes, known, yield* resolveNames(hosts, Duration.min(timeout, yield* timeLeft(contact)))),
       ({ address, probe }) =>
         Effect.flatMap(Fiber.join(probe), (found): Effect.Effect<ReadonlyArray<StrayAddress>> =>
-          typeof found === "string"
-            ? Effect.succeed([{ address, detail: found }])
-            : compareClusters(found, members)
+          typeof found === "string" ? Effect.succeed([{ address, detail: found }]) : compareClusters(found, members)
         ),
       { concurrency: "unbounded" }
     )
@@ -63,7 +62,10 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
   })
 })
 
-/** An address that no member is known by may still lead to one, as through a proxy. So only the members behind it can tell. */
+/**
+ * An address that no member is known by may still lead to one, as through a proxy. So only the members behind it can
+ * tell.
+ */
 const compareClusters = (
   other: Contact,
   members: EngineReading["members"]
@@ -77,9 +79,7 @@ const compareClusters = (
       Effect.mapError((problem) => explainProblem(other, problem))
     )
     const detail = `${address} belongs to another cluster`
-    return strangersIn(theirs.members, members).length === 0
-      ? []
-      : [{ address, detail, isOfOtherCluster: true }]
+    return strangersIn(theirs.members, members).length === 0 ? [] : [{ address, detail, isOfOtherCluster: true }]
   }).pipe(
     Effect.scoped,
     Effect.catch(({ detail }) => Effect.succeed([{ address: other.address, detail }]))

@@ -30,11 +30,7 @@ const nodesOfGroups = Effect.fnUntraced(function* (contact: Contact, driver: Dri
 })
 
 /** Every node whose address is known. Fails with one sentence if the named node refuses, or cannot be read. */
-export const surveyNodes = Effect.fnUntraced(function* (
-  contact: Contact,
-  session: EngineSession,
-  driver: Driver
-) {
+export const surveyNodes = Effect.fnUntraced(function* (contact: Contact, session: EngineSession, driver: Driver) {
   const find: Effect.Effect<EngineNodes, EngineProblem> =
     session.nodes === undefined ? nodesOfGroups(contact, driver) : inTime(contact, session.nodes)
   const found = yield* Effect.mapError(find, (problem) => explainProblem(contact, problem))
@@ -52,12 +48,7 @@ export const surveyNodes = Effect.fnUntraced(function* (
           { name, url },
           { kind: "Unavailable", detail: "it offers no TLS, so the credentials were not sent to it" }
         )
-      return yield* surveyNode(
-        contact,
-        (yield* openNode(contact, url)).groups ?? driver,
-        { name, url },
-        readHere
-      )
+      return yield* surveyNode(contact, (yield* openNode(contact, url)).groups ?? driver, { name, url }, readHere)
     }),
     { concurrency: 16 }
   )

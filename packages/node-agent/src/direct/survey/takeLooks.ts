@@ -15,8 +15,8 @@ import { surveyNodes } from "./surveyGroups.ts"
 const secondLookDelay = Duration.seconds(2)
 
 /**
- * Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read, or if
- * this process was too slow to tell whose fault a problem is.
+ * Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if
+ * nothing can be read, or if this process was too slow to tell whose fault a problem is.
  */
 export const takeLooks = Effect.fnUntraced(function* (
   contact: Contact,
@@ -33,13 +33,10 @@ export const takeLooks = Effect.fnUntraced(function* (
   const { diagnosis } = judgeLook(first.seen, options)
   const isInDoubt = isStarved(first.stalls) && mayBeOurFault([first.seen], options)
   const delay = needsSecondLook(diagnosis) ? secondLookDelay : Duration.zero
-  const neededMillis =
-    Duration.toMillis(delay) + first.stalls.elapsedMillis * (diagnosis.verdict === "ok" ? 1 : 2)
+  const neededMillis = Duration.toMillis(delay) + first.stalls.elapsedMillis * (diagnosis.verdict === "ok" ? 1 : 2)
   const looksAgain =
     (needsSecondLook(diagnosis) || isInDoubt) && Duration.toMillis(yield* timeLeft(contact)) >= neededMillis
-  const again = looksAgain
-    ? Result.getOrUndefined(yield* Effect.result(Effect.delay(look, delay)))
-    : undefined
+  const again = looksAgain ? Result.getOrUndefined(yield* Effect.result(Effect.delay(look, delay))) : undefined
   // The second poll has less time, so its failure proves nothing.
   const second = again?.seen.problem === undefined ? again : undefined
   const looks = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
@@ -66,9 +63,7 @@ const takeLook = Effect.fnUntraced(function* (
   }
   // A refusal ends the look at once. A node that merely cannot show its groups may still tell why.
   const survey = Effect.tap(Effect.result(surveyNodes(contact, session, groups)), (result) =>
-    Result.isFailure(result) && result.failure.code !== exitCode.unreachable
-      ? Effect.fail(result.failure)
-      : Effect.void
+    Result.isFailure(result) && result.failure.code !== exitCode.unreachable ? Effect.fail(result.failure) : Effect.void
   )
   const [surveyed, inspected] = yield* Effect.all([survey, Effect.result(inspect)], { concurrency: 2 })
   const look = Result.getOrUndefined(inspected)

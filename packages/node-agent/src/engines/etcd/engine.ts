@@ -33,8 +33,7 @@ export const etcd = defineEngine({
       Effect.flatMap(otherPorts, ({ explainOtherPort }) => explainOtherPort(engine, timeout)),
     memberBehindProxy: (engine, timeout) =>
       Effect.flatMap(otherPorts, ({ memberBehindProxy }) => memberBehindProxy(engine, timeout)),
-    probe: (engine, timeout) =>
-      Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),
+    probe: (engine, timeout) => Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),
     explainSilence: (engine, timeout) =>
       Effect.flatMap(sessionLayer, ({ explainSilence }) => explainSilence(engine, timeout)),
     configFor: (url, access) => ({ url, ...access }),

@@ -28,11 +28,11 @@ export const explainOtherPort = Effect.fnUntraced(function* (engine: EtcdConfig,
   return explainResponses(new URL(engine.url ?? ""), responses)
 })
 
-/** A proxy such as `etcd gateway` passes each connection on to another member. An address that a member advertises costs one request. */
-export const memberBehindProxy = Effect.fnUntraced(function* (
-  engine: EtcdConfig,
-  timeout: Duration.Duration
-) {
+/**
+ * A proxy such as `etcd gateway` passes each connection on to another member. An address that a member advertises costs
+ * one request.
+ */
+export const memberBehindProxy = Effect.fnUntraced(function* (engine: EtcdConfig, timeout: Duration.Duration) {
   const list = ask(engine, Duration.divideUnsafe(timeout, 4), "POST /v3/cluster/member/list", "{}")
   const first = yield* list
   const urls = clientUrlsIn(first)

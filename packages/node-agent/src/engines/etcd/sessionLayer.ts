@@ -32,10 +32,7 @@ export const answersOverGrpc = (engine: EtcdConfig, timeout: Duration.Duration):
   )
 
 /** Why a member that has just started answers no client. */
-export const explainSilence = (
-  engine: EtcdConfig,
-  timeout: Duration.Duration
-): Effect.Effect<string | undefined> =>
+export const explainSilence = (engine: EtcdConfig, timeout: Duration.Duration): Effect.Effect<string | undefined> =>
   groupedOptions(engine, "backend").pipe(
     Effect.flatMap(({ tls }) => explainWaitingEtcd({ url: engine.url ?? "", tls }, timeout)),
     Effect.orElseSucceed(() => undefined)

@@ -30,17 +30,7 @@ export const rqlite = defineEngine({
     account: {
       flag: "-auth",
       usersFile: (username, password) => {
-        const perms = [
-          "status",
-          "ready",
-          "query",
-          "leader-ops",
-          "join",
-          "join-read-only",
-          "remove",
-          "load",
-          "backup"
-        ]
+        const perms = ["status", "ready", "query", "leader-ops", "join", "join-read-only", "remove", "load", "backup"]
         return `${JSON.stringify([{ username, password, perms }], undefined, 2)}\n`
       }
     },

@@ -18,11 +18,7 @@ const optionsOf = Effect.fnUntraced(function* (engine: RqliteConfig, key: string
 
 export { rqliteDiagnosis as diagnosis } from "@coterie/election/engine/rqlite"
 
-export const open = Effect.fnUntraced(function* (
-  engine: RqliteConfig,
-  key: string,
-  { localGroups }: OpenOptions
-) {
+export const open = Effect.fnUntraced(function* (engine: RqliteConfig, key: string, { localGroups }: OpenOptions) {
   const driver = yield* Layer.build(layerRqlite(yield* optionsOf(engine, key), { localGroups }))
   return { groups: Context.get(driver, ConsensusGroups) } satisfies EngineSession
 })

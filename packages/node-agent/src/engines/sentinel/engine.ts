@@ -1,4 +1,7 @@
-/** The engine Valkey or Redis outside a Cluster: a single server, a primary with replicas, or the primaries that Sentinels watch. */
+/**
+ * The engine Valkey or Redis outside a Cluster: a single server, a primary with replicas, or the primaries that
+ * Sentinels watch.
+ */
 import { Effect } from "effect"
 
 import { loginProblems } from "../../config/checks/backendProblems.ts"
@@ -20,8 +23,7 @@ export const sentinel = defineEngine({
     configFor: (url, access) => ({ url, ...access }),
     variantOf: {
       kind: "valkey",
-      test: (engine, timeout) =>
-        Effect.flatMap(session, ({ isOutsideCluster }) => isOutsideCluster(engine, timeout))
+      test: (engine, timeout) => Effect.flatMap(session, ({ isOutsideCluster }) => isOutsideCluster(engine, timeout))
     },
     advice: {
       settings: [

@@ -21,11 +21,7 @@ import type { SentinelConfig } from "./config.ts"
 /** A server takes up to 2 s to show its Sentinels. */
 const inspectTimeout = Duration.seconds(5)
 
-const connect = Effect.fnUntraced(function* (
-  engine: SentinelConfig,
-  key: string,
-  timeout?: Duration.Duration
-) {
+const connect = Effect.fnUntraced(function* (engine: SentinelConfig, key: string, timeout?: Duration.Duration) {
   const connection = yield* valkeyConnection(engine, key)
   const { password, username } = engine.system ?? {}
   const sentinelLogin = password && { password, ...(username !== undefined && { username }) }
@@ -50,11 +46,7 @@ export const isOutsideCluster = (
 const failureOf = ({ detail, kind }: HandOverError) => new HandOverFailed({ kind, detail })
 
 /** Fails with `AgentFailed` when a file cannot be read. */
-export const open = Effect.fnUntraced(function* (
-  engine: SentinelConfig,
-  key: string,
-  { lookTimeout }: OpenOptions
-) {
+export const open = Effect.fnUntraced(function* (engine: SentinelConfig, key: string, { lookTimeout }: OpenOptions) {
   const { address, driver } = yield* connect(engine, key, lookTimeout)
   const inspect: EngineSession["inspect"] = Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
     const inspection = yield* Effect.mapError(driver.inspect(timeout, readsData), problemOf)
@@ -88,17 +80,13 @@ export const open = Effect.fnUntraced(function* (
         ignored,
         warn = Effect.logWarning
       }) {
-        const done = yield* Effect.mapError(
-          driver.handOver(name, leader, { acceptsUnchecked, ignored }),
-          failureOf
-        )
+        const done = yield* Effect.mapError(driver.handOver(name, leader, { acceptsUnchecked, ignored }), failureOf)
         for (const warning of done.warnings) yield* warn(warning)
         return done.leader
       })
     },
     removal: Effect.succeed({
-      resolve: ({ labels }) =>
-        labels?.[serverLabel] === noServer ? Effect.undefined : Effect.fail(noRemoval),
+      resolve: ({ labels }) => (labels?.[serverLabel] === noServer ? Effect.undefined : Effect.fail(noRemoval)),
       step: () => Effect.die(noRemoval.problem)
     })
   }
@@ -118,9 +106,7 @@ const requireLogin = ({ members }: EngineReading): Effect.Effect<void, EnginePro
 
 /** Each server gets an agent. So does a Sentinel on a host without a server, because the agents need a majority too. */
 const nodesIn = ({ groups, members }: EngineReading, url: string, address: string): EngineNodes => {
-  const servers = groups.flatMap(({ copies, rule }) =>
-    rule === "vote" ? [] : copies.map(({ member }) => member)
-  )
+  const servers = groups.flatMap(({ copies, rule }) => (rule === "vote" ? [] : copies.map(({ member }) => member)))
   const hosts = new Set(servers.map(hostOf))
   return {
     nodes: members

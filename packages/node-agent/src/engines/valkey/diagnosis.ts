@@ -8,7 +8,6 @@ import { rearrange } from "./health/core/rearrange.ts"
 /** The rules, and the reading of a recording. */
 export const diagnosis: EngineRules = {
   rules: clusterRules,
-  judge: (answers) =>
-    Effect.map(Schema.decodeUnknownEffect(Schema.toCodecJson(Inspection))(answers), clusterReading),
+  judge: (answers) => Effect.map(Schema.decodeUnknownEffect(Schema.toCodecJson(Inspection))(answers), clusterReading),
   rearrange
 }

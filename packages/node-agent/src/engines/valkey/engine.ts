@@ -18,8 +18,7 @@ export const valkeyAddress = {
   takesSockets: true,
   variables: { password: ["VALKEYCLI_AUTH", "REDISCLI_AUTH"] },
   // A server that refuses the login does not tell whether it is a Sentinel.
-  loginHint:
-    "if Sentinels have a password of their own, add --system-username default and --system-password-file",
+  loginHint: "if Sentinels have a password of their own, add --system-username default and --system-password-file",
   recognize,
   explain
 }

@@ -53,12 +53,11 @@ const serverOf = ({ labels, name }: Pick<LeavingNode, "labels" | "name">) =>
 const isNamed = ({ address, id }: ClusterServer, name: string | undefined) =>
   id === name || address === name || address === `node ${name}`
 
-/** An emptied primary follows the primary that took its last slot. `--shard` would then take out that shard, which no operator chose. */
-const wrongShard = (
-  { drains = [], name }: LeavingNode,
-  server: ClusterServer,
-  all: ReadonlyArray<ClusterServer>
-) => {
+/**
+ * An emptied primary follows the primary that took its last slot. `--shard` would then take out that shard, which no
+ * operator chose.
+ */
+const wrongShard = ({ drains = [], name }: LeavingNode, server: ClusterServer, all: ReadonlyArray<ClusterServer>) => {
   const primary = all.find(({ id, slots }) => id === server.primaryId && slots > 0)
   const own = drains.filter((drain) => isNamed(server, serverOf(drain)))
   if (primary === undefined || own.length === 0 || own.some(({ servers }) => servers.includes(primary.id)))
@@ -103,8 +102,7 @@ const withFitness = Effect.fnUntraced(function* (
   const primary = all.find(({ answers, id, slots }) => answers && slots > 0 && servers.includes(id))
   if (primary === undefined || isWholeShard) return all
   const reading = yield* inspect
-  const nameOf = ({ id }: ClusterServer) =>
-    reading.members.find(({ aliases }) => aliases?.includes(id) === true)?.name
+  const nameOf = ({ id }: ClusterServer) => reading.members.find(({ aliases }) => aliases?.includes(id) === true)?.name
   const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === nameOf(primary))
   const unfitOf = (name: string | undefined): ClusterServer["unfit"] => {
     if (group === undefined || name === undefined)
@@ -114,9 +112,7 @@ const withFitness = Effect.fnUntraced(function* (
     const reason = lasting ?? whyMayNotLead(reading, group, name)
     return reason === undefined ? undefined : { reason, isTemporary: lasting === undefined }
   }
-  return all.map((server) =>
-    server.primaryId === primary.id ? { ...server, unfit: unfitOf(nameOf(server)) } : server
-  )
+  return all.map((server) => (server.primaryId === primary.id ? { ...server, unfit: unfitOf(nameOf(server)) } : server))
 })
 
 /** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */

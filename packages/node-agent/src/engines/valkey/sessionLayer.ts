@@ -1,4 +1,7 @@
-/** The session with a Valkey Cluster. It connects at its first use: an agent reads the cluster through the feature `slots`. */
+/**
+ * The session with a Valkey Cluster. It connects at its first use: an agent reads the cluster through the feature
+ * `slots`.
+ */
 import {
   clusterReading,
   inspectCluster,
@@ -41,9 +44,11 @@ export const open = Effect.fnUntraced(function* (
   measureSlots: MeasureSlots = listServers
 ) {
   const options = { ...(yield* valkeyConnection(engine, key)), acceptKeysOnly: true, window }
-  const connect = yield* Layer.build(
-    layerValkey({ ...options, ...(lookTimeout && { timeout: lookTimeout }) })
-  ).pipe(Scope.provide(yield* Effect.scope), Effect.mapError(problemOf), Effect.cached)
+  const connect = yield* Layer.build(layerValkey({ ...options, ...(lookTimeout && { timeout: lookTimeout }) })).pipe(
+    Scope.provide(yield* Effect.scope),
+    Effect.mapError(problemOf),
+    Effect.cached
+  )
   const failover = Effect.map(connect, Context.get(ValkeyFailover))
   let last: Inspection | undefined
   const surveys = Effect.map(connect, Context.get(ValkeySurvey))
@@ -69,17 +74,13 @@ export const open = Effect.fnUntraced(function* (
     ),
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),
-      ({ openRemoval }) =>
-        openRemoval(engine, key, inspect({ timeout: usualInspectTimeout, readsData: true }))
+      ({ openRemoval }) => openRemoval(engine, key, inspect({ timeout: usualInspectTimeout, readsData: true }))
     )
   }
   return session
 })
 
-const nodesOf = Effect.fnUntraced(function* (
-  cluster: ValkeyCluster["Service"],
-  { password, url }: ValkeyConfig
-) {
+const nodesOf = Effect.fnUntraced(function* (cluster: ValkeyCluster["Service"], { password, url }: ValkeyConfig) {
   const addresses = (yield* Effect.mapError(cluster.shards, problemOf))
     .flatMap(({ servers = [], slots }) => servers.filter(({ isOnline }) => isOnline || slots > 0))
     .map(({ address }) => address)

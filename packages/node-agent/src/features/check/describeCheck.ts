@@ -58,11 +58,7 @@ const unmeasuredLines = ({ unmeasured }: CheckReport, { isVerbose }: CheckView, 
   isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : []
 
 /** The first line of each format: the engine, the verdict, and its reason. */
-export const headline = (
-  report: CheckReport,
-  { reading, title }: CheckView,
-  paint: Paint = plain
-): string => {
+export const headline = (report: CheckReport, { reading, title }: CheckView, paint: Paint = plain): string => {
   const { reason, status, url } = report
   const verdict = (status === "ok" ? paint.good : paint.bad)(verdictOf(report, reading))
   return printable(`${title} at ${url}: ${verdict}${reason === undefined ? "" : `: ${reason}`}`)
@@ -72,9 +68,7 @@ export const headline = (
 const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: EngineReading): string =>
   [
     findings.some(({ level }) => level === "outage") ? `${status}, with an outage` : status,
-    ...(groups.some(({ isFailingOver }) => isFailingOver === true)
-      ? ["it is about to fail over by itself"]
-      : []),
+    ...(groups.some(({ isFailingOver }) => isFailingOver === true) ? ["it is about to fail over by itself"] : []),
     ...(muted.length === 0 ? [] : [`${plural(muted.length, "finding")} muted`])
   ].join("; ")
 

@@ -7,8 +7,9 @@ import { placeOf } from "../../runtime/engines/core/survival.ts"
 import type { CheckReport } from "./CheckReport.ts"
 
 /**
- * It promises survival only if all that a failover depends on was read, and `ok-to-stop` would let each host or zone go. If only the layout
- * is known to be good, it says how the replicas are spread. A muted finding could say otherwise, so then it says nothing.
+ * It promises survival only if all that a failover depends on was read, and `ok-to-stop` would let each host or zone
+ * go. If only the layout is known to be good, it says how the replicas are spread. A muted finding could say otherwise,
+ * so then it says nothing.
  */
 export const describeSurvival = (
   { losses, muted = [], status }: CheckReport,
@@ -26,7 +27,5 @@ export const describeSurvival = (
     .map(({ kind }) => kind)
   return survived.length > 0
     ? [`It survives the loss of any one ${listed(survived, "or")}.`]
-    : [
-        `Its members are spread over ${listed(spread.map(({ domains, kind }) => plural(domains.length, kind)))}.`
-      ]
+    : [`Its members are spread over ${listed(spread.map(({ domains, kind }) => plural(domains.length, kind)))}.`]
 }

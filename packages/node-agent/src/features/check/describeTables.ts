@@ -1,4 +1,7 @@
-/** The tables of `coterie check`. Who answers, who leads and who keeps up come from the reading that the findings are made of. */
+/**
+ * The tables of `coterie check`. Who answers, who leads and who keeps up come from the reading that the findings are
+ * made of.
+ */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { plural } from "@coterie/election/rules"
 
@@ -6,17 +9,15 @@ import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
 import { shortMillis } from "../../core/shortDuration.ts"
 import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
-import {
-  describeMembers,
-  groupCounts,
-  type MemberColumns,
-  stateOf
-} from "../../runtime/engines/describeMembers.ts"
+import { describeMembers, groupCounts, type MemberColumns, stateOf } from "../../runtime/engines/describeMembers.ts"
 
 /** NATS may have thousands, and one server that is down affects them all. */
 const groupsShown = 5
 
-/** The members. With several groups, a second table has those with a problem, or with `isVerbose` all. `measured` adds times and lags. */
+/**
+ * The members. With several groups, a second table has those with a problem, or with `isVerbose` all. `measured` adds
+ * times and lags.
+ */
 export const describeTables = (
   { groups, members }: EngineReading,
   measured: ReadonlyArray<CheckedGroup>,
@@ -65,10 +66,7 @@ const stateColumn = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
   }
 }
 
-const partIn = (
-  { copies, leader, rule }: ReplicaGroup,
-  lagOf: (name: string) => number | undefined
-): MemberColumns => {
+const partIn = ({ copies, leader, rule }: ReplicaGroup, lagOf: (name: string) => number | undefined): MemberColumns => {
   const copyOf = (name: string) => copies.find(({ member }) => member === name)
   return {
     ROLE: ({ name }) => {
@@ -88,21 +86,14 @@ const partIn = (
 
 const lacksLeader = ({ leader, rule }: ReplicaGroup): boolean => leader === undefined && rule !== "vote"
 
-const failing = ({ copies }: ReplicaGroup) =>
-  copies.filter(({ state }) => state !== "current" && state !== "unknown")
+const failing = ({ copies }: ReplicaGroup) => copies.filter(({ state }) => state !== "current" && state !== "unknown")
 
 const hasProblem = (group: ReplicaGroup): boolean => lacksLeader(group) || failing(group).length > 0
 
-const groupTable = (
-  groups: ReadonlyArray<ReplicaGroup>,
-  paint: Paint,
-  most: number
-): ReadonlyArray<string> => {
+const groupTable = (groups: ReadonlyArray<ReplicaGroup>, paint: Paint, most: number): ReadonlyArray<string> => {
   if (groups.length === 0) return []
   const rows = groups
-    .toSorted(
-      (a, b) => Number(lacksLeader(b)) - Number(lacksLeader(a)) || failing(b).length - failing(a).length
-    )
+    .toSorted((a, b) => Number(lacksLeader(b)) - Number(lacksLeader(a)) || failing(b).length - failing(a).length)
     .slice(0, most)
     .map((group) => [
       `${group.kind} ${group.name}`,

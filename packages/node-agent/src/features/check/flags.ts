@@ -26,16 +26,10 @@ export const checkFlags = {
   verbose,
   watch,
   format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
-    Flag.withDescription(
-      "Print the result for a monitoring system; nagios also uses the exit codes of Nagios"
-    ),
+    Flag.withDescription("Print the result for a monitoring system; nagios also uses the exit codes of Nagios"),
     Flag.optional
   ),
-  save: textFlag(
-    "save",
-    "FILE",
-    "Also record the members' responses in this file, without passwords or data"
-  ),
+  save: textFlag("save", "FILE", "Also record the members' responses in this file, without passwords or data"),
   from: textFlag("from", "FILE", "Diagnose a file that --save wrote, without using the network"),
   ...addressFlags
 }

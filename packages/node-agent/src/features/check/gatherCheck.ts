@@ -37,8 +37,7 @@ export const checkLive = Effect.fnUntraced(function* (endpoints: Endpoints, opti
       atAnyMember(endpoints, (contact) => checkAt(endpoints, contact, options)),
       {
         duration,
-        orElse: () =>
-          isStarved(stalls()) ? tooSlow(stalls()) : new CliFailure({ code: exitCode.unreachable, detail })
+        orElse: () => (isStarved(stalls()) ? tooSlow(stalls()) : new CliFailure({ code: exitCode.unreachable, detail }))
       }
     )
   )
@@ -50,9 +49,7 @@ const checkAt = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Cont
   const { judgement, recording, session } = yield* checkEngine(contact, options, findUnanswered)
   const { diagnosis } = judgement
   const hasOutage = [...diagnosis.findings, ...diagnosis.muted].some(({ level }) => level === "outage")
-  const section = yield* (
-    session.measure?.({ hasOutage, timeout: yield* timeLeft(contact) }) ?? Effect.undefined
-  )
+  const section = yield* session.measure?.({ hasOutage, timeout: yield* timeLeft(contact) }) ?? Effect.undefined
   return { kind, title: kind.title, recording, judgement, section, remarks } satisfies Checked
 })
 

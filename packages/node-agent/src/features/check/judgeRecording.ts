@@ -19,9 +19,7 @@ export const judgeRecording = Effect.fnUntraced(function* (
         ? yield* Effect.fail("is damaged: one of its readings is empty")
         : look
     if (diagnosis?.judge === undefined)
-      return yield* Effect.fail(
-        `holds responses from ${engine}, whose defineEngine has no diagnosis to judge them`
-      )
+      return yield* Effect.fail(`holds responses from ${engine}, whose defineEngine has no diagnosis to judge them`)
     return { ...look, reading: yield* Effect.mapError(diagnosis.judge(look.answers), damaged) }
   })
   return judgeLooks(yield* Effect.forEach(looks, withReading), {

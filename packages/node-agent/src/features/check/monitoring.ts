@@ -20,9 +20,7 @@ export const nagiosReport = (report: CheckReport, view: CheckView): PluginResult
   const { findings, members, muted = [], notes, problems, status } = report
   const degraded = countOf(findings, "outage") > 0 ? "CRITICAL" : "WARNING"
   const sizes = members.flatMap(({ storage }) =>
-    storage?.limitBytes === undefined || storage.limitBytes <= 0
-      ? []
-      : (100 * storage.usedBytes) / storage.limitBytes
+    storage?.limitBytes === undefined || storage.limitBytes <= 0 ? [] : (100 * storage.usedBytes) / storage.limitBytes
   )
   const data = [
     ...levels.map((level) => `${level}s=${countOf(findings, level)};;;0`),
@@ -44,7 +42,10 @@ export const nagiosReport = (report: CheckReport, view: CheckView): PluginResult
   )
 }
 
-/** Prometheus's text format. `target` tells the clusters of one collector apart. Without a report, there is only `coterie_check_up 0`. */
+/**
+ * Prometheus's text format. `target` tells the clusters of one collector apart. Without a report, there is only
+ * `coterie_check_up 0`.
+ */
 export const prometheusLines = (target: string, report: CheckReport | undefined): ReadonlyArray<string> => {
   const gauge = gauges("coterie_check", { target })
   const up = gauge("up", "Whether the engine could be read.", [[{}, report !== undefined]])

@@ -10,25 +10,17 @@ import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
 const bytesMax = 256 * 1024 * 1024
 
 /** Replaces the file. Answers that the engine can judge again are written in place of their reading. */
-export const saveRecording = Effect.fnUntraced(function* (
-  file: string,
-  recording: Recording,
-  kind: EngineKind
-) {
+export const saveRecording = Effect.fnUntraced(function* (file: string, recording: Recording, kind: EngineKind) {
   const canJudge = (yield* kind.diagnosis ?? Effect.undefined)?.judge !== undefined
   const looks = recording.looks.map(({ answers, reading, ...rest }) =>
     Object.assign(canJudge && answers !== undefined ? { answers } : { reading }, rest)
   )
   const files = yield* FileSystem.FileSystem
-  yield* Effect.mapError(
-    files.writeFileString(file, `${JSON.stringify({ ...recording, looks })}\n`),
-    (error) => {
-      const reason =
-        writeFailure[error.reason._tag] ??
-        (error.cause instanceof Error ? error.cause.message : error.reason._tag)
-      return usageError(`--save: ${file} cannot be written: ${reason}`)
-    }
-  )
+  yield* Effect.mapError(files.writeFileString(file, `${JSON.stringify({ ...recording, looks })}\n`), (error) => {
+    const reason =
+      writeFailure[error.reason._tag] ?? (error.cause instanceof Error ? error.cause.message : error.reason._tag)
+    return usageError(`--save: ${file} cannot be written: ${reason}`)
+  })
 })
 
 const writeFailure: Readonly<Record<string, string>> = {
@@ -47,9 +39,7 @@ export const readRecording = Effect.fnUntraced(function* (file: string) {
   if (typeof format !== "string" || !/^recording\/v\d+$/.test(format))
     return yield* Effect.fail("is not a recording; write one with check --save")
   if (format !== recordingFormat)
-    return yield* Effect.fail(
-      `has the format ${format}, and this release reads ${recordingFormat}; upgrade Coterie`
-    )
+    return yield* Effect.fail(`has the format ${format}, and this release reads ${recordingFormat}; upgrade Coterie`)
   return yield* Effect.mapError(Schema.decodeUnknownEffect(Recording)(json), damaged)
 })
 

@@ -28,8 +28,7 @@ export const reportOf = Effect.fnUntraced(function* (
           acceptsUnchecked,
           ignored
         })
-  if (okToStop !== undefined && "mistake" in okToStop)
-    return yield* usageError(`--without: ${okToStop.mistake}`)
+  if (okToStop !== undefined && "mistake" in okToStop) return yield* usageError(`--without: ${okToStop.mistake}`)
   const openReason = verdict === "ok" ? whyOpen(judgement) : undefined
   return {
     // Every report has had this field; an engine with shards fills it.

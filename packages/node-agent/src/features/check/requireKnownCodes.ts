@@ -13,7 +13,5 @@ export const requireKnownCodes = Effect.fnUntraced(function* (
 ) {
   const unknown = yield* unknownCodes(features, Object.values(allKinds(features)), codes)
   if (unknown.length > 0)
-    return yield* usageError(
-      `--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`
-    )
+    return yield* usageError(`--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`)
 })

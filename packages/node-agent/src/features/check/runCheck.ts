@@ -30,9 +30,7 @@ export const runCheck = Effect.fnUntraced(
         : format === "prometheus"
           ? showMetrics(yield* orAgain(prepared, flags))
           : showReport(yield* prepared)
-    return yield* Option.isSome(flags.watch)
-      ? printAgain(show, flags.watch.value, format !== undefined)
-      : show
+    return yield* Option.isSome(flags.watch) ? printAgain(show, flags.watch.value, format !== undefined) : show
   },
   // The report says what the drivers would log.
   Effect.provideService(References.MinimumLogLevel, "None")
@@ -91,7 +89,10 @@ const save = Effect.fnUntraced(function* (file: string, { kind, recording, secti
   )
 })
 
-/** Ends with exit code 4 if the engine has problems, and 3 if the verdict is open. With `--without`, 4 says that those members may not stop. */
+/**
+ * Ends with exit code 4 if the engine has problems, and 3 if the verdict is open. With `--without`, 4 says that those
+ * members may not stop.
+ */
 const showReport = Effect.fnUntraced(function* ({ check }: Prepared) {
   const { report, saved, view } = yield* check
   yield* printReport(CheckReport, report, (paint) => describeCheck(report, view, paint))
@@ -122,7 +123,10 @@ const showNagios = Effect.fnUntraced(function* <R>(
   yield* printPluginResult(result)
 })
 
-/** If the configuration cannot be read, each check tries it again. Only a wrong command line fails, which shows at its first run. */
+/**
+ * If the configuration cannot be read, each check tries it again. Only a wrong command line fails, which shows at its
+ * first run.
+ */
 const orAgain = <R>(prepared: Effect.Effect<Prepared, CliFailure, R>, { config }: CheckFlags) =>
   Effect.catchIf(
     prepared,
@@ -135,7 +139,10 @@ const orAgain = <R>(prepared: Effect.Effect<Prepared, CliFailure, R>, { config }
       })
   )
 
-/** Succeeds whatever the verdict, and also when a file has gone missing, so that `check ... > new && mv new old` does not keep the metrics of a healthy past. */
+/**
+ * Succeeds whatever the verdict, and also when a file has gone missing, so that `check ... > new && mv new old` does
+ * not keep the metrics of a healthy past.
+ */
 const showMetrics = Effect.fnUntraced(function* <R>({
   check,
   target

@@ -24,9 +24,7 @@ export const makeOperationStore = ({ agents, operations, restart }: Intents): Op
     Effect.asVoid(
       operations.change((all) => {
         const others = (all ?? []).filter((other) => other.node !== node)
-        const kept = others.filter(
-          (other, index) => isUnderWay(other) || index >= others.length - finishedMax
-        )
+        const kept = others.filter((other, index) => isUnderWay(other) || index >= others.length - finishedMax)
         return operation === undefined ? kept : [...kept, operation]
       })
     )

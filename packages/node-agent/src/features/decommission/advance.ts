@@ -21,8 +21,7 @@ export const advance = Effect.fnUntraced(function* (
 ) {
   const isCancelling = operation.state === "cancelling"
   const blockers = isCancelling ? [] : agentBlockers(yield* agentsFacts(operation, all))
-  const stepsAfter = (index: number) =>
-    operation.stepCounts.slice(index + 1).reduce((sum, count) => sum + count, 0)
+  const stepsAfter = (index: number) => operation.stepCounts.slice(index + 1).reduce((sum, count) => sum + count, 0)
   const finished: Array<PartReport> = []
   for (const [index, part] of partsOf(
     operation,
@@ -48,11 +47,7 @@ export const advance = Effect.fnUntraced(function* (
 })
 
 /** The drain ends first, so that a crash in between leaves the operation to be finished again. */
-const finish = Effect.fnUntraced(function* (
-  store: OperationStore,
-  operation: Operation,
-  wasCancelling: boolean
-) {
+const finish = Effect.fnUntraced(function* (store: OperationStore, operation: Operation, wasCancelling: boolean) {
   const { by, drain, node, replacement, state } = operation
   const isAgent = (yield* (yield* Membership).members).some(({ id }) => id === node)
   // A drain by address would empty the next server that gets this address.

@@ -14,7 +14,10 @@ import { joinOf } from "./newAgent.ts"
 /** The agents' voters; empty where the election has none. */
 export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))
 
-/** The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were asked. */
+/**
+ * The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were
+ * asked.
+ */
 export const agentsFacts = Effect.fnUntraced(function* (
   operation: Operation,
   all: ReadonlyArray<Operation>,
@@ -55,8 +58,7 @@ export const agentsFacts = Effect.fnUntraced(function* (
 const storeAddresses = ({ election }: RuntimeConfig): ReadonlyArray<string> => {
   const given = Predicate.hasProperty(election, "store") ? election.store : undefined
   const store: unknown = Redacted.isRedacted(given) ? Redacted.value(given) : given
-  const urls =
-    typeof store === "string" ? /^(?:etcd|rqlite):(.+)$/.exec(store.trim())?.[1]?.split(",") : undefined
+  const urls = typeof store === "string" ? /^(?:etcd|rqlite):(.+)$/.exec(store.trim())?.[1]?.split(",") : undefined
   return (urls ?? []).flatMap((url) => URL.parse(url)?.host ?? [])
 }
 

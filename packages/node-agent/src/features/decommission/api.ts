@@ -63,9 +63,7 @@ export const QuorumGroup = HttpApiGroup.make("quorum")
       success: QuorumRecoveryReport,
       error: [MutationRefused, RecoveryRefused]
     }).annotateMerge(
-      describe(
-        "Make the surviving agents the only voters. It needs no leader, and is refused while there is one."
-      )
+      describe("Make the surviving agents the only voters. It needs no leader, and is refused while there is one.")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "The agents' own majority." }))

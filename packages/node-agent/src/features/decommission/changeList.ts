@@ -1,4 +1,7 @@
-/** The agent that leads changes the list of agents: for the operations, and for agents that ask. The rules are in `@coterie/election/core/voterList`. */
+/**
+ * The agent that leads changes the list of agents: for the operations, and for agents that ask. The rules are in
+ * `@coterie/election/core/voterList`.
+ */
 import { LeaderLease } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { heartbeatPeersMax, votersMax } from "@coterie/membership/core/clusterLimits"
@@ -16,9 +19,7 @@ import { type ListChanges, nextList } from "./core/nextList.ts"
 import type { OperationStore } from "./OperationStore.ts"
 
 export const livingMembers = Membership.use(({ members }) =>
-  Effect.map(members, (all) =>
-    all.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id)
-  )
+  Effect.map(members, (all) => all.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id))
 )
 
 /** Whether the list of agents can change now: every living member would follow. */
@@ -49,10 +50,7 @@ export const listNews = (all: () => ReadonlyArray<Operation>) =>
     })
   )
 
-const wonUnder = Effect.map(
-  Effect.serviceOption(LeaderLease),
-  (lease) => Option.getOrUndefined(lease)?.voters?.version
-)
+const wonUnder = Effect.map(Effect.serviceOption(LeaderLease), (lease) => Option.getOrUndefined(lease)?.voters?.version)
 
 const areNotesWritten = Effect.gen(function* () {
   // A feature that has not started yet may have notes too.
@@ -61,7 +59,10 @@ const areNotesWritten = Effect.gen(function* () {
   return Option.isNone(lease) || namedNotes?.areOpenIn(lease.value.term) !== false
 })
 
-/** Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken out. */
+/**
+ * Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken
+ * out.
+ */
 export const stepInList = (
   store: OperationStore,
   all: ReadonlyArray<Operation>,
@@ -81,8 +82,7 @@ export const changeList = Effect.fnUntraced(function* <R>(
   if (exchange === undefined) return false
   const own = agents.current()
   const stored = yield* store.agents.read
-  if (stored !== null && stored.version > own.version)
-    return yield* Effect.as(exchange.announce(stored), true)
+  if (stored !== null && stored.version > own.version) return yield* Effect.as(exchange.announce(stored), true)
   // The next list needs a term that was won under this one.
   if (own.list.voters.length > 0 && (yield* wonUnder) !== own.list.version) return true
   const changes = yield* wanted
@@ -101,10 +101,7 @@ const record = Effect.fnUntraced(function* (next: AgentList) {
 })
 
 /** Undefined, without a call to any agent, if nothing is wanted. */
-const wantedChanges = Effect.fnUntraced(function* (
-  all: ReadonlyArray<Operation>,
-  ended: ReadonlyArray<Operation>
-) {
+const wantedChanges = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>, ended: ReadonlyArray<Operation>) {
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
   if (exchange === undefined) return undefined
   const { list, version } = agents.current()
@@ -112,9 +109,7 @@ const wantedChanges = Effect.fnUntraced(function* (
   const barred = barredBy(all)
   const applicants = [...(yield* exchange.applicants)].filter(([id]) => !barred.includes(id))
   const leaving = ended
-    .filter(
-      (one) => one.agents !== undefined && [...list.peers, ...list.voters].some(({ id }) => id === one.node)
-    )
+    .filter((one) => one.agents !== undefined && [...list.peers, ...list.voters].some(({ id }) => id === one.node))
     .map(({ node, replacement }) => ({ id: node, successor: replacement?.name }))
   // A stored list keeps a voter that is replaced under its own name from voting with an empty directory.
   const losesFolder = all.some(
@@ -145,7 +140,10 @@ const wantedChanges = Effect.fnUntraced(function* (
   }
 })
 
-/** The steps of an operation among the agents' voters. A living voter stays one until its successor votes, which may be after the operation. */
+/**
+ * The steps of an operation among the agents' voters. A living voter stays one until its successor votes, which may be
+ * after the operation.
+ */
 export const listSteps = Effect.fnUntraced(function* (operation: Operation) {
   const { agents, node, replacement } = operation
   const voters = voterIds((yield* PeerNetwork).agents.current().list)
@@ -153,12 +151,14 @@ export const listSteps = Effect.fnUntraced(function* (operation: Operation) {
   const appointee = yield* appointeeOf(operation)
   const leave = voters.includes(node) ? [`take ${node} out of the agents' voters`] : []
   if (appointee !== undefined) return [`add ${appointee} to the agents' voters`, ...leave]
-  const waits =
-    replacement !== undefined && !voters.includes(replacement.name) && (yield* livingMembers).includes(node)
+  const waits = replacement !== undefined && !voters.includes(replacement.name) && (yield* livingMembers).includes(node)
   return waits ? [] : leave
 })
 
-/** The agent that is still to get the node's vote. With `--allow-fewer`, the operation does not wait for one that is down. */
+/**
+ * The agent that is still to get the node's vote. With `--allow-fewer`, the operation does not wait for one that is
+ * down.
+ */
 const appointeeOf = Effect.fnUntraced(function* ({ agents, consent, replacement }: Operation) {
   if (agents?.appoints !== true || replacement === undefined) return undefined
   const { name } = replacement

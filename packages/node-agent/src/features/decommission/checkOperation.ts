@@ -75,14 +75,16 @@ export const checkOperation = Effect.fnUntraced(function* (
   return { operation, plan }
 })
 
-/** Without a leader, a platform repairs nothing. Elsewhere the engine depends less on the agents, so a warning is enough. */
+/**
+ * Without a leader, a platform repairs nothing. Elsewhere the engine depends less on the agents, so a warning is
+ * enough.
+ */
 const checkVoters = Effect.fnUntraced(function* (
   { agents, consent }: Operation,
   facts: AgentsFacts,
   isBlocked: boolean
 ) {
-  const found =
-    isBlocked || consent.allowsFewer === true ? [] : tooFewVoters(facts, agents?.successor?.votes !== false)
+  const found = isBlocked || consent.allowsFewer === true ? [] : tooFewVoters(facts, agents?.successor?.votes !== false)
   return (yield* OpenEngines).all.some((engine) => engine.isHosted())
     ? { blockers: found, warnings: [] }
     : { blockers: [], warnings: found.map(({ problem }) => problem) }

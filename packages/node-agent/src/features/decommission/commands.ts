@@ -27,14 +27,8 @@ const shared = {
   cancel: onOff("cancel", "Stop the operation, and undo what can be undone"),
   detach: onOff("detach", "Return as soon as the operation has begun"),
   isDead: onOff("dead", "The node is unreachable, and is gone for good"),
-  allowsFewer: onOff(
-    "allow-fewer",
-    "Accept fewer than three voters or primaries, or fewer replicas than wanted"
-  ),
-  acceptsLoss: onOff(
-    "accept-loss",
-    "Accept lost NATS streams or messages: of a dead server, or in an unsafe move"
-  ),
+  allowsFewer: onOff("allow-fewer", "Accept fewer than three voters or primaries, or fewer replicas than wanted"),
+  acceptsLoss: onOff("accept-loss", "Accept lost NATS streams or messages: of a dead server, or in an unsafe move"),
   acceptsUnchecked: acceptUnchecked
 }
 
@@ -44,10 +38,7 @@ export const decommissionCommand = Command.make(
   {
     node: Argument.optional(node("node")),
     ...shared,
-    wholeShard: onOff(
-      "shard",
-      "Take out the whole shard of the node's Valkey server, and move its slots away"
-    )
+    wholeShard: onOff("shard", "Take out the whole shard of the node's Valkey server, and move its slots away")
   },
   ({ node, ...wanted }) =>
     asking(load, ({ listOperations, operate }) =>

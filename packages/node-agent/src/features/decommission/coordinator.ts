@@ -50,18 +50,14 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Stream.runForEach(news, () => ordered.open))
 
   const announce = Effect.gen(function* () {
-    yield* publish(
-      (yield* election.leadership).term,
-      statusOf(yield* store.read, latest, returned, votes.obstacle())
-    )
+    yield* publish((yield* election.leadership).term, statusOf(yield* store.read, latest, returned, votes.obstacle()))
   })
   /** Returns how long to wait before the next turn. */
   const turn = Effect.gen(function* () {
     yield* ordered.close
     if (!isEnabled()) return Infinity
     const all = (stored = yield* store.read)
-    if ((yield* votes.step) || (yield* stepInList(store, all, { movesVotes: votes.isOn() })))
-      return relistMillis
+    if ((yield* votes.step) || (yield* stepInList(store, all, { movesVotes: votes.isOn() }))) return relistMillis
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
@@ -91,8 +87,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
         (turns) => Effect.andThen(forgetAfterGap, turns)
       ),
     wake: Effect.asVoid(ordered.open),
-    between: <A, E, R>(order: Effect.Effect<A, E, R>) =>
-      lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
+    between: <A, E, R>(order: Effect.Effect<A, E, R>) => lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
     /** Forgets the last operation's turns, as a new one has begun or this one is turned round. */
     forget: Effect.sync(() => void (latest = undefined)),
     progress: (operation: Operation, all: ReadonlyArray<Operation>) =>
@@ -111,8 +106,7 @@ const takeTurn = Effect.fnUntraced(function* (
   const { node } = operation
   const tracking = before?.tracking ?? untracked
   const advanced = yield* advance(store, operation, all)
-  if (advanced === undefined)
-    return { node, report: undefined, tracking: { ...untracked, changes: tracking.changes } }
+  if (advanced === undefined) return { node, report: undefined, tracking: { ...untracked, changes: tracking.changes } }
   const { report, stepsLeft } = advanced
   const { sent, start } = report
   // A change that is repeated is recorded again only when the engine's answer changes.
@@ -137,8 +131,7 @@ const progressOf = Effect.fnUntraced(function* (
 ) {
   const blank = blankProgress(operation)
   const { blockers, changes, etaMs, stepsLeft = blank.stepsTotal, waitsFor } = latest?.tracking ?? untracked
-  const join =
-    operation.state === "running" || operation.state === "done" ? yield* joinOf(operation) : undefined
+  const join = operation.state === "running" || operation.state === "done" ? yield* joinOf(operation) : undefined
   if (!isUnderWay(operation)) {
     const followUps =
       operation.state === "done"
@@ -160,9 +153,7 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
   ...peers
     .filter(
       ({ id }) =>
-        operation.agents?.successor !== undefined &&
-        id === operation.replacement?.name &&
-        id !== operation.node
+        operation.agents?.successor !== undefined && id === operation.replacement?.name && id !== operation.node
     )
     .map(({ id }) => `run coterie decommission ${id}, unless its agent is to stay: it has joined the others`),
   ...(changesMembers(operation)

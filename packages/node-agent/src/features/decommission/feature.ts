@@ -1,4 +1,7 @@
-/** Takes a node out for good, or replaces it: its drain, its members of the engines' groups, and whatever else an engine has on it. */
+/**
+ * Takes a node out for good, or replaces it: its drain, its members of the engines' groups, and whatever else an engine
+ * has on it.
+ */
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -10,7 +13,10 @@ import { decommissionCommand, recommissionCommand, recoverQuorumCommand, replace
 import { decommissionSections } from "./config.ts"
 import { decommissionStatus } from "./status.ts"
 
-/** Adds `coterie decommission`, `replace`, `recommission` and `recover-quorum`. Needs `drain` and `groups`; list it after `shards`. */
+/**
+ * Adds `coterie decommission`, `replace`, `recommission` and `recover-quorum`. Needs `drain` and `groups`; list it
+ * after `shards`.
+ */
 export const decommission = defineFeature({
   name: "decommission",
   config: decommissionSections,

@@ -1,6 +1,6 @@
 /**
- * The groups of all agents' engines. The agent that leads may have no engine, or a dead one, so it hands a group's work to any agent that can read
- * the group.
+ * The groups of all agents' engines. The agent that leads may have no engine, or a dead one, so it hands a group's work
+ * to any agent that can read the group.
  */
 import { type CallFailed, Membership, PeerCall } from "@coterie/membership"
 import { Effect, Result, Schema } from "effect"
@@ -62,7 +62,10 @@ const stepCall = PeerCall.make({
   ...slow
 })
 
-/** The agents that answer now, this one first, each with its groups or why it names none. Membership lists a killed agent as alive for seconds. */
+/**
+ * The agents that answer now, this one first, each with its groups or why it names none. Membership lists a killed
+ * agent as alive for seconds.
+ */
 export type Survey = ReadonlyMap<string, Result.Result<ReadonlyArray<string>, string>>
 
 /** Failures are sentences. */
@@ -81,9 +84,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
   const listAt = yield* delegate(listCall, (onlyChecks) =>
     isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
   )
-  const membersAt = yield* delegate(membersCall, (group) =>
-    Effect.map(local.read(group), ({ reading }) => reading)
-  )
+  const membersAt = yield* delegate(membersCall, (group) => Effect.map(local.read(group), ({ reading }) => reading))
   const stepAt = yield* delegate(stepCall, (order) =>
     isEnabled() || order.mode === "check"
       ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, here))
@@ -101,8 +102,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
     const { group } = order.intent
     const known = delegates.get(group)
     delegates.delete(group)
-    const at = (agent: string) =>
-      Effect.tap(stepAt(agent, order), () => Effect.sync(() => delegates.set(group, agent)))
+    const at = (agent: string) => Effect.tap(stepAt(agent, order), () => Effect.sync(() => delegates.set(group, agent)))
     const isThere = known !== undefined && (yield* living).includes(known)
     const first = isThere ? yield* Effect.result(at(known)) : undefined
     if (first?._tag === "Success") return first.success
@@ -129,9 +129,7 @@ const orReason = (list: Effect.Effect<ReadonlyArray<string>, CallFailed | string
 
 /** The agents that have this group. */
 export const agentsWith = (group: string, survey: Survey): ReadonlyArray<string> =>
-  [...survey]
-    .filter(([, groups]) => Result.isSuccess(groups) && groups.success.includes(group))
-    .map(([agent]) => agent)
+  [...survey].filter(([, groups]) => Result.isSuccess(groups) && groups.success.includes(group)).map(([agent]) => agent)
 
 /** What to do about a group that no agent can read. */
 export const unreadableRemedy =

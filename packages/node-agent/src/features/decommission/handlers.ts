@@ -14,8 +14,7 @@ export const serveDecommissions = (ask: AskLeader) => {
   const head = Effect.all({ node: Membership.useSync(({ self }) => self), asOf })
   const one = Effect.fnUntraced(function* (request: (by: string) => Request) {
     const [progress] = yield* ask(request((yield* Caller).who.slice(0, 128)))
-    if (progress === undefined)
-      return yield* leaderUnavailable({ detail: "the leader answered without a report" })
+    if (progress === undefined) return yield* leaderUnavailable({ detail: "the leader answered without a report" })
     return { schema: "decommission/v1" as const, ...(yield* head), ...progress }
   })
   return serve(DecommissionGroup, {
@@ -27,8 +26,7 @@ export const serveDecommissions = (ask: AskLeader) => {
       }
     }),
     progress: ({ params }) => one(() => ({ _tag: "show", node: params.id })),
-    decommission: ({ params, payload }) =>
-      one((by) => ({ _tag: "begin", node: params.id, by, request: payload })),
+    decommission: ({ params, payload }) => one((by) => ({ _tag: "begin", node: params.id, by, request: payload })),
     cancel: ({ params }) => one((by) => ({ _tag: "cancel", node: params.id, by })),
     recommission: ({ params }) => one((by) => ({ _tag: "recommission", node: params.id, by }))
   })

@@ -23,7 +23,10 @@ import { makeVoteMover } from "./votes/moveVotes.ts"
 
 type Config = ConfigWith<typeof decommissionSections>
 
-/** While it is switched off, the agent serves dry runs only. Fails with `AgentFailed` if it is switched on where no operation could run. */
+/**
+ * While it is switched off, the agent serves dry runs only. Fails with `AgentFailed` if it is switched on where no
+ * operation could run.
+ */
 export const decommissionLayer = (config: Config) =>
   Layer.effectDiscard(
     Effect.gen(function* () {
@@ -42,7 +45,10 @@ export const decommissionLayer = (config: Config) =>
     })
   )
 
-/** Returns what prepares the start. Fails with a sentence where the agents keep no overrides, as an operation could not be stored. */
+/**
+ * Returns what prepares the start. Fails with a sentence where the agents keep no overrides, as an operation could not
+ * be stored.
+ */
 const serve = Effect.fnUntraced(function* (config: Config, isEnabled: () => boolean) {
   const { election, intents } = yield* openIntents
   const { all } = yield* OpenEngines

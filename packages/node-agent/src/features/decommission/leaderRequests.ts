@@ -83,8 +83,7 @@ const isDryRun = (request: Request): boolean => request._tag === "begin" && requ
 
 /** The answer of a leader that is switched off. */
 const onlyCheck = Effect.fnUntraced(function* (store: OperationStore, request: Request) {
-  const plan =
-    request._tag === "begin" && isDryRun(request) ? yield* begin(store, request, request.request) : undefined
+  const plan = request._tag === "begin" && isDryRun(request) ? yield* begin(store, request, request.request) : undefined
   if (plan === undefined) return yield* new NotThere({ detail: switchedOff })
   return [{ ...plan, warnings: [switchedOff, ...plan.warnings] }]
 })
@@ -98,11 +97,7 @@ const untilDeposed = Effect.fnUntraced(function* ({ leadership }: Election["Serv
   return "it no longer leads"
 })
 
-const answer = Effect.fnUntraced(function* (
-  store: OperationStore,
-  coordinator: Coordinator,
-  request: Request
-) {
+const answer = Effect.fnUntraced(function* (store: OperationStore, coordinator: Coordinator, request: Request) {
   const { between, forget, progress } = coordinator
   const show = Effect.fnUntraced(function* (node: string) {
     return yield* progress(yield* find(store, node), yield* store.read)
@@ -124,9 +119,7 @@ const answer = Effect.fnUntraced(function* (
       return [{ ...(yield* show(request.node)), warnings: plan?.warnings ?? [] }]
     }
     case "cancel":
-      return [
-        yield* Effect.andThen(between(Effect.andThen(cancel(store, request), forget)), show(request.node))
-      ]
+      return [yield* Effect.andThen(between(Effect.andThen(cancel(store, request), forget)), show(request.node))]
     case "recommission":
       return [yield* between(recommission(store, request))]
   }

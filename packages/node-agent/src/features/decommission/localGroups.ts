@@ -3,8 +3,8 @@ import { Effect } from "effect"
 import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 
 /**
- * The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere else. Groups whose replicas
- * another feature moves are left out: the drain empties the node.
+ * The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere
+ * else. Groups whose replicas another feature moves are left out: the drain empties the node.
  */
 export const localGroups = Effect.gen(function* () {
   const engines = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
@@ -19,10 +19,7 @@ export const localGroups = Effect.gen(function* () {
       const engine = engines.find(({ prefix }) => group.startsWith(prefix))
       if (engine === undefined) return yield* Effect.fail("it has no such group")
       const driver = yield* driverOf(engine)
-      return yield* Effect.mapError(
-        driver.read(group.slice(engine.prefix.length)),
-        ({ reason }) => reason.message
-      )
+      return yield* Effect.mapError(driver.read(group.slice(engine.prefix.length)), ({ reason }) => reason.message)
     })
   }
 })

@@ -10,10 +10,7 @@ export type Fence = (token: number | undefined) => Effect.Effect<void, Blocker>
 const deposed: Blocker = { problem: "this agent no longer leads", remedy: "the agents' next leader goes on" }
 
 /** The highest token needs no file: after a restart, the election tells this agent the present term. */
-export const makeFence = (
-  { leadership }: Pick<Election["Service"], "leadership">,
-  floor: () => number
-): Fence => {
+export const makeFence = ({ leadership }: Pick<Election["Service"], "leadership">, floor: () => number): Fence => {
   let highest = 0
   return Effect.fnUntraced(function* (token) {
     // A leader that takes the step itself may have been paused, and have heard of no successor yet.

@@ -11,7 +11,10 @@ import type { Operation } from "../drain/intents/Operation.ts"
 import { canChangeList } from "./changeList.ts"
 import { joinCommand } from "./core/joinCommand.ts"
 
-/** How the replacement's agent can get the node's vote. Undefined if there is no vote to pass on, or if that agent has or will ask for one. */
+/**
+ * How the replacement's agent can get the node's vote. Undefined if there is no vote to pass on, or if that agent has
+ * or will ask for one.
+ */
 export type VoteHandover = "byAppointment" | "impossible" | undefined
 
 /** Asks the replacement's agent, if it is running. One of an earlier release votes only if its configuration says so. */
@@ -46,34 +49,26 @@ export const planAgents = Effect.fnUntraced(function* (
   const { agents } = yield* PeerNetwork
   const { list } = agents.current()
   const known = [...list.peers, ...(yield* (yield* Membership).members)]
-  const addressOf = (agent: string) =>
-    known.find(({ address, id }) => id === agent && address !== undefined)?.address
+  const addressOf = (agent: string) => known.find(({ address, id }) => id === agent && address !== undefined)?.address
   const isVoter = leavesVote(list, node)
   const old = addressOf(node)
   // The list may know a dead voter by its id alone. Its successor then gets the port of this agent.
   const model = old ?? (isVoter ? addressOf(agents.part.self) : undefined)
   if (replacement === undefined || model === undefined) return { agents: {} }
   const isSame = replacement.name === node
-  const host =
-    replacement.host ?? hostIn(isSame ? old : groups[0]?.replacement?.peerAddress) ?? replacement.name
+  const host = replacement.host ?? hostIn(isSame ? old : groups[0]?.replacement?.peerAddress) ?? replacement.name
   const taken = known.filter(({ id }) => id !== replacement.name).map(({ address }) => address)
   const votes = isVoter && handover !== "impossible"
   return { agents: { successor: { address: newAgentAddress(model, host, taken), votes } } }
 })
 
 /** Undefined once the new agent runs, and where a program has configured this agent in code. */
-export const joinOf = Effect.fnUntraced(function* ({
-  agents: planned,
-  groups,
-  node,
-  replacement
-}: Operation) {
+export const joinOf = Effect.fnUntraced(function* ({ agents: planned, groups, node, replacement }: Operation) {
   const reloader = yield* Reloader
   const { agents, swim } = yield* PeerNetwork
   const members = yield* (yield* Membership).members
   const leaderAddress = members.find(({ id }) => id === agents.part.self)?.address
-  if (planned?.successor === undefined || replacement === undefined || reloader === undefined)
-    return undefined
+  if (planned?.successor === undefined || replacement === undefined || reloader === undefined) return undefined
   const { name: id } = replacement
   if (leaderAddress === undefined || livingAgents(members).includes(id)) return undefined
   const { address, votes } = planned.successor

@@ -1,4 +1,7 @@
-/** What the agent that leads tells all others about the operations, and what a node does when it has been decommissioned. */
+/**
+ * What the agent that leads tells all others about the operations, and what a node does when it has been
+ * decommissioned.
+ */
 import { Finding } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 import { Membership, VersionedDocument } from "@coterie/membership"
@@ -33,7 +36,10 @@ type OperationStatus = typeof OperationStatus.Type
 
 const empty: OperationStatus = { decommissioned: [], problems: [], notes: [] }
 
-/** Versions begin with the leader's term, so a later leader's win. Terms of Kubernetes have 41 bits, and a version has room for 53. */
+/**
+ * Versions begin with the leader's term, so a later leader's win. Terms of Kubernetes have 41 bits, and a version has
+ * room for 53.
+ */
 const firstVersionOf = (term: number): number => term * (term < 2 ** 33 ? 2 ** 20 : 2 ** 10)
 
 /** Time for a command that watches through this agent to see the end. */
@@ -86,9 +92,7 @@ export const shareOperationStatus = Effect.gen(function* () {
 /** What the leader publishes. `latest` is the last turn that it took. */
 export const statusOf = (
   all: ReadonlyArray<Operation>,
-  latest:
-    | { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined }
-    | undefined,
+  latest: { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined } | undefined,
   returned: ReadonlyArray<Finding>,
   obstacle: VoteObstacle | undefined
 ): OperationStatus => {
@@ -107,8 +111,8 @@ export const statusOf = (
 }
 
 /**
- * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for
- * ever. A voter stays while it is listed, as the others still count on its vote.
+ * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its
+ * supervisor would restart it for ever. A voter stays while it is listed, as the others still count on its vote.
  */
 const stopOnceDecommissioned = Effect.fnUntraced(function* (changes: Stream.Stream<OperationStatus>) {
   const { agents } = yield* PeerNetwork

@@ -34,14 +34,13 @@ const refuseIfBlocked = (plan: Progress) =>
   plan.blockers.length === 0
     ? Effect.void
     : Effect.fail(
-        refuse(
-          [`${plan.member} cannot be taken out now; nothing was changed`, ...describeBlockers(plan)].join(
-            "\n"
-          )
-        )
+        refuse([`${plan.member} cannot be taken out now; nothing was changed`, ...describeBlockers(plan)].join("\n"))
       )
 
-/** Checks the request and stores it. Returns the plan; undefined when the request repeats an operation that is stored already. */
+/**
+ * Checks the request and stores it. Returns the plan; undefined when the request repeats an operation that is stored
+ * already.
+ */
 export const begin = Effect.fnUntraced(function* (
   store: OperationStore,
   { by, node }: Order,
@@ -52,8 +51,7 @@ export const begin = Effect.fnUntraced(function* (
   if (running !== undefined) return yield* repeat(store, running, { ...request, node, by })
   const { acceptsLoss, acceptsUnchecked, allowsFewer, dryRun, isDead, replacement } = request
   const stored = all.find((other) => other.node === node && other.state === "done")
-  if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored))
-    return undefined
+  if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored)) return undefined
   const earlier = stored !== undefined && hasLeft(stored) ? stored : undefined
   const survey = yield* (yield* MemberDrivers).groups.survey
   const handover = yield* voteHandover(node, replacement)
@@ -78,10 +76,12 @@ export const begin = Effect.fnUntraced(function* (
   return plan
 })
 
-/** The check counts on a node that a restart is about to stop. Where a restart has given up, that node itself may be taken out. */
+/**
+ * The check counts on a node that a restart is about to stop. Where a restart has given up, that node itself may be
+ * taken out.
+ */
 const restartBlockers = (turn: Turn | null, node: string): Progress["blockers"] => {
-  if (turn?.isRunning === true)
-    return [{ problem: `${turn.by} is restarting nodes`, remedy: "wait for that" }]
+  if (turn?.isRunning === true) return [{ problem: `${turn.by} is restarting nodes`, remedy: "wait for that" }]
   const started = turn?.progress.started
   if (started === undefined || [started.node, started.agent].includes(node)) return []
   const problem = `a restart stopped at ${started.node}, which may still go down`
@@ -121,8 +121,7 @@ const isSame = (operation: Operation, request: DecommissionRequest & Order): boo
   operation.replacement?.name === request.replacement?.name &&
   (request.wholeShard !== true || serversOf(operation)?.isWholeShard === true) &&
   (["host", "peerPort", "clientPort"] as const).every(
-    (key) =>
-      request.replacement?.[key] === undefined || request.replacement[key] === operation.replacement?.[key]
+    (key) => request.replacement?.[key] === undefined || request.replacement[key] === operation.replacement?.[key]
   )
 
 /** Turns the operation round. No step of the original is sent after this returns. */
@@ -137,7 +136,10 @@ export const cancel = Effect.fnUntraced(function* (store: OperationStore, { by, 
   yield* record({ ...operation, by }, "cancelling")
 })
 
-/** Forgets a finished decommission, and ends its drain. Also the way out of a cancel that cannot end, as its engine is gone. */
+/**
+ * Forgets a finished decommission, and ends its drain. Also the way out of a cancel that cannot end, as its engine is
+ * gone.
+ */
 export const recommission = Effect.fnUntraced(function* (store: OperationStore, { by, node }: Order) {
   const operation = yield* find(store, node)
   if (operation.state === "running")
@@ -149,9 +151,7 @@ export const recommission = Effect.fnUntraced(function* (store: OperationStore, 
   yield* record({ ...operation, by }, "taken back")
   const wasMember = changesMembers(operation)
   const followUps = wasMember
-    ? [
-        `if the engine on ${node} is to be a member again, join it to its cluster: recommission adds no member`
-      ]
+    ? [`if the engine on ${node} is to be a member again, join it to its cluster: recommission adds no member`]
     : []
   return { ...blankProgress({ ...operation, state: "cancelled" }), followUps }
 })

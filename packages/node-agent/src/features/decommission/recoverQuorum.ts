@@ -102,10 +102,7 @@ const askSurvivors = Effect.gen(function* () {
   return { self, living, survivors }
 })
 
-const recover = Effect.fnUntraced(function* (
-  exchange: AgentsExchange,
-  request: typeof QuorumRecoveryRequest.Type
-) {
+const recover = Effect.fnUntraced(function* (exchange: AgentsExchange, request: typeof QuorumRecoveryRequest.Type) {
   const facts = yield* askSurvivors
   const plan = planRecovery(facts)
   if ("refusal" in plan) return yield* refuse(plan.refusal)
@@ -122,8 +119,7 @@ const recover = Effect.fnUntraced(function* (
   }
   const { appointees, keepers, lost } = plan
   const voters = [...keepers.map(({ id }) => id), ...appointees]
-  if (request.dryRun === true)
-    return { state: "planned", voters, lost, sentences: describePlan(plan) } satisfies Report
+  if (request.dryRun === true) return { state: "planned", voters, lost, sentences: describePlan(plan) } satisfies Report
   if (request.lost !== undefined && request.lost.toSorted().join() !== lost.toSorted().join())
     return yield* refuse(`the voters that are gone have changed, and are now ${listed(lost)}`)
   yield* Effect.uninterruptible(storeList(exchange, plan, facts.survivors))

@@ -74,12 +74,8 @@ interface Seen {
 }
 
 /** The member of the node's name, or else the one beside its agent. Any doubt blocks: a removal cannot be undone. */
-const findMember = (
-  node: string,
-  { group, list, view }: Seen
-): MemberList["members"][number] | Blocker | undefined => {
-  const called = (word: string | undefined) =>
-    list.members.filter(({ id, name }) => name === word || id === word)
+const findMember = (node: string, { group, list, view }: Seen): MemberList["members"][number] | Blocker | undefined => {
+  const called = (word: string | undefined) => list.members.filter(({ id, name }) => name === word || id === word)
   const beside = view?.replicas.find(({ agents }) => agents.includes(node))
   const candidates = [...new Set([...called(node), ...called(beside?.id)])]
   const sharing = called(node).length > 0 ? [] : (beside?.agents ?? []).filter((agent) => agent !== node)
@@ -92,7 +88,10 @@ const findMember = (
     : candidates[0]
 }
 
-/** An agent that cannot read its engine node may stand for any member that has no other agent. Taking out the agent alone would leave it there. */
+/**
+ * An agent that cannot read its engine node may stand for any member that has no other agent. Taking out the agent
+ * alone would leave it there.
+ */
 const unknownMember = (node: string, { group, list, members, view }: Seen): Blocker | undefined => {
   const hasAgent = (name: string) =>
     members.some(({ id }) => id === name) ||
@@ -106,10 +105,7 @@ const unknownMember = (node: string, { group, list, members, view }: Seen): Bloc
       }
 }
 
-const resolveMember = (
-  { earlier, node, replacement }: Wanted,
-  seen: Seen
-): GroupIntent | Blocker | undefined => {
+const resolveMember = ({ earlier, node, replacement }: Wanted, seen: Seen): GroupIntent | Blocker | undefined => {
   const { group, list } = seen
   // A node that has left may still get a replacement.
   const left = replacement && earlier?.groups.find((one) => one.group === group)?.old
@@ -136,8 +132,7 @@ const resolveMember = (
 }
 
 const otherAgents = (node: string, member: string, { view }: Seen): Pick<GroupIntent, "agents"> => {
-  const agents =
-    view?.replicas.find(({ id }) => id === member)?.agents.filter((agent) => agent !== node) ?? []
+  const agents = view?.replicas.find(({ id }) => id === member)?.agents.filter((agent) => agent !== node) ?? []
   return agents.length === 0 ? {} : { agents }
 }
 
@@ -157,9 +152,7 @@ const placeNewcomer = (
   if ("missing" in addresses)
     return { problem: `the ports of ${old.name} are not known`, remedy: `add ${listed(addresses.missing)}` }
   const owner =
-    list.joinsAs === "learner"
-      ? others.find(({ peerAddress }) => peerAddress === addresses.peerAddress)
-      : undefined
+    list.joinsAs === "learner" ? others.find(({ peerAddress }) => peerAddress === addresses.peerAddress) : undefined
   // A learner that has not started goes by its id; any other member at this address is not the new one.
   return owner !== undefined && owner.name !== owner.id
     ? {

@@ -45,10 +45,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   const answers = survey.has(node) || isOtherProcess(agent)
   const drain = earlier?.drain ?? (yield* drainOf(node, isAgent || serversOf(engines) !== undefined))
   const isHosted = (yield* OpenEngines).all.some((engine) => engine.isHosted())
-  const blockers = [
-    ...unresolved,
-    ...misfits(wanted, { groups, intents, hasNothing, isHosted, answers, unresolved })
-  ]
+  const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, isHosted, answers, unresolved })]
   return {
     parts: { groups, ...engines, ...(drain && { drain }) },
     blockers,
@@ -108,11 +105,7 @@ const misfits = ({ earlier, isDead, node, passesVote, replacement, wholeShard }:
   ].filter((blocker) => blocker !== false)
 }
 
-const nothingToReplace = (
-  node: string,
-  { name }: Replacement,
-  { hasNothing, intents: [own], isHosted }: Found
-) => {
+const nothingToReplace = (node: string, { name }: Replacement, { hasNothing, intents: [own], isHosted }: Found) => {
   const then = `then run coterie decommission ${node}`
   if (own !== undefined)
     return {
@@ -150,13 +143,11 @@ const resolveEngines = Effect.fnUntraced(function* (
   const found = yield* Effect.forEach(removing, (engine) =>
     removerOf(engine).pipe(
       Effect.flatMap(
-        (remover) =>
-          remover?.resolve({ name: node, labels: agent?.metadata, wholeShard, drains }) ?? Effect.undefined
+        (remover) => remover?.resolve({ name: node, labels: agent?.metadata, wholeShard, drains }) ?? Effect.undefined
       ),
       Effect.match({
         onFailure: (blocker) => blocker,
-        onSuccess: (intent) =>
-          intent === undefined ? undefined : { engine: engine.name, kind: engine.kind, intent }
+        onSuccess: (intent) => (intent === undefined ? undefined : { engine: engine.name, kind: engine.kind, intent })
       })
     )
   )

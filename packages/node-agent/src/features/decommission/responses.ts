@@ -60,8 +60,7 @@ export const DecommissionsReport = Schema.Struct({
 /** Asks to go on without the voters that do not respond. */
 export const QuorumRecoveryRequest = Schema.Struct({
   lost: Schema.optional(Schema.Array(Schema.String)).annotate({
-    description:
-      "The voters to give up, as a dry run returns them. The request is refused if others are gone."
+    description: "The voters to give up, as a dry run returns them. The request is refused if others are gone."
   }),
   dryRun: Schema.optional(Schema.Boolean)
 })

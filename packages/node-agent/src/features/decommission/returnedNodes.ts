@@ -17,7 +17,10 @@ import { stepInEngine } from "./parts/enginePart.ts"
 /** One finding for each decommissioned node that is a member again. */
 export type Returned = ReadonlyArray<Finding>
 
-/** Reads each group once, and returns a problem for each decommissioned node that is a member again. Also keeps their drains up to date. */
+/**
+ * Reads each group once, and returns a problem for each decommissioned node that is a member again. Also keeps their
+ * drains up to date.
+ */
 export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>) {
   const left = all.filter(hasLeft)
   if (left.length === 0) return []

@@ -1,4 +1,7 @@
-/** The one service that knows what is drained, pinned and paused. Features ask it, and not the replicated document or the members' labels. */
+/**
+ * The one service that knows what is drained, pinned and paused. Features ask it, and not the replicated document or
+ * the members' labels.
+ */
 import type { Decided, Decisions } from "@coterie/rebalancer"
 import { Context, type Duration, type Effect, type Stream } from "effect"
 
@@ -15,8 +18,9 @@ export class Overrides extends Context.Service<
     /** Nodes that are drained, and live members that say they are draining, as they do before they stop. */
     readonly drainingNodes: Effect.Effect<ReadonlySet<string>>
     /**
-     * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks` holds only because of a
-     * member's own report, waits up to 8 s, because that member may not have heard of its undrain yet.
+     * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks`
+     * holds only because of a member's own report, waits up to 8 s, because that member may not have heard of its
+     * undrain yet.
      */
     confirmDraining(blocks: (draining: ReadonlySet<string>) => boolean): Effect.Effect<ReadonlySet<string>>
     /** The replicated document, to pass to a library or to change; undefined where the agents keep no overrides. */

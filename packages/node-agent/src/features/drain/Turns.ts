@@ -1,4 +1,7 @@
-/** Keeps the agents' loops away from a node that `coterie restart` is restarting, and makes the restart wait for moves that have begun. */
+/**
+ * Keeps the agents' loops away from a node that `coterie restart` is restarting, and makes the restart wait for moves
+ * that have begun.
+ */
 import { Context, Data, type Effect } from "effect"
 
 /** A change that gives something to nodes, or takes something from them. */
@@ -18,7 +21,10 @@ export class Turns extends Context.Service<
   {
     /** Every name of the nodes that are in their turn. It may be 1 s old, so it is only for planning. */
     readonly nodes: Effect.Effect<ReadonlySet<string>>
-    /** The same names, as the agents' leader gives them now. Undefined if no leader responds, or if it cannot read the restart. */
+    /**
+     * The same names, as the agents' leader gives them now. Undefined if no leader responds, or if it cannot read the
+     * restart.
+     */
     readonly confirmed: Effect.Effect<ReadonlyArray<string> | undefined>
     /** Says why a move of these nodes must wait, or returns `undefined`. It asks the agents' leader. */
     whyNotNow(nodes: RunningMove["nodes"]): Effect.Effect<string | undefined>

@@ -32,15 +32,18 @@ export interface WorkloadSource {
   /** Whether its workloads have a `count`. One without a count is then of unknown size. */
   readonly isCounted?: boolean
   /**
-   * What is on the node now. A drain is complete when no source returns anything. `drain --wait` asks the drained node's own agent, or another agent
-   * if that one is gone. The agents' leader also calls it, for metrics.
+   * What is on the node now. A drain is complete when no source returns anything. `drain --wait` asks the drained
+   * node's own agent, or another agent if that one is gone. The agents' leader also calls it, for metrics.
    */
   on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
   /** What would keep a drain of the node from ending. `decommission` asks before its first step. */
   precheck?(node: string, decided: Decided): Effect.Effect<Pick<PartReport, "blockers" | "warnings">>
-  /** Checks a pin of a batch against what is decided with the batch; undefined for another kind of workload. A failure refuses the batch. */
+  /**
+   * Checks a pin of a batch against what is decided with the batch; undefined for another kind of workload. A failure
+   * refuses the batch.
+   */
   checkPin?(
     pin: Place & { readonly node: string },
     decided: Decided
@@ -65,7 +68,10 @@ export class Workloads extends Context.Service<
     on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
     /** How much there is of each kind; undefined if something cannot be counted now. */
     count(workloads: ReadonlyArray<Workload>): ReadonlyMap<string, number> | undefined
-    /** Records what is left on a drained node. Returns the ms until it is empty at the pace so far, or undefined until something has moved. */
+    /**
+     * Records what is left on a drained node. Returns the ms until it is empty at the pace so far, or undefined until
+     * something has moved.
+     */
     readonly eta: (node: string, workloads: ReadonlyArray<Workload>) => Effect.Effect<number | undefined>
   }
 >()("@coterie/node-agent/features/drain/Workloads") {}

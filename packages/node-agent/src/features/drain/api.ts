@@ -36,23 +36,17 @@ export const OverridesApi = HttpApiGroup.make("steering")
     })
       // A misspelt `expectedVersion` must not be ignored.
       .annotate(HttpApi.PayloadParseOptions, { onExcessProperty: "error" })
-      .annotateMerge(
-        describe("Check a list of drains, pins and pauses as a whole, and store all of them or none.")
-      ),
+      .annotateMerge(describe("Check a list of drains, pins and pauses as a whole, and store all of them or none.")),
     HttpApiEndpoint.get("nodeDrain", drainPath, {
       params: member,
       success: NodeDrainReport,
       error: NotThere
-    }).annotateMerge(
-      describe("Whether a node is drained, and which workloads are still on it or would have to move.")
-    ),
+    }).annotateMerge(describe("Whether a node is drained, and which workloads are still on it or would have to move.")),
     HttpApiEndpoint.post("drainNode", drainPath, {
       params: member,
       success: NodeDrainReport.pipe(HttpApiSchema.status(202)),
       error: [...overrideRefusals, BalanceRefused]
-    }).annotateMerge(
-      describe("Move a node's work to other nodes, and give it no work until it is undrained.")
-    ),
+    }).annotateMerge(describe("Move a node's work to other nodes, and give it no work until it is undrained.")),
     HttpApiEndpoint.delete("undrainNode", drainPath, {
       params: member,
       success: NodeDrainReport,
@@ -62,9 +56,7 @@ export const OverridesApi = HttpApiGroup.make("steering")
       payload: Schema.Struct({ forMs: PauseMillis }),
       success: OverridesReport,
       error: overrideRefusals
-    }).annotateMerge(
-      describe("Pause automatic moves in the whole cluster; drains and manual moves continue.")
-    ),
+    }).annotateMerge(describe("Pause automatic moves in the whole cluster; drains and manual moves continue.")),
     HttpApiEndpoint.delete("resume", "/v1/pause", {
       success: OverridesReport,
       error: overrideRefusals

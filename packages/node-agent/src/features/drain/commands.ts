@@ -18,10 +18,7 @@ export const drainCommand = Command.make(
   {
     node: Argument.optional(node),
     dryRun: onOff("dry-run", "Only show what would move off the node"),
-    wait: onOff(
-      "wait",
-      "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move"
-    )
+    wait: onOff("wait", "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move")
   },
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))
 ).pipe(
@@ -69,9 +66,7 @@ export const pauseCommand = Command.make(
 )
 
 /** `coterie resume` */
-export const resumeCommand = Command.make("resume", {}, () =>
-  asking(steering, ({ resumeMoves }) => resumeMoves)
-).pipe(
+export const resumeCommand = Command.make("resume", {}, () => asking(steering, ({ resumeMoves }) => resumeMoves)).pipe(
   withHelp({
     description: "End the pause",
     uses: changeFlags,

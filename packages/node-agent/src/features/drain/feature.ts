@@ -1,13 +1,6 @@
 /** What operators override: drains, pauses and pins. Features that move work need it. */
 import { defineFeature } from "../../Feature.ts"
-import {
-  drainCommand,
-  pauseCommand,
-  pinCommand,
-  resumeCommand,
-  undrainCommand,
-  unpinCommand
-} from "./commands.ts"
+import { drainCommand, pauseCommand, pinCommand, resumeCommand, undrainCommand, unpinCommand } from "./commands.ts"
 import { overridesStatus } from "./status.ts"
 
 /** Adds `coterie drain`, `undrain`, `pause`, `resume`, `pin` and `unpin`. Provides `Overrides` and `Workloads`. */

@@ -43,7 +43,10 @@ export const followOverrides = Effect.gen(function* () {
   )
 })
 
-/** An empty file that is there while this node is drained, so that a restart takes no work before it has heard from the others. */
+/**
+ * An empty file that is there while this node is drained, so that a restart takes no work before it has heard from the
+ * others.
+ */
 const drainMark = (folder: string) => {
   const path = join(folder, "drained")
   return {

@@ -56,21 +56,21 @@ export const serveOverrides = serve(OverridesApi, {
   resume: () => override({ _tag: "resume" })
 })
 
-const keptDecisions = Overrides.use(({ required }) =>
-  Effect.mapError(required, (detail) => new NotThere({ detail }))
-)
+const keptDecisions = Overrides.use(({ required }) => Effect.mapError(required, (detail) => new NotThere({ detail })))
 
 /** Where the agents keep no overrides, an agent can still drain its own node, until it restarts. */
 const isLocalOnly = Effect.fnUntraced(function* (node: string) {
   return node === (yield* Membership).self && (yield* Overrides).decisions === undefined
 })
 
-/** Returns the names whose drains it took back. A node that is drained under its own name is not looked for under others. */
+/**
+ * Returns the names whose drains it took back. A node that is drained under its own name is not looked for under
+ * others.
+ */
 const orderUndrain = Effect.fnUntraced(function* (node: string) {
   const { members, self } = yield* Membership
   const before = yield* (yield* Overrides).latest()
-  const drainsByItself =
-    node === self && (yield* members).some((member) => member.id === self && isDraining(member))
+  const drainsByItself = node === self && (yield* members).some((member) => member.id === self && isDraining(member))
   const undrained = drainsByItself || before.drained.includes(node) ? [node] : yield* drainedAs(node, before)
   if (node === self) yield* (yield* Health).cancelDrain
   let decided = before

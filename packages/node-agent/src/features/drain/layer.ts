@@ -16,11 +16,12 @@ import { leadershipWorkload } from "./workloads/leadershipWorkload.ts"
 import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
-/** The libraries' layers look for `Decisions`. Without it, `Shards.layer` or the rebalancer's loop in a later feature would ignore drains. */
+/**
+ * The libraries' layers look for `Decisions`. Without it, `Shards.layer` or the rebalancer's loop in a later feature
+ * would ignore drains.
+ */
 const forLibraries: Layer.Layer<never, never, Overrides> = Layer.unwrap(
-  Overrides.useSync(({ decisions }) =>
-    decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)
-  )
+  Overrides.useSync(({ decisions }) => (decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)))
 )
 
 /** Provides `Overrides`, `Turns` and `Workloads`, makes this node follow the overrides, and serves their routes. */

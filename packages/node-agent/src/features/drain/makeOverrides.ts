@@ -15,7 +15,10 @@ import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type { StateDisks } from "../../runtime/election/stateDisks.ts"
 import type { Overrides } from "./Overrides.ts"
 
-/** An undrain has to reach its node, and the node's new label has to come back. With gossip, each way can take several heartbeats. */
+/**
+ * An undrain has to reach its node, and the node's new label has to come back. With gossip, each way can take several
+ * heartbeats.
+ */
 const undrainHeartbeats = 20
 const undrainWaitMax = Duration.seconds(8)
 
@@ -69,9 +72,7 @@ const openDecisions = Effect.gen(function* () {
   const config = yield* CurrentConfig
   const { election, note, stateDisks } = yield* AgentElection
   if (election === undefined || note === undefined)
-    return Result.fail(
-      "this needs election.strategy: voters or store, which can store drains, pins and pauses"
-    )
+    return Result.fail("this needs election.strategy: voters or store, which can store drains, pins and pauses")
   if (!arePeersProven(config) && !isAlone(config))
     return Result.fail(
       "agents without keys do not accept commands from each other; set membership.keys_file on all nodes"

@@ -1,6 +1,6 @@
 /**
- * Builds `Turns` from the restart that the agents' leader has stored. A move registers before it asks for the turn, and a restart stores
- * its turn before it asks for the moves. So at least one of them sees the other.
+ * Builds `Turns` from the restart that the agents' leader has stored. A move registers before it asks for the turn, and
+ * a restart stores its turn before it asks for the moves. So at least one of them sees the other.
  */
 import { askLeader } from "@coterie/election"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
@@ -47,10 +47,7 @@ export const makeTurns = Effect.gen(function* () {
     "1 second"
   )
   // A leader that has just been elected needs a moment to read what is stored.
-  const patiently = Effect.retry(
-    read,
-    Schedule.upTo(Schedule.spaced("100 millis"), { duration: "2 seconds" })
-  )
+  const patiently = Effect.retry(read, Schedule.upTo(Schedule.spaced("100 millis"), { duration: "2 seconds" }))
   const whyNotNow: Turns["Service"]["whyNotNow"] = (names) =>
     Effect.match(patiently, {
       onSuccess: (turn) => {
@@ -87,7 +84,10 @@ export const makeTurns = Effect.gen(function* () {
 
 const unknownTurn = (cause: string): string => `it is not known whether a node is being restarted: ${cause}`
 
-/** Returns how to read the names of the nodes that are in their turn. That gives undefined without a leader, and fails with a sentence if the leader cannot read its own store. */
+/**
+ * Returns how to read the names of the nodes that are in their turn. That gives undefined without a leader, and fails
+ * with a sentence if the leader cannot read its own store.
+ */
 const openTurn = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
   const none: Effect.Effect<ReadonlyArray<string> | undefined, string> = Effect.succeed([])

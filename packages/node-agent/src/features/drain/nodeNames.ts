@@ -26,8 +26,5 @@ export const findNode = Effect.fnUntraced(function* (id: string, { drained }: De
 /** Other names under which the node is drained. */
 export const drainedAs = Effect.fnUntraced(function* (node: string, decided: Decided) {
   const sources = yield* (yield* Workloads).sources
-  return (yield* Effect.forEach(
-    sources,
-    (source) => source.drainedAs?.(node, decided) ?? Effect.succeed([])
-  )).flat()
+  return (yield* Effect.forEach(sources, (source) => source.drainedAs?.(node, decided) ?? Effect.succeed([]))).flat()
 })

@@ -7,11 +7,13 @@ import { decide } from "./decide.ts"
 import { Overrides } from "./Overrides.ts"
 import { type DrainOutlook, Workloads } from "./Workloads.ts"
 
-/** Drains a node in the caller's name, and returns the confirmed overrides. Fails with `BalanceRefused` when the node's work cannot leave. */
+/**
+ * Drains a node in the caller's name, and returns the confirmed overrides. Fails with `BalanceRefused` when the node's
+ * work cannot leave.
+ */
 export const orderDrain = Effect.fnUntraced(function* (node: string) {
   const { refusal, servers } = yield* outlookOf(node, yield* overridesForDrain)
-  if (refusal !== undefined)
-    return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
   const decided = yield* decide({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
   for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
   return decided
@@ -41,10 +43,7 @@ export const outlookOf = Effect.fnUntraced(function* (node: string, decided: Dec
 export const undrainNotesOf = Effect.fnUntraced(function* (node: string, decided: Decided) {
   const { sources } = yield* Workloads
   return joinNotes(
-    yield* Effect.forEach(
-      yield* sources,
-      (source) => source.undrainNotes?.(node, decided) ?? Effect.undefined
-    )
+    yield* Effect.forEach(yield* sources, (source) => source.undrainNotes?.(node, decided) ?? Effect.undefined)
   )
 })
 

@@ -9,7 +9,10 @@ const Workload = Schema.Struct({
   name: Schema.String,
   /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */
   count: Schema.optional(Schema.Natural),
-  /** Why it stays although the node is draining, and what to do. Once only such workloads are left, `drain --wait` fails with this sentence. */
+  /**
+   * Why it stays although the node is draining, and what to do. Once only such workloads are left, `drain --wait` fails
+   * with this sentence.
+   */
   stays: Schema.optional(Schema.String),
   /** An obstacle that may pass, such as a failover. `drain --wait` shows it, and fails after 20 s without any change. */
   waitsFor: Schema.optional(Schema.String)

@@ -13,10 +13,11 @@ export type ReadReplicaAges = (
   agents: ReadonlyArray<string>
 ) => Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
 
-/** Adds the node and the client URL of each group's leader. Leaves the leader out while membership does not see its node alive. */
-export type LocateLeaders = <
-  Row extends { readonly group?: string | undefined; readonly leader?: string | undefined }
->(
+/**
+ * Adds the node and the client URL of each group's leader. Leaves the leader out while membership does not see its node
+ * alive.
+ */
+export type LocateLeaders = <Row extends { readonly group?: string | undefined; readonly leader?: string | undefined }>(
   groups: ReadonlyArray<Row>
 ) => Effect.Effect<ReadonlyArray<Row>>
 

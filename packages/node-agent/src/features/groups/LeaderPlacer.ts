@@ -14,8 +14,5 @@ export interface LeaderPlacer {
   /** Expected ms of a write with each voter as leader. */
   scores(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
   /** Where it would move the group if this replica led, and after how many ms at the earliest. */
-  nextMove(
-    group: string,
-    leader: string
-  ): Effect.Effect<{ readonly leader: string; readonly inMs: number } | undefined>
+  nextMove(group: string, leader: string): Effect.Effect<{ readonly leader: string; readonly inMs: number } | undefined>
 }

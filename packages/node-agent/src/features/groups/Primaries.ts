@@ -1,13 +1,10 @@
-/** Some engines promote replicas instead of electing leaders. Their feature serves the routes about groups through this interface. */
+/**
+ * Some engines promote replicas instead of electing leaders. Their feature serves the routes about groups through this
+ * interface.
+ */
 import type { Effect } from "effect"
 
-import type {
-  EngineUnavailable,
-  MutationRefused,
-  NotThere,
-  TargetUnfit,
-  TransferConflict
-} from "../../api/problems.ts"
+import type { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../api/problems.ts"
 import type { LeaderReport } from "../../runtime/election/responses.ts"
 import type { LeaderCause } from "./history/LeaderChange.ts"
 import type { GroupTransferReport, PrimariesReport, StepDownReport } from "./responses.ts"
@@ -15,7 +12,10 @@ import type { GroupTransferReport, PrimariesReport, StepDownReport } from "./res
 /** Why there was no failover. */
 export type FailoverRefusal = EngineUnavailable | MutationRefused | NotThere | TargetUnfit | TransferConflict
 
-/** The primaries of the shards. Only the agents' leader may call `promote` and `stepDown`, so that one failover runs at a time. */
+/**
+ * The primaries of the shards. Only the agents' leader may call `promote` and `stepDown`, so that one failover runs at
+ * a time.
+ */
 export interface Primaries {
   /** Who leads the shard, and whether that is the server of this agent. */
   leaderOf(group: string): Effect.Effect<LeaderReport, EngineUnavailable | NotThere>

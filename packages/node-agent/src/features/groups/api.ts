@@ -21,9 +21,7 @@ import {
 export const storeApi = <Report extends Schema.Codec<StoreReport, unknown>>(report: Report) =>
   HttpApiGroup.make("state").add(
     HttpApiEndpoint.get("store", "/v1/store", { success: report, error: NotThere }).annotateMerge(
-      describe(
-        "Every replica of the engine's groups combined from all agents' observations; the same at every node."
-      )
+      describe("Every replica of the engine's groups combined from all agents' observations; the same at every node.")
     )
   )
 

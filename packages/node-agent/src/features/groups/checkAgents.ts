@@ -24,7 +24,10 @@ interface AgentContext {
   readonly muted?: ReadonlyArray<Finding>
 }
 
-/** An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no quorum. */
+/**
+ * An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no
+ * quorum.
+ */
 export const checkAgents = (
   { gone: allGone, groups, sights: observations }: ClusterView,
   { isHosted, muted = [], noLeader, readings, retired = [], self }: AgentContext
@@ -36,9 +39,7 @@ export const checkAgents = (
     ...observations.map(({ address, agent }) => ({ id: agent, address }))
   ])
   const replicasOf = (agent: string, known: ReadonlyArray<string | undefined>) =>
-    [...replicas.values()].filter(
-      (replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent
-    )
+    [...replicas.values()].filter((replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent)
   const silent = silentIn(readings)
   const mutedSilent = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
   const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
@@ -100,8 +101,7 @@ const silentIn = (readings: ReadonlyArray<EngineReading>): ReadonlySet<string> =
 const hasFailingGroup = ({ groups }: EngineReading): boolean =>
   groups.some(
     ({ copies, leader, rule }) =>
-      (leader === undefined && rule !== "vote") ||
-      copies.some(({ state }) => state === "down" || state === "cutOff")
+      (leader === undefined && rule !== "vote") || copies.some(({ state }) => state === "down" || state === "cutOff")
   )
 
 /** Wrong credentials and certificates are reported even if the node looks silent, because it may well be running. */
@@ -120,8 +120,7 @@ const unreadBy = (
   if (engine.isSilent || (engine.isFailing && groups.some(({ awake }) => awake === true))) return []
   const isBlind = groups.every((group) => group.trouble !== undefined)
   const found =
-    trouble ??
-    groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble
+    trouble ?? groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble
   if (found === undefined) return []
   const isUnreachable = ["refused", "nameNotFound"].includes(silenceOf(found.detail).cause)
   return [{ agent, cause: isUnreachable ? "unreachable" : "other", detail: found.detail }]

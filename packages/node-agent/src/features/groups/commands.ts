@@ -19,9 +19,7 @@ const storeModule = () => import("./cli/store.ts")
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
 const listReplicas = (name: string, kinds: Engines["Service"]) =>
-  Command.make(name, { watch }, ({ watch }) =>
-    showing(watch, storeModule, ({ showStore }) => showStore(kinds))
-  ).pipe(
+  Command.make(name, { watch }, ({ watch }) => showing(watch, storeModule, ({ showStore }) => showStore(kinds))).pipe(
     withHelp({
       description: "List the engine's replicas with their role, state and lag, or their slots and memory",
       uses: readFlags,

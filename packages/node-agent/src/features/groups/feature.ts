@@ -1,4 +1,7 @@
-/** This feature shows the leaders of an engine's consensus groups, keeps their history, and transfers leadership on request. */
+/**
+ * This feature shows the leaders of an engine's consensus groups, keeps their history, and transfers leadership on
+ * request.
+ */
 import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 
@@ -23,7 +26,10 @@ export interface GroupsParts {
   readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
 }
 
-/** Adds the engines rqlite, etcd and NATS, and `coterie engine`, `groups` and `history`. Needs `drain`; provides `Groups`. */
+/**
+ * Adds the engines rqlite, etcd and NATS, and `coterie engine`, `groups` and `history`. Needs `drain`; provides
+ * `Groups`.
+ */
 export const groups = defineFeature({
   name: "groups",
   engines: enginesWithGroups,
@@ -36,6 +42,5 @@ export const groups = defineFeature({
     (await import("./core/discoveryRules.ts")).skippedRecords
   ],
   tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),
-  layer: async (config, parts: GroupsParts) =>
-    (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
+  layer: async (config, parts: GroupsParts) => (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
 })

@@ -34,17 +34,14 @@ export const groupWorkloads = Effect.gen(function* () {
     const all = yield* members
     const nodesOf = nodesOfReplica(all)
     const ownPlacer = node === self ? yield* placer : undefined
-    const isByHand =
-      ownPlacer?.evacuates === false && !(isPlatform() && (yield* replicasLeave(node, decided)))
+    const isByHand = ownPlacer?.evacuates === false && !(isPlatform() && (yield* replicasLeave(node, decided)))
     const view = yield* observer.situation
     const led = view.groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
       // A platform's agent stops watching a replica that has moved, perhaps before the others have seen the next leader.
       if (leader.agents.length === 0 && !(isPlatform() && livingAgents(all).includes(node)))
-        return [
-          { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
-        ]
+        return [{ kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }]
       if (isByHand && leader.agents.length > 0) return [{ kind, name: group, stays: byHand }]
       const others = replicas.filter((replica) => replica !== leader && replica.role !== "nonVoter")
       if (others.length > 0 && others.every((other) => nodesOf(other).some((id) => drained.includes(id))))
@@ -66,8 +63,6 @@ export const groupWorkloads = Effect.gen(function* () {
     kind,
     on,
     checkPin: (pin, decided) =>
-      "group" in pin
-        ? Effect.provideContext(checkGroupPin(pin.group, pin.node, decided), services)
-        : Effect.undefined
+      "group" in pin ? Effect.provideContext(checkGroupPin(pin.group, pin.node, decided), services) : Effect.undefined
   } satisfies WorkloadSource
 })

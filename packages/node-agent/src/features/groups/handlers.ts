@@ -8,12 +8,7 @@ import { serve } from "../../api/Routes.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import {
-  serveLeader,
-  serveLeadership,
-  targetIsDraining,
-  transferLeader
-} from "../../runtime/election/handlers.ts"
+import { serveLeader, serveLeadership, targetIsDraining, transferLeader } from "../../runtime/election/handlers.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { pinOf } from "../drain/core/pins.ts"
@@ -59,11 +54,7 @@ export const serveGroups = Effect.gen(function* () {
   const { get: ofAllAgents } = yield* makeSteadyCache(
     Effect.provideContext(
       merge,
-      Context.pick(
-        CurrentConfig,
-        Groups,
-        PeerNetwork
-      )(yield* Effect.context<CurrentConfig | Groups | PeerNetwork>())
+      Context.pick(CurrentConfig, Groups, PeerNetwork)(yield* Effect.context<CurrentConfig | Groups | PeerNetwork>())
     ),
     mergedMaxAge
   )

@@ -24,15 +24,7 @@ import { asOfObservations } from "./reports/storeReport.ts"
 /** The source of these problems. It also gives `EngineHealth` the groups of these engines, as it observes them anyway. */
 export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<typeof groupsByEngine>[1]) {
   const services = yield* Effect.context<
-    | AgentElection
-    | CurrentConfig
-    | EngineHealth
-    | EventLog
-    | Groups
-    | Membership
-    | OpenEngines
-    | PeerNetwork
-    | Status
+    AgentElection | CurrentConfig | EngineHealth | EventLog | Groups | Membership | OpenEngines | PeerNetwork | Status
   >()
   const { observer } = yield* Groups
   const health = yield* EngineHealth

@@ -9,13 +9,19 @@ export interface ChangeOrder<Refusal> {
   /** The group's name among all engines. */
   readonly group: string
   readonly change: MemberChange
-  /** Fails if the leader that ordered the step has been deposed. It runs last before the change, because a reading may take seconds. */
+  /**
+   * Fails if the leader that ordered the step has been deposed. It runs last before the change, because a reading may
+   * take seconds.
+   */
   readonly fence: Effect.Effect<void, Refusal>
   /** What the history shows for a handover, which would otherwise look like an election. */
   readonly cause: LeaderCause
 }
 
-/** Sends a change that was chosen from this view's reading, and returns the engine's response. Only the next reading shows what happened. */
+/**
+ * Sends a change that was chosen from this view's reading, and returns the engine's response. Only the next reading
+ * shows what happened.
+ */
 export const sendChange = Effect.fnUntraced(function* <Refusal>(
   view: MembersView,
   { cause, change, fence, group }: ChangeOrder<Refusal>,

@@ -22,9 +22,7 @@ export const hostIn = (given: string): Effect.Effect<string, CliFailure> => {
   const isValid = isIP(host) === 0 ? /^(?![\d.]+$)[a-z\d][a-z\d.-]*$/.test(host) : !isWildcard(host)
   return isValid
     ? Effect.succeed(isIPv6(host) ? `[${host}]` : host)
-    : Effect.fail(
-        usage(`expected a machine's IP address or host name, without a port, got ${JSON.stringify(given)}`)
-      )
+    : Effect.fail(usage(`expected a machine's IP address or host name, without a port, got ${JSON.stringify(given)}`))
 }
 
 /** Returns the configuration, or fails with what an agent would say about it. It reads none of the files that it names. */

@@ -12,10 +12,7 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
     Effect.gen(function* () {
       if (Option.isNone(flags.platform))
         return yield* (yield* Effect.promise(() => import("./runInit.ts"))).runInit(features, flags)
-      return yield* (yield* Effect.promise(() => import("./runPlatformInit.ts"))).runPlatformInit(
-        features,
-        flags
-      )
+      return yield* (yield* Effect.promise(() => import("./runPlatformInit.ts"))).runPlatformInit(features, flags)
     })
   ).pipe(
     withHelp({

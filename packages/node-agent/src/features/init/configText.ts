@@ -39,11 +39,7 @@ export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet
   ].join("\n")
 
 /** The lines that begin every file. */
-export const commonLines = (
-  cluster: string,
-  own: AgentPlace,
-  api: ReadonlyArray<string>
-): ReadonlyArray<string> => [
+export const commonLines = (cluster: string, own: AgentPlace, api: ReadonlyArray<string>): ReadonlyArray<string> => [
   `# yaml-language-server: $schema=${schemaFile}`,
   "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
   `cluster: ${quoted(cluster)}`,
@@ -72,8 +68,7 @@ export const membershipLines = (
     `  keys_file: ${keysFile} # secret; the same file for every agent`,
     "  peers: # the same list for every agent",
     ...places.map(
-      ({ host, id, peerPort }) =>
-        `    - { id: ${quoted(id)}, address: ${quoted(`http://${host}:${peerPort}`)} }`
+      ({ host, id, peerPort }) => `    - { id: ${quoted(id)}, address: ${quoted(`http://${host}:${peerPort}`)} }`
     ),
     ...(namesVoters ? [`election: { voters: [${voters.map(({ id }) => quoted(id)).join(", ")}] }`] : [])
   ]
@@ -82,7 +77,5 @@ export const membershipLines = (
 const entries = (values: object): ReadonlyArray<string> =>
   Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
     if (value === undefined || Redacted.isRedacted(value)) return []
-    return [
-      `${key}: ${Predicate.isObject(value) ? `{ ${entries(value).join(", ")} }` : JSON.stringify(value)}`
-    ]
+    return [`${key}: ${Predicate.isObject(value) ? `{ ${entries(value).join(", ")} }` : JSON.stringify(value)}`]
   })

@@ -37,15 +37,11 @@ export const copyModel = Effect.fnUntraced(function* (file: string, { host: give
   const model = document.errors.length > 0 ? undefined : Option.getOrUndefined(decodeModel(document.toJS()))
   const own = model?.membership.peers.find((peer) => peer.id === model.node.id)
   if (model === undefined || own === undefined)
-    return yield* usage(
-      `${file} must be an agent's file that lists that agent and its address in membership.peers`
-    )
+    return yield* usage(`${file} must be an agent's file that lists that agent and its address in membership.peers`)
   const others = model.membership.peers.filter((peer) => peer.id !== id)
   const twin = others.find((peer) => placeOf(peer.address).host === host)
   if (twin !== undefined && document.hasIn(["replicas", "host"]))
-    return yield* usage(
-      `${twin.id} has the host ${host}; if that machine is gone, take it out of a copy of ${file}`
-    )
+    return yield* usage(`${twin.id} has the host ${host}; if that machine is gone, take it out of a copy of ${file}`)
   const taken = others.map((peer) => peer.address)
   const address = newAgentAddress(own.address, host, taken)
   moveDocument(document, { id: own.id, ...placeOf(own.address) }, { id, ...placeOf(address) })
@@ -77,7 +73,5 @@ const moveDocument = (document: Document, from: Place, to: Place): void => {
   change("backend.url", (url) => url.replace(`//${from.host}:`, `//${to.host}:`))
   change("replicas.host.address", () => bare(to.host))
   change("replicas.host.listen", (host) => (host === bare(from.host) ? bare(listenHost(to.host)) : host))
-  change("replicas.host.directory", (path) =>
-    basename(path) === from.id ? join(dirname(path), to.id) : path
-  )
+  change("replicas.host.directory", (path) => (basename(path) === from.id ? join(dirname(path), to.id) : path))
 }

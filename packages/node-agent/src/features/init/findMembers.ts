@@ -48,7 +48,10 @@ const memberAt = (name: string, url: string, address = url): Member => {
   return { name, url, host: isWildcard(bare(host)) ? "127.0.0.1" : host }
 }
 
-/** The members reach each other at their replication addresses, so their agents can too. One that is down shows only in the groups of the others. */
+/**
+ * The members reach each other at their replication addresses, so their agents can too. One that is down shows only in
+ * the groups of the others.
+ */
 const membersOfGroups = ({
   nodes,
   notes
@@ -68,14 +71,9 @@ const membersOfGroups = ({
   }
 }
 
-const membersWithoutGroups = Effect.fnUntraced(function* (
-  contact: Contact,
-  { inspect, nodes }: EngineSession
-) {
+const membersWithoutGroups = Effect.fnUntraced(function* (contact: Contact, { inspect, nodes }: EngineSession) {
   const ask = <A>(request: Effect.Effect<A, EngineProblem>) =>
-    Effect.mapError(inTime(contact, request, Duration.infinity), (problem) =>
-      explainProblem(contact, problem)
-    )
+    Effect.mapError(inTime(contact, request, Duration.infinity), (problem) => explainProblem(contact, problem))
   if (nodes !== undefined || inspect === undefined) {
     const found: EngineNodes = nodes === undefined ? { nodes: [] } : yield* ask(nodes)
     const members = found.nodes.map(({ name, url }) => memberAt(name, url))
@@ -89,9 +87,7 @@ const membersWithoutGroups = Effect.fnUntraced(function* (
   const urlAt = (address: string) =>
     address.includes("://") ? address : urlOf(contact.kind, contact.isSecure, address)
   return {
-    members: members.flatMap(({ address, name }) =>
-      address === undefined ? [] : [memberAt(name, urlAt(address))]
-    ),
+    members: members.flatMap(({ address, name }) => (address === undefined ? [] : [memberAt(name, urlAt(address))])),
     missing: members.filter(({ address }) => address === undefined).map(({ name }) => name),
     notes: []
   } satisfies Found

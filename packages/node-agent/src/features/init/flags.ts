@@ -14,10 +14,7 @@ const folder = Flag.String("folder").pipe(
 /** The flags of `coterie init`. */
 export const initFlags = {
   folder,
-  allowsReplace: onOff(
-    "allow-replace",
-    "Let the agents change the engine's members, as replace and decommission do"
-  ),
+  allowsReplace: onOff("allow-replace", "Let the agents change the engine's members, as replace and decommission do"),
   cluster: Flag.String("cluster").pipe(
     Flag.withMetavar("NAME"),
     Flag.withDescription("Name of the agents' cluster (default: the kind of engine)"),
@@ -44,29 +41,15 @@ export const initFlags = {
     Flag.withDescription("With --platform: a machine; repeat it for each, at least three times"),
     Flag.atLeast(0)
   ),
-  tls: onOff(
-    "tls",
-    "With --platform: create a CA and certificates, and write one directory for each machine"
-  ),
-  confine: onOff(
-    "confine",
-    "With --platform: show each replica only its own files; the machines need bubblewrap"
-  ),
-  program: textFlag(
-    "program",
-    "PATH",
-    "With --platform: the engine's program (default: its usual name, on PATH)"
-  ),
+  tls: onOff("tls", "With --platform: create a CA and certificates, and write one directory for each machine"),
+  confine: onOff("confine", "With --platform: show each replica only its own files; the machines need bubblewrap"),
+  program: textFlag("program", "PATH", "With --platform: the engine's program (default: its usual name, on PATH)"),
   replicaDirectory: textFlag(
     "replica-directory",
     "DIRECTORY",
     "With --platform: where replicas keep their data (default /var/lib/coterie/replicas)"
   ),
-  replicaPorts: textFlag(
-    "replica-ports",
-    "RANGE",
-    "With --platform: the ports for replicas (default 20000-29999)"
-  ),
+  replicaPorts: textFlag("replica-ports", "RANGE", "With --platform: the ports for replicas (default 20000-29999)"),
   authFile: textFlag(
     "auth-file",
     "PATH",
@@ -90,16 +73,9 @@ export const joinFlags = {
     Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
     Flag.atLeast(0)
   ),
-  like: textFlag(
-    "like",
-    "FILE",
-    "Copy this file of another agent, with the new id and addresses; needs --host"
-  ),
+  like: textFlag("like", "FILE", "Copy this file of another agent, with the new id and addresses; needs --host"),
   host: textFlag("host", "HOST", "With --like: the new machine's IP address or host name"),
-  tls: onOff(
-    "tls",
-    "With --like: write a directory for the machine, with a certificate from the CA in --folder"
-  ),
+  tls: onOff("tls", "With --like: write a directory for the machine, with a certificate from the CA in --folder"),
   isVoter: onOff("voter", "With --like: give the agent a vote, although the file names its election.voters"),
   folder
 }

@@ -15,7 +15,10 @@ import { type NewFile, writeAll } from "./writeAll.ts"
 
 const fileBytesMax = 16 * 1024 * 1024
 
-/** Writes the directory, and returns the path of the configuration and what to print. `others` are the ids of the other machines. */
+/**
+ * Writes the directory, and returns the path of the configuration and what to print. `others` are the ids of the other
+ * machines.
+ */
 export const joinWithTls = Effect.fnUntraced(function* (
   { folder, host, id, like }: JoinFlags,
   document: Document,
@@ -61,7 +64,10 @@ export const joinWithTls = Effect.fnUntraced(function* (
   }
 })
 
-/** Points the document at its new directory, and returns the files that it names. Only these are copied, because the CA's key may lie beside them. */
+/**
+ * Points the document at its new directory, and returns the files that it names. Only these are copied, because the
+ * CA's key may lie beside them.
+ */
 const moveFiles = (document: Document, from: string, to: string): ReadonlyArray<string> => {
   const names = new Set<string>()
   visit(document, {

@@ -25,10 +25,8 @@ export const platformAccount = Effect.fnUntraced(function* (
 ) {
   const password = randomBytes(24).toString("hex")
   const files = { [passwordFile]: `${password}\n` }
-  if (authFile === undefined)
-    return account === "inGroup" ? { isInGroups: true, flags: [], files } : undefined
-  if (typeof account !== "object")
-    return yield* usage("this engine has no file of users; leave --auth-file out")
+  if (authFile === undefined) return account === "inGroup" ? { isInGroups: true, flags: [], files } : undefined
+  if (typeof account !== "object") return yield* usage("this engine has no file of users; leave --auth-file out")
   if (!isAbsolute(authFile))
     return yield* usage(`expected the absolute path that the file has on the machines, got ${authFile}`)
   return {

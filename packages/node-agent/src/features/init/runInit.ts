@@ -56,8 +56,7 @@ export const runInit = Effect.fnUntraced(
       return yield* usageError(
         "--node, --auth-file, --program, --replica-directory and --replica-ports need --platform ENGINE"
       )
-    if (flags.tls)
-      return yield* usageError("--tls needs --platform ENGINE; for a running engine, give --tls-ca")
+    if (flags.tls) return yield* usageError("--tls needs --platform ENGINE; for a running engine, give --tls-ca")
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)
@@ -129,19 +128,13 @@ export const earlierStateNotes = (cluster: string, places: ReadonlyArray<{ reado
 export const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined =>
   features.some(({ config = {} }) => "locality" in config)
     ? {
-        settings: [
-          "locality:",
-          "  mode: advise # `advise` only says what it would do; `act` transfers leadership"
-        ],
+        settings: ["locality:", "  mode: advise # `advise` only says what it would do; `act` transfers leadership"],
         command: "decisions"
       }
     : undefined
 
 /** Likewise for the feature `decommission`. */
-export const replaceLines = (
-  features: ReadonlyArray<Feature>,
-  allowsReplace: boolean
-): ReadonlyArray<string> =>
+export const replaceLines = (features: ReadonlyArray<Feature>, allowsReplace: boolean): ReadonlyArray<string> =>
   features.some(({ config = {} }) => "decommission" in config)
     ? [
         `${allowsReplace ? "" : "# "}decommission: { enabled: true } # lets \`coterie replace\` and \`decommission\` change members`

@@ -27,8 +27,7 @@ const startingPoint = Effect.fnUntraced(function* (flags: JoinFlags) {
   if (Option.isSome(flags.host) || flags.isVoter) return yield* usage("--host and --voter need --like FILE")
   if (flags.tls) return yield* usage("--tls needs --like FILE")
   const document: Document = new Document({})
-  document.commentBefore =
-    " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
+  document.commentBefore = " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
   return { document, peers: [] }
 })
 
@@ -42,9 +41,7 @@ export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feat
     const path = key.split(".").map((part) => (/^\d{1,2}$/.test(part) ? Number(part) : part))
     const shape = shapeAt(schema, path)
     if (value === undefined || (shape !== "text" && shape !== "switch" && shape !== "typed"))
-      return yield* usage(
-        `expected KEY=VALUE with a key of the configuration, such as backend.kind=etcd, got ${key}`
-      )
+      return yield* usage(`expected KEY=VALUE with a key of the configuration, such as backend.kind=etcd, got ${key}`)
     document.setIn(
       path,
       shape !== "text" && /^(true|false|-?(0|[1-9]\d*)(\.\d+)?)$/.test(value) ? JSON.parse(value) : value

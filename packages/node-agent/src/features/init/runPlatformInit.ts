@@ -39,10 +39,7 @@ const PlatformReport = Schema.Struct({
 })
 
 /** Writes the files, and prints the next step. */
-export const runPlatformInit = Effect.fnUntraced(function* (
-  features: ReadonlyArray<Feature>,
-  flags: InitFlags
-) {
+export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
   const schema = configSchema(features)
   if (shapeAt(schema, ["replicas", "host"]) === undefined)
     return yield* usage("--platform needs the built-in host, which this program lacks")
@@ -92,8 +89,7 @@ export const runPlatformInit = Effect.fnUntraced(function* (
 
 const operator = { name: "operator", role: "operator" } as const
 
-const noTls =
-  "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
+const noTls = "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
 
 const confineNote = (hasUnit: boolean) =>
   `install bubblewrap on each machine${hasUnit ? "" : "; in coterie.service, set RestrictNamespaces=user mnt, add @mount to SystemCallFilter, and remove RestrictSUIDSGID"}`
@@ -108,8 +104,7 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
   const fitting = new Map(kinds.filter(([, { address }]) => address?.profileFlags !== undefined))
   const kind = Option.getOrElse(flags.platform, () => "")
   const engine = fitting.get(kind)
-  if (engine === undefined)
-    return yield* usage(`--platform must be ${listed([...fitting.keys()].toSorted(), "or")}`)
+  if (engine === undefined) return yield* usage(`--platform must be ${listed([...fitting.keys()].toSorted(), "or")}`)
   const tls = yield* readTls(flags)
   const account = yield* platformAccount(engine.address?.account, Option.getOrUndefined(flags.authFile))
   return {
@@ -144,9 +139,7 @@ const readTls = Effect.fnUntraced(function* (flags: InitFlags) {
   const [ca, cert, key] = given
   if (given.length === 0) return flags.tls ? tlsFilesIn(usualHome) : undefined
   if (flags.tls)
-    return yield* usage(
-      "--tls creates a CA, and --tls-ca, --tls-cert and --tls-key are for your own; choose one way"
-    )
+    return yield* usage("--tls creates a CA, and --tls-ca, --tls-cert and --tls-key are for your own; choose one way")
   if (ca === undefined || cert === undefined || key === undefined)
     return yield* usage("--platform needs --tls-ca, --tls-cert and --tls-key together")
   const relative = given.find((path) => !isAbsolute(path))
@@ -161,8 +154,7 @@ const readPlaces = Effect.fnUntraced(function* ({ nodes, port }: InitFlags) {
       ? Effect.fail(usage(`expected --node ID=HOST, such as n1=10.0.0.1, got ${name}`))
       : Effect.map(hostIn(address), (host) => ({ name, host, url: "" }))
   )
-  if (members.length < 3)
-    return yield* usage("a platform needs at least three machines; name each with --node ID=HOST")
+  if (members.length < 3) return yield* usage("a platform needs at least three machines; name each with --node ID=HOST")
   const twice = members.find(({ host }, index) => members.findIndex((one) => one.host === host) < index)
   if (twice !== undefined) return yield* usage(`two nodes have the host ${twice.host}; each needs its own`)
   if (new Set(members.map(({ host }) => isLocal(host))).size > 1)

@@ -67,12 +67,12 @@ SystemCallErrorNumber=EPERM
 WantedBy=multi-user.target
 `
 
-/** For a configuration with `confine: true`. Bubblewrap creates a user namespace and a mount namespace, and mounts the replica's files there. */
+/**
+ * For a configuration with `confine: true`. Bubblewrap creates a user namespace and a mount namespace, and mounts the
+ * replica's files there.
+ */
 export const confiningUnit: string = systemdUnit
-  .replace(
-    "RestrictNamespaces=yes",
-    "# For bubblewrap, which confines the replicas.\nRestrictNamespaces=user mnt"
-  )
+  .replace("RestrictNamespaces=yes", "# For bubblewrap, which confines the replicas.\nRestrictNamespaces=user mnt")
   // This setting also blocks openat2, with which bubblewrap opens what it mounts.
   .replace("RestrictSUIDSGID=yes\n", "")
   .replace("@system-service @pkey", "$& @mount")

@@ -23,11 +23,7 @@ export const tlsLayout = Effect.fnUntraced(function* (
     const text = platformText(movedTo(platform, homeOf(folder, place)), place)
     return machineFiles(folder, ca, place, [{ path: configFile, text }, ...common])
   })
-  return [
-    ...ca.files,
-    ...(yield* newPair(ca, holderNamed("client"), join(folder, "client"))),
-    ...machines.flat()
-  ]
+  return [...ca.files, ...(yield* newPair(ca, holderNamed("client"), join(folder, "client"))), ...machines.flat()]
 })
 
 const movedTo = (platform: Platform, home: string): Platform => {

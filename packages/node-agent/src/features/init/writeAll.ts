@@ -20,9 +20,7 @@ export const writeAll = Effect.fnUntraced(function* (
   files: ReadonlyArray<NewFile>,
   advice: string = "choose another --folder"
 ) {
-  const existing = yield* Effect.filter(files, ({ path }) =>
-    Effect.isSuccess(Effect.tryPromise(() => lstat(path)))
-  )
+  const existing = yield* Effect.filter(files, ({ path }) => Effect.isSuccess(Effect.tryPromise(() => lstat(path))))
   if (existing.length > 0)
     return yield* refusedError(
       `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; ${advice}`

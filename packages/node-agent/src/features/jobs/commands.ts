@@ -16,8 +16,7 @@ export const jobsCommand = Command.make("jobs", jobsFlags, (given) =>
     uses: directFlags,
     examples: {
       "coterie jobs shop.report --store redis://10.0.0.1:6379": "Show the job report of the application shop",
-      "coterie jobs backup --store sqlite:jobs.db --max-age 26h --format nagios":
-        "Alert when a daily job is overdue"
+      "coterie jobs backup --store sqlite:jobs.db --max-age 26h --format nagios": "Alert when a daily job is overdue"
     }
   })
 )

@@ -26,11 +26,7 @@ const wentWrong = (job: ReportedJob): boolean =>
 const outcomeOf = ({ error, outcome }: ReportedJob): string =>
   error === null ? (outcome ?? "no record") : `${outcome}: ${error}`
 
-export const jobLines = (
-  jobs: ReadonlyArray<ReportedJob>,
-  nowMillis: number,
-  paint: Paint
-): ReadonlyArray<string> =>
+export const jobLines = (jobs: ReadonlyArray<ReportedJob>, nowMillis: number, paint: Paint): ReadonlyArray<string> =>
   tableLines(
     ["JOB", "LAST TICK", "RAN ON", "DURATION", "LAST SUCCESS", "OUTCOME"],
     jobs.map((job) => {
@@ -67,9 +63,7 @@ export const nagiosJobs = (jobs: ReadonlyArray<ReportedJob>, nowMillis: number):
         ? (["WARNING", failed.map(lastRun)] as const)
         : (["OK", jobs.map((job) => describeSuccess(job, nowMillis))] as const)
   const ages = jobs.flatMap(({ lastSuccess, name }) =>
-    lastSuccess === null
-      ? []
-      : `'${name}_success_age'=${Math.round(ageMillis(lastSuccess, nowMillis) / 1000)}s`
+    lastSuccess === null ? [] : `'${name}_success_age'=${Math.round(ageMillis(lastSuccess, nowMillis) / 1000)}s`
   )
   const data = [`overdue=${overdue.length};;;0;${jobs.length}`, ...ages]
   return pluginResult(state, [summary.join("; "), ...jobs.map(lastRun)], ` | ${data.join(" ")}`)
@@ -92,8 +86,7 @@ export const prometheusJobs = (
     names.map((name) => [{ name }, jobs?.some((job) => job.name === name && !isUnreadable(job)) ?? false])
   )
   if (jobs === undefined) return up
-  const byJob = (value: (job: ReportedJob) => Sample[1]) =>
-    jobs.map((job): Sample => [{ name: job.name }, value(job)])
+  const byJob = (value: (job: ReportedJob) => Sample[1]) => jobs.map((job): Sample => [{ name: job.name }, value(job)])
   return [
     ...up,
     ...gauge(
@@ -114,9 +107,7 @@ export const prometheusJobs = (
     ...gauge(
       "last_outcome",
       "1 for the outcome of the last run, 0 for the others.",
-      jobs.flatMap((job) =>
-        outcomes.map((outcome): Sample => [{ name: job.name, outcome }, outcome === job.outcome])
-      )
+      jobs.flatMap((job) => outcomes.map((outcome): Sample => [{ name: job.name, outcome }, outcome === job.outcome]))
     ),
     ...gauge(
       "overdue",

@@ -14,9 +14,7 @@ export const jobsFlags = {
     Flag.optional
   ),
   format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
-    Flag.withDescription(
-      "Print the result for a monitoring system; nagios also uses the exit codes of Nagios"
-    ),
+    Flag.withDescription("Print the result for a monitoring system; nagios also uses the exit codes of Nagios"),
     Flag.optional
   ),
   names: Argument.String("name").pipe(

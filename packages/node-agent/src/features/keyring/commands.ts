@@ -9,9 +9,7 @@ import { asking } from "../../cli/runCommand.ts"
 
 const keyringModule = () => import("./cli/keyring.ts")
 /** `KeyId` of @coterie/membership once more, because importing it would load that whole package for every command. */
-const KeyId = Schema.String.check(
-  Schema.isPattern(/^[0-9a-f]{8}$/, { message: "expected 8 hexadecimal digits" })
-)
+const KeyId = Schema.String.check(Schema.isPattern(/^[0-9a-f]{8}$/, { message: "expected 8 hexadecimal digits" }))
 const keyId = Argument.String("key-id").pipe(
   Argument.withDescription("Id of a key, as coterie keyring list shows it"),
   Argument.withSchema(KeyId)
@@ -48,9 +46,7 @@ export const keyringCommand = Command.make("keyring").pipe(
     Command.make(
       "install",
       {
-        file: Argument.String("file").pipe(
-          Argument.withDescription("File with the key, or - for the standard input")
-        )
+        file: Argument.String("file").pipe(Argument.withDescription("File with the key, or - for the standard input"))
       },
       ({ file }) => asking(keyringModule, ({ installKey }) => installKey(file))
     ).pipe(
@@ -60,9 +56,7 @@ export const keyringCommand = Command.make("keyring").pipe(
         examples: { "coterie keyring install new.key": "Give a new key to every member" }
       })
     ),
-    Command.make("use", { keyId, force }, (wanted) =>
-      asking(keyringModule, ({ useKey }) => useKey(wanted))
-    ).pipe(
+    Command.make("use", { keyId, force }, (wanted) => asking(keyringModule, ({ useKey }) => useKey(wanted))).pipe(
       withHelp({
         description: "Make every member encrypt with a key; refused if a member lacks the key",
         uses: changeFlags,

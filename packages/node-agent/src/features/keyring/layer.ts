@@ -23,8 +23,7 @@ export const keyringLayer = (config: RuntimeConfig) =>
   Layer.effectContext(
     Effect.gen(function* () {
       const { calls, keyring: own } = yield* PeerNetwork
-      if (own === undefined)
-        return yield* Effect.as(serveNotThere(KeyringGroup, whyOff(config)), Context.empty())
+      if (own === undefined) return yield* Effect.as(serveNotThere(KeyringGroup, whyOff(config)), Context.empty())
       const keyring = yield* makeClusterKeyring(own, yield* Membership, calls)
       yield* serveKeyring(keyring, config.node.id)
       yield* reportKeys(keyring)

@@ -1,12 +1,13 @@
 /**
  * Finds and ends a command and all that it has started.
  *
- * The command leads a session, and a process can leave a session only for a new one. So its descendants are the members of a few sessions:
- * its own, those that its descendants lead, and those of orphans that carry its mark. Without Linux's `/proc`, only the command's process
- * group is found.
+ * The command leads a session, and a process can leave a session only for a new one. So its descendants are the members
+ * of a few sessions: its own, those that its descendants lead, and those of orphans that carry its mark. Without
+ * Linux's `/proc`, only the command's process group is found.
  *
- * The mark is inherited in two ways. One is the environment, but a server that sets its process title overwrites what `/proc` shows of that.
- * The other is the soft limit on file locks, which Linux does not enforce, but which `su` and `sudo` may reset.
+ * The mark is inherited in two ways. One is the environment, but a server that sets its process title overwrites what
+ * `/proc` shows of that. The other is the soft limit on file locks, which Linux does not enforce, but which `su` and
+ * `sudo` may reset.
  */
 import { spawnSync } from "node:child_process"
 import { randomInt } from "node:crypto"
@@ -20,7 +21,10 @@ export const markVariable = "COTERIE_LEAD_RUN"
 /** A mark for one run of the command. */
 export const newMark = (): string => String(randomInt(2 ** 47, 2 ** 48 - 1))
 
-/** Gives this process the mark as its limit, for its children to inherit. Node cannot set limits; without `prlimit`, nothing happens. */
+/**
+ * Gives this process the mark as its limit, for its children to inherit. Node cannot set limits; without `prlimit`,
+ * nothing happens.
+ */
 export const setLimitToMark = (mark: string): void =>
   void spawnSync("prlimit", [`--pid=${process.pid}`, `--locks=${mark}:`], {
     env: { PATH: "/usr/bin:/bin" },
@@ -41,7 +45,10 @@ export interface Descendants {
 /** How long a process may take to end after SIGKILL, for example to free its memory. */
 const killMillisMax = 10_000
 const killPollMillis = 10
-/** How long an orphan whose environment cannot be read may still turn out to be a descendant. No process shows one during `exec` or `exit`. */
+/**
+ * How long an orphan whose environment cannot be read may still turn out to be a descendant. No process shows one
+ * during `exec` or `exit`.
+ */
 const doubtMillis = 250
 
 /** The descendants of the process `command`, if its id is known, and the orphans with this mark. */
@@ -142,19 +149,17 @@ interface ProcessEntry extends Member {
 }
 
 /** The members of these sessions, and of those that their children lead. */
-const inSessions = (
-  all: ReadonlyArray<ProcessEntry>,
-  known: ReadonlyArray<number>
-): ReadonlyArray<ProcessEntry> => {
+const inSessions = (all: ReadonlyArray<ProcessEntry>, known: ReadonlyArray<number>): ReadonlyArray<ProcessEntry> => {
   const members = all.filter(({ session }) => known.includes(session))
   const pids = new Set(members.map(({ pid }) => pid))
   const further = all.filter(({ parent, pid }) => pids.has(parent) && !pids.has(pid))
-  return further.length === 0
-    ? members
-    : inSessions(all, [...known, ...further.map(({ session }) => session)])
+  return further.length === 0 ? members : inSessions(all, [...known, ...further.map(({ session }) => session)])
 }
 
-/** The processes that may be daemons of the command, with what may mark them: process 1 or another of our ancestors has adopted them. */
+/**
+ * The processes that may be daemons of the command, with what may mark them: process 1 or another of our ancestors has
+ * adopted them.
+ */
 const readOrphans = (all: ReadonlyArray<ProcessEntry>) => {
   const byPid = new Map(all.map((entry) => [entry.pid, entry]))
   const lineage: Array<ProcessEntry> = []

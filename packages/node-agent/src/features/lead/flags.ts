@@ -11,9 +11,7 @@ const text = (name: string, metavar: string, description: string) =>
 /** The flags as the command declares them. */
 export const leadFlags = {
   ...storeFlags,
-  name: Flag.optional(
-    text("name", "NAME", "Name of the election; give each program its own (default leader)")
-  ),
+  name: Flag.optional(text("name", "NAME", "Name of the election; give each program its own (default leader)")),
   self: Flag.optional(text("self", "NAME", "Name of this process (default: host name and process id)")),
   lease: text(
     "lease",
@@ -41,9 +39,7 @@ export const leadFlags = {
     "Serve /leader at this address: 200 while this process leads, otherwise 503 (default without a command: 127.0.0.1:4040)"
   ).pipe(Flag.withSchema(HostPort), Flag.optional),
   command: Argument.String("command").pipe(
-    Argument.withDescription(
-      "The program and its arguments, after --. It gets the variable COTERIE_FENCING_TOKEN"
-    ),
+    Argument.withDescription("The program and its arguments, after --. It gets the variable COTERIE_FENCING_TOKEN"),
     Argument.variadic()
   )
 }

@@ -1,4 +1,7 @@
-/** Checks what `coterie lead` is given before it waits: a mistake must not stay hidden until the day on which this process leads. */
+/**
+ * Checks what `coterie lead` is given before it waits: a mistake must not stay hidden until the day on which this
+ * process leads.
+ */
 import { accessSync, constants, statSync } from "node:fs"
 import { delimiter, join } from "node:path"
 
@@ -16,20 +19,16 @@ export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
   // `-- $UNSET` must not become a sidecar, which would hold the lease and run nothing.
   if (program === undefined && process.argv.at(-1) === "--")
     return yield* usageError("no command follows --; name one, or omit -- to serve only /leader")
-  if (program === undefined && flags.skipIfHeld)
-    return yield* usageError("--skip-if-held needs a command after --")
+  if (program === undefined && flags.skipIfHeld) return yield* usageError("--skip-if-held needs a command after --")
   const period = flags.now ? Duration.zero : Option.getOrUndefined(flags.period)
   const jobFlag = flags.now ? "--now" : "--period"
-  if (program === undefined && period !== undefined)
-    return yield* usageError(`${jobFlag} needs a command after --`)
+  if (program === undefined && period !== undefined) return yield* usageError(`${jobFlag} needs a command after --`)
   // Two jobs with the default name would take each other's runs for their own.
   if (period !== undefined && Option.isNone(flags.name))
     return yield* usageError(`${jobFlag} needs --name, a name that no other job uses in this store`)
   const store = yield* storeOf(flags)
   if (program !== undefined) yield* checkCommand(program)
-  const lease = Option.getOrElse(flags.lease, () =>
-    isKubernetes(store) ? kubernetesLease : Duration.seconds(10)
-  )
+  const lease = Option.getOrElse(flags.lease, () => (isKubernetes(store) ? kubernetesLease : Duration.seconds(10)))
   return {
     /** Undefined unless the command is a scheduled job, and zero for a manual run of one. */
     period,

@@ -41,9 +41,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   process.stderr.on("error", () => {})
   const quitCode = yield* Deferred.make<number>()
   const quit = Deferred.await(quitCode)
-  const signals = routeSignals(command.length > 0, (code) =>
-    Deferred.doneUnsafe(quitCode, Effect.succeed(code))
-  )
+  const signals = routeSignals(command.length > 0, (code) => Deferred.doneUnsafe(quitCode, Effect.succeed(code)))
   const { period, ...settings } = yield* leadSettings(flags)
   const { claim, ignoreRepeats = Effect.void } = yield* StopSignal
   const stopped = yield* claim
@@ -98,9 +96,7 @@ const onceOf = Effect.fnUntraced(function* (
 ) {
   const scheduled = period === undefined ? undefined : yield* scheduledRun(name, period, lease)
   const giveUp =
-    held === undefined
-      ? []
-      : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
+    held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
   return scheduled === undefined && held === undefined ? undefined : ({ giveUp, scheduled } satisfies Once)
 })
 

@@ -19,11 +19,7 @@ export type ScheduledRun = (
 ) => Effect.Effect<number | undefined, CliFailure, Election>
 
 /** Joins the job that has the election's name. The job's lease is released when the scope closes. */
-export const scheduledRun = Effect.fnUntraced(function* (
-  name: string,
-  period: Duration.Duration,
-  lease: TickLease
-) {
+export const scheduledRun = Effect.fnUntraced(function* (name: string, period: Duration.Duration, lease: TickLease) {
   const store = yield* Effect.serviceOption(LeaseStore)
   if (Option.isNone(store)) return yield* usageError("--period needs a store")
   yield* Effect.addFinalizer(() => lease.release)

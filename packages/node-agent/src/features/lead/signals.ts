@@ -1,4 +1,7 @@
-/** What `coterie lead` does with the signals other than SIGTERM and SIGINT. The list follows tini, as far as Node can catch them. */
+/**
+ * What `coterie lead` does with the signals other than SIGTERM and SIGINT. The list follows tini, as far as Node can
+ * catch them.
+ */
 import { constants } from "node:os"
 import { isatty } from "node:tty"
 
@@ -30,8 +33,7 @@ export const routeSignals = (hasCommand: boolean, quit: (code: number) => void):
   const hadTerminal = hasTerminal()
   const onSignal = (signal: NodeJS.Signals) => {
     // A terminal sends these two to the whole foreground job, but the command is in a session of its own.
-    if (route.recipient !== undefined)
-      route.recipient(signal, hadTerminal && ["SIGQUIT", "SIGWINCH"].includes(signal))
+    if (route.recipient !== undefined) route.recipient(signal, hadTerminal && ["SIGQUIT", "SIGWINCH"].includes(signal))
     else if (signal === "SIGQUIT" || (signal === "SIGHUP" && hadTerminal && !hasTerminal()))
       quit(128 + constants.signals[signal])
   }

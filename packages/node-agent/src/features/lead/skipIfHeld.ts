@@ -5,8 +5,9 @@ import { Deferred, Duration, Effect } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 
 /**
- * Watches the calls to a store. `held` completes when another process has taken, renewed or released the lease. A release counts too: a short
- * job ends before its first renewal, and must not run again here. A store that has lost writes shows no other process, so the job is not skipped.
+ * Watches the calls to a store. `held` completes when another process has taken, renewed or released the lease. A
+ * release counts too: a short job ends before its first renewal, and must not run again here. A store that has lost
+ * writes shows no other process, so the job is not skipped.
  */
 export const watchForHolder = Effect.map(Deferred.make<void>(), (held) => {
   let known: { readonly epoch: number; readonly seq: number } | undefined

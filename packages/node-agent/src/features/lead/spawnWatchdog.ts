@@ -15,7 +15,10 @@ export const watchdogProblem = (): string | undefined =>
     ? undefined
     : `${watchdogFile()} is missing; a bundle needs dist/program/watchdog.js of @coterie/node-agent there`
 
-/** Starts the watchdog with a channel for messages. It gets a session of its own, so that a signal to this process's group spares it. */
+/**
+ * Starts the watchdog with a channel for messages. It gets a session of its own, so that a signal to this process's
+ * group spares it.
+ */
 export const spawnWatchdog = (): ChildProcess => {
   const { args, executable } = nodeCommand(watchdogFile())
   return spawn(executable, args, {

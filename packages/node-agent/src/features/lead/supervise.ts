@@ -25,8 +25,8 @@ type Ended = Extract<Report, { readonly kind: "ended" }>
 const nowMillis = () => Number(process.hrtime.bigint()) / 1e6
 
 /**
- * Runs the command once, and returns when it and its descendants are gone; so does an interruption. Without a renewal, they get SIGTERM after
- * three quarters of the lease and SIGKILL after nine tenths.
+ * Runs the command once, and returns when it and its descendants are gone; so does an interruption. Without a renewal,
+ * they get SIGTERM after three quarters of the lease and SIGKILL after nine tenths.
  */
 export const supervise = Effect.fnUntraced(function* (
   { command, handOver, lease, signals, stopped }: Supervision,
@@ -46,9 +46,7 @@ export const supervise = Effect.fnUntraced(function* (
   onStart()
   let toldMillis = 0
   const mark = newMark()
-  const watchdog = yield* startWatchdog(mark, signals, () =>
-    Math.min(warningMillis, toldMillis - nowMillis())
-  )
+  const watchdog = yield* startWatchdog(mark, signals, () => Math.min(warningMillis, toldMillis - nowMillis()))
   const renew = Effect.map(killAtMillis, (millis) => {
     if (millis > toldMillis + 1) watchdog.send({ kind: "renewed", killAtMillis: (toldMillis = millis) })
   })
@@ -71,14 +69,10 @@ export const supervise = Effect.fnUntraced(function* (
 }, Effect.scoped)
 
 /**
- * When the scope closes, the command and its descendants are gone. This process kills them itself if the watchdog has died, or takes longer
- * than `timeoutMillis`.
+ * When the scope closes, the command and its descendants are gone. This process kills them itself if the watchdog has
+ * died, or takes longer than `timeoutMillis`.
  */
-const startWatchdog = Effect.fnUntraced(function* (
-  mark: string,
-  signals: SignalRoute,
-  timeoutMillis: () => number
-) {
+const startWatchdog = Effect.fnUntraced(function* (mark: string, signals: SignalRoute, timeoutMillis: () => number) {
   const result = yield* Deferred.make<Ended, CliFailure>()
   const fail = (detail: string) =>
     Deferred.doneUnsafe(result, Effect.fail(new CliFailure({ code: exitCode.internal, detail })))
@@ -126,8 +120,8 @@ const startWatchdog = Effect.fnUntraced(function* (
 })
 
 /**
- * Ends this process without releasing the lease, because a successor would start a second copy at once. Until the lease expires, systemd or a
- * container's runtime can end what is left.
+ * Ends this process without releasing the lease, because a successor would start a second copy at once. Until the lease
+ * expires, systemd or a container's runtime can end what is left.
  */
 const abandon = (detail: string): never => {
   process.stderr.write(`coterie: ${detail}\n`)

@@ -1,7 +1,9 @@
 /**
- * The program that is the parent of the command. It ends the command and its descendants in time, whatever becomes of `coterie lead`.
+ * The program that is the parent of the command. It ends the command and its descendants in time, whatever becomes of
+ * `coterie lead`.
  *
- * Deadlines are moments on the machine's monotonic clock. A duration would be stale if its sender were stopped before sending it.
+ * Deadlines are moments on the machine's monotonic clock. A duration would be stale if its sender were stopped before
+ * sending it.
  */
 import { spawn } from "node:child_process"
 import { writeSync } from "node:fs"
@@ -33,7 +35,10 @@ export type Report =
   | { readonly kind: "started"; readonly pid: number }
   /** The watchdog may not send this signal to the command. */
   | { readonly kind: "refused"; readonly signal: NodeJS.Signals }
-  /** All descendants are gone. `code` is as in a shell, and `wasCut` says that the watchdog ended the command for the lease's sake. */
+  /**
+   * All descendants are gone. `code` is as in a shell, and `wasCut` says that the watchdog ended the command for the
+   * lease's sake.
+   */
   | { readonly kind: "ended"; readonly code: number; readonly wasCut: boolean; readonly problem?: string }
   /** Some descendants have outlived SIGKILL. */
   | { readonly kind: "survived"; readonly detail: string }
@@ -67,7 +72,10 @@ const pass = (signal: NodeJS.Signals, toGroup: boolean) => {
   if (send(toGroup ? -command.pid : command.pid, signal) === "EPERM") report({ kind: "refused", signal })
 }
 
-/** Each signal goes out once: many programs take a second one as the order to end at once. As in systemd, SIGCONT lets a stopped process act on it. */
+/**
+ * Each signal goes out once: many programs take a second one as the order to end at once. As in systemd, SIGCONT lets a
+ * stopped process act on it.
+ */
 const stop = (signal: NodeJS.Signals, withinMillis: number) => {
   stopEndMillis = Math.min(stopEndMillis, now() + withinMillis)
   if (command === undefined || sent.has(signal)) return
@@ -86,9 +94,7 @@ const look = () => {
   }
   if (!hasKilled && now() >= Math.min(leaseEndMillis, stopEndMillis)) {
     hasKilled = true
-    void descendants
-      .kill()
-      .then((detail) => (detail === undefined ? look() : end({ kind: "survived", detail })))
+    void descendants.kill().then((detail) => (detail === undefined ? look() : end({ kind: "survived", detail })))
   }
   if (code !== undefined && descendants.areGone()) return end({ kind: "ended", code, wasCut })
   timer = setTimeout(look, stopEndMillis === Infinity ? leaseEndMillis - warningMillis - now() : pollMillis)

@@ -5,11 +5,11 @@ import { FilePath, optional, Secret } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { strategyName } from "../../config/strategyNames.ts"
 
-/** An address is a secret only if it may hold a password. `lengthMin` makes `store_file` its twin, as for a plain `Secret`. */
-const Store = Schema.Union([
-  Schema.String.check(Schema.isPattern(/^(?![^]*(@|password))/i)),
-  Secret
-]).annotate({
+/**
+ * An address is a secret only if it may hold a password. `lengthMin` makes `store_file` its twin, as for a plain
+ * `Secret`.
+ */
+const Store = Schema.Union([Schema.String.check(Schema.isPattern(/^(?![^]*(@|password))/i)), Secret]).annotate({
   message: "expected text",
   lengthMin: 0
 })
@@ -39,9 +39,7 @@ export const storeProblem = ({ election }: LeaseConfig): string | undefined => {
       ? undefined
       : `is not used by strategy "${strategyName(strategy)}"; set election.strategy: store, or drop it`
   if (store === undefined) return file === undefined ? 'is required by strategy "store"' : undefined
-  return file === undefined
-    ? addressProblem(storeOf(election))
-    : "cannot be combined with store_file; keep the file"
+  return file === undefined ? addressProblem(storeOf(election)) : "cannot be combined with store_file; keep the file"
 }
 
 /** What is wrong with the address of a store, if anything. */

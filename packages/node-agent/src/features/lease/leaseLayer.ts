@@ -48,7 +48,10 @@ export const leaseNote = (config: LeaseConfig) =>
     })
   ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(noteStore(config)))
 
-/** The note has connections of its own, except in Kubernetes and Redis: there the election's store puts it back after a loss, and must have seen it. */
+/**
+ * The note has connections of its own, except in Kubernetes and Redis: there the election's store puts it back after a
+ * loss, and must have seen it.
+ */
 const noteStore = (config: LeaseConfig) =>
   Layer.unwrap(
     Effect.map(Effect.serviceOption(LeaseStore), (store) =>
@@ -71,15 +74,15 @@ const storeLayer = ({ election }: LeaseConfig) => {
 const unusable = (detail: string): Layer.Layer<LeaseStore, AgentFailed> =>
   Layer.effectContext(new AgentFailed({ key: "election.store", detail }))
 
-/** The highest term that this agent voted in under `leased`; 0 if it never did. Fencing tokens of that time may still be in users' databases. */
+/**
+ * The highest term that this agent voted in under `leased`; 0 if it never did. Fencing tokens of that time may still be
+ * in users' databases.
+ */
 const formerTerm = Effect.fnUntraced(function* (config: LeaseConfig) {
   const path = join(yield* openStateFolder(config), "promise.json")
   return yield* Effect.mapError(
     Effect.scoped(
-      Effect.flatMap(
-        Layer.build(FilePromiseStore.layer(path)),
-        (built) => Context.get(built, PromiseStore).load
-      )
+      Effect.flatMap(Layer.build(FilePromiseStore.layer(path)), (built) => Context.get(built, PromiseStore).load)
     ),
     ({ message }) =>
       new AgentFailed({

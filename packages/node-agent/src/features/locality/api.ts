@@ -3,13 +3,7 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/ht
 
 import { assumptions, describe, GroupId, limit } from "../../api/parameters.ts"
 import { AssumptionUnreadable, NotThere } from "../../api/problems.ts"
-import {
-  DecisionsReport,
-  ExplainGroupReport,
-  LocalityPlanReport,
-  RttReport,
-  ReportedDecision
-} from "./responses.ts"
+import { DecisionsReport, ExplainGroupReport, LocalityPlanReport, RttReport, ReportedDecision } from "./responses.ts"
 
 export const LocalityGroup = HttpApiGroup.make("locality")
   .add(

@@ -101,8 +101,7 @@ export const whyGroupCommand = Command.make(
     )
 ).pipe(
   withHelp({
-    description:
-      "Explain why a group's leader is where it is, what another voter would gain, and what blocks a move",
+    description: "Explain why a group's leader is where it is, what another voter would gain, and what blocks a move",
     uses: readFlags,
     examples: { "coterie why group default": "Explain the leader of etcd or rqlite" }
   })

@@ -24,22 +24,14 @@ export const probeKeyLengthMin = 16
 
 const keys = {
   enabled: withDefault(Switch, true, "Watch the placement of the engine's leaders. Needs a `backend`."),
-  mode: withDefault(
-    oneOf("advise", "act"),
-    "advise",
-    "`advise` reports what it would do; `act` transfers leadership."
-  ),
+  mode: withDefault(oneOf("advise", "act"), "advise", "`advise` reports what it would do; `act` transfers leadership."),
   policy: withDefault(
     oneOf("quorumLatency", "nearestPeer", "staticPreference"),
     "quorumLatency",
     "Who should lead. `quorumLatency`: the voter whose quorum answers soonest. `nearestPeer`: any leader with a voter nearby. `staticPreference`: the first of `preference` that may lead."
   ),
   interval: withDefault(durationBetween("100ms", "1h"), "90s", "Time between two evaluations of each group."),
-  cooldown: withDefault(
-    durationBetween("0s", "7d"),
-    "10m",
-    "Time that a group waits after each attempted transfer."
-  ),
+  cooldown: withDefault(durationBetween("0s", "7d"), "10m", "Time that a group waits after each attempted transfer."),
   persistence: withDefault(
     durationBetween("0s", "1d"),
     "60s",
@@ -83,7 +75,10 @@ const keys = {
 
 export const localitySections = { locality: keys }
 
-/** The keys that a reload may change: the library's, and `maxDetour`, which the agent applies itself. The others decide what is measured, and how. */
+/**
+ * The keys that a reload may change: the library's, and `maxDetour`, which the agent applies itself. The others decide
+ * what is measured, and how.
+ */
 export const localityReloadable: ReadonlyArray<string> = (
   [...adjustableOptions, "maxDetour"] satisfies Array<keyof typeof keys>
 ).map((key) => `locality.${key}`)

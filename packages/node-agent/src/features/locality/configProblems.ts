@@ -10,9 +10,7 @@ type Rule = (config: LocalityConfig, kinds: Engines["Service"]) => ReadonlyArray
 const spreading: Rule = ({ election, locality: { maxDetour, policy } }) => {
   if (maxDetour === undefined) return []
   if (policy !== "quorumLatency")
-    return [
-      issueAt(["locality", "maxDetour"], `is not used by policy "${policy}"; remove one of the two settings`)
-    ]
+    return [issueAt(["locality", "maxDetour"], `is not used by policy "${policy}"; remove one of the two settings`)]
   return election.strategy === "none"
     ? [
         issueAt(
@@ -45,17 +43,10 @@ const locality: Rule = ({ backend, backends, locality, membership, node }, kinds
       ? [issueAt(["locality", "preference"], 'is required with policy "staticPreference"')]
       : []),
     ...(policy !== "staticPreference" && preference.length > 0
-      ? [
-          issueAt(
-            ["locality", "preference"],
-            `is not used by policy "${policy}"; set policy: staticPreference`
-          )
-        ]
+      ? [issueAt(["locality", "preference"], `is not used by policy "${policy}"; set policy: staticPreference`)]
       : []),
     ...preference.flatMap((id, index) =>
-      preference.indexOf(id) < index
-        ? [issueAt(["locality", "preference", index], `"${id}" is listed twice`)]
-        : []
+      preference.indexOf(id) < index ? [issueAt(["locality", "preference", index], `"${id}" is listed twice`)] : []
     ),
     ...(probe === "tcp" && hiding !== undefined
       ? [
@@ -89,12 +80,7 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
     return given.map((key) => issueAt(["locality", key], `is not used by probe "${probe}"; set probe: udp`))
   return [
     ...(given.length === 0
-      ? [
-          issueAt(
-            ["locality", "probeKey_file"],
-            'is required with probe "udp": the agents authenticate echoes with it'
-          )
-        ]
+      ? [issueAt(["locality", "probeKey_file"], 'is required with probe "udp": the agents authenticate echoes with it')]
       : []),
     ...(given.length === 2
       ? [issueAt(["locality", "probeKey"], "cannot be combined with probeKey_file; keep the file")]
@@ -103,12 +89,7 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
       ? [issueAt(["locality", "probeKey"], `needs ${probeKeyLengthMin} characters or more`)]
       : []),
     ...(peer.listen.port === 0
-      ? [
-          issueAt(
-            ["peer", "listen"],
-            'needs a port other than 0 with locality.probe "udp": echoes go there too'
-          )
-        ]
+      ? [issueAt(["peer", "listen"], 'needs a port other than 0 with locality.probe "udp": echoes go there too')]
       : [])
   ]
 }

@@ -5,7 +5,10 @@ import { type LocalityParts, localityReloadable, localitySections } from "./conf
 import { localityProblems } from "./configProblems.ts"
 import { localityStatus } from "./status.ts"
 
-/** Places the leaders of groups. It adds `coterie decisions`, `rtt`, `locality` and `why group`, and the section `locality`. Needs `drain` and `groups`. */
+/**
+ * Places the leaders of groups. It adds `coterie decisions`, `rtt`, `locality` and `why group`, and the section
+ * `locality`. Needs `drain` and `groups`.
+ */
 export const locality = defineFeature({
   name: "locality",
   config: localitySections,

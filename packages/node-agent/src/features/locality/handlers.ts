@@ -32,20 +32,15 @@ export const serveLocality = Effect.gen(function* () {
       const askOthers = othersAnswers({ schema: LocalityPlanReport, url })
       const other = yield* placingAgent
       if (other === undefined)
-        return jsonAnswer(
-          mergePlans(yield* localityPlanReport(listOf(query.if), yield* groups), yield* askOthers)
-        )
+        return jsonAnswer(mergePlans(yield* localityPlanReport(listOf(query.if), yield* groups), yield* askOthers))
       const others = yield* askOthers
       const [first] = others.answers
       // Without any plan, the other agent's own answer says why, such as an assumption that cannot be read.
-      return first === undefined
-        ? yield* forwardTo(other)
-        : jsonAnswer({ ...mergePlans(first, others), node: self })
+      return first === undefined ? yield* forwardTo(other) : jsonAnswer({ ...mergePlans(first, others), node: self })
     })
   })
   yield* serve(DecisionsApi, {
-    decisions: ({ query: { limit = 100 } }) =>
-      Effect.map(decisionsOfAll(limit), (report) => jsonAnswer(report)),
+    decisions: ({ query: { limit = 100 } }) => Effect.map(decisionsOfAll(limit), (report) => jsonAnswer(report)),
     followDecisions: ({ query: { limit = 100 } }) => decisionEvents(limit)
   })
 })
@@ -55,7 +50,10 @@ const mayForward = Effect.gen(function* () {
   return (yield* Caller).via === undefined && arePeersProven(yield* CurrentConfig)
 })
 
-/** The answer of the agent beside the group's leader, which decides and has the figures; undefined if that is this agent, or it fails. */
+/**
+ * The answer of the agent beside the group's leader, which decides and has the figures; undefined if that is this
+ * agent, or it fails.
+ */
 const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
   if (!(yield* mayForward)) return undefined
   const view = (yield* (yield* Groups).observer.situation).groups.find((known) => known.group === group)

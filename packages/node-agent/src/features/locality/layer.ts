@@ -1,4 +1,7 @@
-/** Starts the feature `locality`. An agent that places no leaders itself still serves the routes, with the answers of the agents that do. */
+/**
+ * Starts the feature `locality`. An agent that places no leaders itself still serves the routes, with the answers of
+ * the agents that do.
+ */
 import { Effect, Layer } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"

@@ -50,11 +50,17 @@ export const RttLink = Schema.Struct({
 /** A link between two places. */
 export type RttLink = typeof RttLink.Type
 
-/** Round trips between the places of replicas, as far as this node knows. With `locality.policy: nearestPeer` only leaders measure. */
+/**
+ * Round trips between the places of replicas, as far as this node knows. With `locality.policy: nearestPeer` only
+ * leaders measure.
+ */
 export const RttReport = Schema.Struct({
   schema: Schema.Literal("rtt/v1"),
   ...head,
-  /** Where replicas are, by the engine's address of them, and the replicas that are there; sorted. `zone` is that of the agent beside them. */
+  /**
+   * Where replicas are, by the engine's address of them, and the replicas that are there; sorted. `zone` is that of the
+   * agent beside them.
+   */
   places: Schema.Array(
     Schema.Struct({
       place: Schema.String,

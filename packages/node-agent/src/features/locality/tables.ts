@@ -44,8 +44,7 @@ const roundTrips = defineTable({
 
 const decisions = defineTable({
   name: "decisions",
-  comment:
-    "The agents' latest decisions about where leaders sit, 1,000 at most; for those of operators see overrides",
+  comment: "The agents' latest decisions about where leaders sit, 1,000 at most; for those of operators see overrides",
   fields: { ...ReportedDecision.fields, verdict: Schema.String, description: Schema.String },
   columns: {
     at: { type: "timestamptz", comment: "When it was made" },

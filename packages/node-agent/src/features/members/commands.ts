@@ -29,9 +29,7 @@ export const membersCommand = Command.make(
     Command.make(
       "force-leave",
       {
-        node: Argument.String("node").pipe(
-          Argument.withDescription("Id of a dead member, as coterie members shows it")
-        )
+        node: Argument.String("node").pipe(Argument.withDescription("Id of a dead member, as coterie members shows it"))
       },
       ({ node }) =>
         asking(

@@ -28,8 +28,7 @@ const forceLeave = Effect.fnUntraced(function* (id: NodeId) {
   const { swim } = yield* PeerNetwork
   if (swim === undefined)
     return yield* new NotThere({
-      detail:
-        "without SWIM membership.peers lists the members: remove the node from that list on all other nodes"
+      detail: "without SWIM membership.peers lists the members: remove the node from that list on all other nodes"
     })
   const outcome = yield* Effect.result(swim.forceLeave(id))
   if (Result.isSuccess(outcome)) {

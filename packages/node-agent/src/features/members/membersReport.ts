@@ -21,13 +21,7 @@ export const membersReport = Effect.gen(function* () {
   const members = yield* Effect.forEach(
     yield* membership.members,
     Effect.fnUntraced(function* ({ address, id, metadata, sinceMillis, state }) {
-      const {
-        zone,
-        [versionLabel]: version,
-        [drainingLabel]: draining,
-        [serverLabel]: _server,
-        ...tags
-      } = metadata
+      const { zone, [versionLabel]: version, [drainingLabel]: draining, [serverLabel]: _server, ...tags } = metadata
       const self = id === membership.self
       const sinceMs = Math.max(0, Math.round(now - sinceMillis))
       const reach = yield* reachability.reach(id)

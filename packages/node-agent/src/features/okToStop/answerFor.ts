@@ -6,11 +6,11 @@ import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
 import { joinHosts } from "../../runtime/engines/core/hosts.ts"
 import { resolveNames } from "../../runtime/engines/resolveHosts.ts"
 
-/** A node's name may also be that of a host or a zone, as for `check --without`. The operator may call a host by a name that no member uses. Only then are the selection's names looked up. */
-export const answerFor = Effect.fnUntraced(function* (
-  engines: ReadonlyArray<NamedReading>,
-  given: Selection
-) {
+/**
+ * A node's name may also be that of a host or a zone, as for `check --without`. The operator may call a host by a name
+ * that no member uses. Only then are the selection's names looked up.
+ */
+export const answerFor = Effect.fnUntraced(function* (engines: ReadonlyArray<NamedReading>, given: Selection) {
   const members = joinHosts(engines.flatMap(({ reading }) => reading.members))
   const { hosts, nodes, zones } = selectionOf({ members }, given.nodes)
   const selection = { ...given, nodes, hosts: [...given.hosts, ...hosts], zones: [...given.zones, ...zones] }

@@ -63,9 +63,7 @@ const untilOk = Effect.fnUntraced(function* <R>(
   const endMillis = (yield* monotonicMillis) + Duration.toMillis(limit)
   for (;;) {
     const answer = yield* Effect.result(read)
-    const isFinal = Result.isSuccess(answer)
-      ? answer.success.isOk
-      : answer.failure.code !== exitCode.unreachable
+    const isFinal = Result.isSuccess(answer) ? answer.success.isOk : answer.failure.code !== exitCode.unreachable
     if (isFinal || (yield* monotonicMillis) >= endMillis)
       return yield* Effect.andThen(line.end, Effect.fromResult(answer))
     yield* line.show(

@@ -33,9 +33,7 @@ export const okToStopCommand = (features: ReadonlyArray<Feature>) =>
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),
         Flag.withOptionalValue("10m"),
-        Flag.withDescription(
-          "Ask again until the answer is yes, for at most 10m; --wait 30s sets another limit"
-        ),
+        Flag.withDescription("Ask again until the answer is yes, for at most 10m; --wait 30s sets another limit"),
         Flag.withSchema(durationBetween("1s", "1d")),
         Flag.optional
       ),

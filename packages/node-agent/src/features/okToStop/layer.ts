@@ -27,17 +27,23 @@ export const okToStopLayer = Layer.effectDiscard(
   })
 )
 
-/** The groups, and the readings of agents of earlier releases, are kept for 1 s, and may rest on answers that were kept as long. */
+/**
+ * The groups, and the readings of agents of earlier releases, are kept for 1 s, and may rest on answers that were kept
+ * as long.
+ */
 const keptTime = Duration.seconds(2)
 
 /**
- * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the question counts.
- * The first one refuses a wrong name at once.
+ * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the
+ * question counts. The first one refuses a wrong name at once.
  */
 export const okToStopReport = (selection: Selection) =>
   Effect.andThen(answer(selection, "fresh"), Effect.delay(answer(selection, "thorough"), keptTime))
 
-/** Only the agents' leader knows the turns, and a restart's command may stop it. But a turn drains its node, and every agent knows the drains. */
+/**
+ * Only the agents' leader knows the turns, and a restart's command may stop it. But a turn drains its node, and every
+ * agent knows the drains.
+ */
 const restarting: Effect.Effect<Pick<Selection, "inTurn" | "mayBeInTurn">> = Effect.gen(function* () {
   const [turns, overrides] = [yield* Effect.serviceOption(Turns), yield* Effect.serviceOption(Overrides)]
   // An agent without the feature `drain` knows no restarts.
@@ -51,8 +57,7 @@ const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fres
   const isOfNodes = nodes.length > 0 && hosts.length + zones.length === 0
   const scope = { nodes: isOfNodes ? nodes : undefined, isThorough: reading === "thorough" }
   const engines = yield* (yield* EngineHealth).about(scope)
-  if (engines.length === 0)
-    return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
+  if (engines.length === 0) return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const found = yield* answerFor(engines, { ...selection, ...(yield* restarting) })
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })
   return { schema: "ok-to-stop/v1", ...found } satisfies OkToStopReport

@@ -39,11 +39,8 @@ export const promote =
             outcome: ran.success.leader === to ? "moved" : "movedElsewhere"
           } as const
         const { detail: note, kind } = ran.failure
-        if (kind === "timedOut")
-          return { ...head, outcome: "unchanged", leader: group.primary?.name, note } as const
-        return kind === "unknown"
-          ? ({ ...head, outcome: "unknown", note } as const)
-          : yield* refusalOf(ran.failure)
+        if (kind === "timedOut") return { ...head, outcome: "unchanged", leader: group.primary?.name, note } as const
+        return kind === "unknown" ? ({ ...head, outcome: "unknown", note } as const) : yield* refusalOf(ran.failure)
       })
     )
 
@@ -73,7 +70,10 @@ export const stepDown =
       })
     )
 
-/** Retries while the servers may not have learned of the last failover. The jitter separates two agents that have refused each other. */
+/**
+ * Retries while the servers may not have learned of the last failover. The jitter separates two agents that have
+ * refused each other.
+ */
 const inTurn = <A>({ engine, failovers }: Parts, attempt: Effect.Effect<A, FailoverRefusal>) =>
   engine.settleTime === undefined
     ? failovers.inTurn(attempt)
@@ -81,8 +81,7 @@ const inTurn = <A>({ engine, failovers }: Parts, attempt: Effect.Effect<A, Failo
         schedule: Schedule.upTo(Schedule.jittered(Schedule.spaced("500 millis")), {
           duration: engine.settleTime
         }),
-        while: (refusal) =>
-          "reason" in refusal && ["blocked", "noTarget", "notReady"].includes(refusal.reason)
+        while: (refusal) => "reason" in refusal && ["blocked", "noTarget", "notReady"].includes(refusal.reason)
       })
 
 const refusalOf = ({ detail, kind }: NotPromoted): FailoverRefusal => {
@@ -94,11 +93,7 @@ const refusalOf = ({ detail, kind }: NotPromoted): FailoverRefusal => {
   })
 }
 
-const fitReplica = Effect.fnUntraced(function* (
-  { primary, replicas }: PrimaryGroup,
-  to: string,
-  title: string
-) {
+const fitReplica = Effect.fnUntraced(function* ({ primary, replicas }: PrimaryGroup, to: string, title: string) {
   if (isCalled(primary, to))
     return yield* new TransferConflict({
       detail: `${to} is already the primary of ${title}`,
@@ -106,8 +101,7 @@ const fitReplica = Effect.fnUntraced(function* (
     })
   const replica = replicas.find((one) => isCalled(one, to))
   if (replica === undefined) {
-    const known =
-      replicas.length === 0 ? "it has none" : `its replicas: ${fewOf(replicas.map(({ name }) => name))}`
+    const known = replicas.length === 0 ? "it has none" : `its replicas: ${fewOf(replicas.map(({ name }) => name))}`
     return yield* new TargetUnfit({
       detail: `${to} is not a replica of ${title}; ${known}`,
       reason: "unknownMember"

@@ -18,8 +18,6 @@ export const primaries = defineFeature({
   check: oneValkey,
   engines: { sentinel },
   rules: async () => (await import("./core/rules.ts")).primariesRules,
-  layer: async (
-    config
-  ): Promise<Layer.Layer<never, never, Groups | Overrides | Runtime | Turns | Workloads>> =>
+  layer: async (config): Promise<Layer.Layer<never, never, Groups | Overrides | Runtime | Turns | Workloads>> =>
     (await import("./layer.ts")).primariesLayer(config)
 })

@@ -4,11 +4,7 @@ import { Effect, Metric, Semaphore } from "effect"
 
 import { whyNoHandover } from "../../runtime/engines/core/mayLead.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
-import {
-  type EnginePrimaries,
-  NotPromoted,
-  type PrimaryGroup
-} from "../../runtime/engines/EnginePrimaries.ts"
+import { type EnginePrimaries, NotPromoted, type PrimaryGroup } from "../../runtime/engines/EnginePrimaries.ts"
 import { Turns } from "../drain/Turns.ts"
 import { Groups } from "../groups/Groups.ts"
 import type { LeaderCause } from "../groups/history/LeaderChange.ts"
@@ -63,28 +59,24 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
   }
 })
 
-/** Placement plans with a light reading, which lacks facts such as the servers' users. So each failover is checked against the reading of `check`. */
+/**
+ * Placement plans with a light reading, which lacks facts such as the servers' users. So each failover is checked
+ * against the reading of `check`.
+ */
 const makeCheckedFailover = Effect.fnUntraced(function* (choosesSuccessor: boolean) {
   const [health, turns] = [yield* EngineHealth, yield* Turns]
-  const check = Effect.fnUntraced(function* (
-    { primary }: PrimaryGroup,
-    to: string,
-    acceptsUnchecked: boolean
-  ) {
+  const check = Effect.fnUntraced(function* ({ primary }: PrimaryGroup, to: string, acceptsUnchecked: boolean) {
     const [handover] = (yield* health.thorough).flatMap(({ reading }) =>
       reading.groups
         .filter(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
         .map((group) => ({ reading, group, to, choosesSuccessor, acceptsUnchecked }))
     )
-    const detail =
-      handover === undefined ? `${primary?.name} could not be read as a primary` : whyNoHandover(handover)
+    const detail = handover === undefined ? `${primary?.name} could not be read as a primary` : whyNoHandover(handover)
     if (detail !== undefined) return yield* new NotPromoted({ kind: "notNow", detail })
   })
   return (group: PrimaryGroup, to: string, acceptsUnchecked: boolean) => {
     const nodes = choosesSuccessor ? group.replicas.map(({ name }) => name) : [to]
-    const step = Effect.andThen(check(group, to, acceptsUnchecked), () =>
-      group.failOver(to, { acceptsUnchecked })
-    )
+    const step = Effect.andThen(check(group, to, acceptsUnchecked), () => group.failOver(to, { acceptsUnchecked }))
     return Effect.catchTag(
       turns.guard({ nodes, what: `${group.name} is failing over to ${to}` }, step),
       "InTurn",

@@ -1,4 +1,7 @@
-/** The placement loop of the agents' leader. With `primaries.mode: act`, it starts the wanted failovers, one after each cooldown. */
+/**
+ * The placement loop of the agents' leader. With `primaries.mode: act`, it starts the wanted failovers, one after each
+ * cooldown.
+ */
 import { applyRules } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Metric, Schedule } from "effect"
@@ -71,9 +74,7 @@ export const makePlacer = Effect.fnUntraced(function* (parts: Parts) {
       leadsSinceMillis = yield* monotonicMillis
       yield* Effect.repeat(tick, Schedule.spaced("2 seconds"))
     }).pipe(
-      Effect.ensuring(
-        Effect.map(Metric.remove(wantedGauge), () => void (failures = { ...failures, last: undefined }))
-      )
+      Effect.ensuring(Effect.map(Metric.remove(wantedGauge), () => void (failures = { ...failures, last: undefined })))
     )
   )
 
@@ -109,8 +110,7 @@ const makeHold = Effect.fnUntraced(function* (
       cooldownMillis: Duration.toMillis(settings().cooldown),
       isLeader: yield* election?.isLeader ?? Effect.succeed(false),
       isPaused: (yield* overrides.current).paused !== null,
-      quietMillis:
-        (yield* monotonicMillis) - Math.max(leadsSinceMillis, recordedAtMillis(), failovers.askedAtMillis()),
+      quietMillis: (yield* monotonicMillis) - Math.max(leadsSinceMillis, recordedAtMillis(), failovers.askedAtMillis()),
       backoffs
     })
   })

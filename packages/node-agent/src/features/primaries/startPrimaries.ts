@@ -24,7 +24,10 @@ const replyBytesMax = 1_048_576
 const Explanation = Schema.NullOr(PrimariesReport)
 const Sentences = Schema.Array(Schema.String)
 
-/** Only the agents' leader knows its mode, its cooldown and its failures. It replies null if it cannot explain the group. */
+/**
+ * Only the agents' leader knows its mode, its cooldown and its failures. It replies null if it cannot explain the
+ * group.
+ */
 const explainCall = PeerCall.make({
   name: "primaries.explain",
   request: Schema.Struct({ group: Schema.optional(Schema.String) }),
@@ -51,9 +54,7 @@ export const startPrimaries = Effect.fnUntraced(function* (
   config: PrimariesConfig
 ) {
   let section = config.primaries
-  yield* onReload((next: PrimariesConfig) =>
-    Effect.succeed(Effect.sync(() => void (section = next.primaries)))
-  )
+  yield* onReload((next: PrimariesConfig) => Effect.succeed(Effect.sync(() => void (section = next.primaries))))
   const settings = () => section
   const noun = offer?.noun ?? "group"
   const { record, recordedAtMillis } = yield* makeRecorder(noun)

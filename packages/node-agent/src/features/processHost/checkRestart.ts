@@ -32,7 +32,10 @@ const identityCall = PeerCall.make({
   replyBytesMax: 65_536
 })
 
-/** Returns a check that fails with the reason. It covers every agent that responds, because all of them connect to each replica. */
+/**
+ * Returns a check that fails with the reason. It covers every agent that responds, because all of them connect to each
+ * replica.
+ */
 export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles }: HostParts) {
   const [{ members, self }, calls, { all }] = [yield* Membership, yield* PeerCalls, yield* OpenEngines]
   const own = Effect.gen(function* () {
@@ -65,8 +68,7 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
       flags,
       agents.map(({ value }) => value.username)
     )
-    if (problem !== undefined)
-      return yield* new Refused({ message: `${users} would lock the agents out: ${problem}` })
+    if (problem !== undefined) return yield* new Refused({ message: `${users} would lock the agents out: ${problem}` })
   })
 })
 

@@ -1,17 +1,19 @@
 /**
  * Keeps a cloned machine from running a second copy of its original's replicas.
  *
- * A clone of n3 boots with n3's id and data. If it started those replicas, two processes would speak for one voter, and writes would fail.
- * The two agents cannot call each other, because they have one name. So every agent keeps asking a witness, say n1, to call n3 and pass the
- * response back. If another process responds, both are alive at that moment. A restart, a reboot or a new address cannot look like that,
- * because the earlier process is gone before the later one asks.
+ * A clone of n3 boots with n3's id and data. If it started those replicas, two processes would speak for one voter, and
+ * writes would fail. The two agents cannot call each other, because they have one name. So every agent keeps asking a
+ * witness, say n1, to call n3 and pass the response back. If another process responds, both are alive at that moment. A
+ * restart, a reboot or a new address cannot look like that, because the earlier process is gone before the later one
+ * asks.
  *
- * The one that has asked decides which of them is younger, and tells all agents. Its message names the other's random `run`, which proves to the
- * other that it is no delayed message of a predecessor. The younger one yields: its host ends the replicas, and leaves their files alone.
+ * The one that has asked decides which of them is younger, and tells all agents. Its message names the other's random
+ * `run`, which proves to the other that it is no delayed message of a predecessor. The younger one yields: its host
+ * ends the replicas, and leaves their files alone.
  *
- * A restart would make the original the younger one. So the clone stores that it has yielded, and no verdict favors it. For the same reason, an agent
- * counts as old as the oldest replica that it has found running. With SWIM, an agent that loses its name yields without a verdict, unless it has
- * found replicas running (`followName`).
+ * A restart would make the original the younger one. So the clone stores that it has yielded, and no verdict favors it.
+ * For the same reason, an agent counts as old as the oldest replica that it has found running. With SWIM, an agent that
+ * loses its name yields without a verdict, unless it has found replicas running (`followName`).
  */
 import { randomUUID } from "node:crypto"
 import { stat } from "node:fs/promises"
@@ -167,11 +169,7 @@ export const watchClones = Effect.fnUntraced(function* (
   }
 })
 
-const exchangeClaims = Effect.fnUntraced(function* (
-  config: HostConfig,
-  guard: CloneGuard,
-  own: Effect.Effect<Claim>
-) {
+const exchangeClaims = Effect.fnUntraced(function* (config: HostConfig, guard: CloneGuard, own: Effect.Effect<Claim>) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const { run } = guard.identity
   const verdicts = new Map<string, { readonly verdict: Verdict; readonly until: number }>()
@@ -220,17 +218,12 @@ const exchangeClaims = Effect.fnUntraced(function* (
 const judge = (before: Claim, after: Claim, other: Claim): Verdict | undefined => {
   if (other.run === after.run || other.place === after.place) return undefined
   const isYounger = other.ageMs > after.ageMs || (other.ageMs >= before.ageMs && other.run < after.run)
-  const [keeper, yielder] =
-    after.hasYielded || (isYounger && !other.hasYielded) ? [other, after] : [after, other]
+  const [keeper, yielder] = after.hasYielded || (isYounger && !other.hasYielded) ? [other, after] : [after, other]
   return { original: keeper.address, clone: yielder.address, keeper: keeper.run, yielder: yielder.run }
 }
 
 /** SWIM finds a second process by itself, and shuts one of the two out. That one can ask no witness. */
-const followName = Effect.fnUntraced(function* (
-  config: HostConfig,
-  swim: Swim["Service"],
-  guard: CloneGuard
-) {
+const followName = Effect.fnUntraced(function* (config: HostConfig, swim: Swim["Service"], guard: CloneGuard) {
   const yieldTo = (original: string) => guard.yieldTo({ original, clone: addressOf(config) })
   yield* Effect.forkScoped(
     Stream.runForEach(swim.notices, (notice) =>

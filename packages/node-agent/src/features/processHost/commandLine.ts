@@ -15,11 +15,7 @@ import { startFiles } from "./startFiles.ts"
 import { clientCaPathIn, tenancyVersionOf } from "./tenancy.ts"
 
 /** The same command, unless the profile confines its replicas. */
-export const confinedIfWanted = Effect.fnUntraced(function* (
-  profiles: Profiles,
-  profile: Runnable,
-  command: Command
-) {
+export const confinedIfWanted = Effect.fnUntraced(function* (profiles: Profiles, profile: Runnable, command: Command) {
   const [sandbox, { args, directory, program }] = [yield* profiles.sandboxOf(profile), command]
   if (sandbox === undefined) return command
   const options = sandboxOptions({
@@ -34,7 +30,10 @@ export const confinedIfWanted = Effect.fnUntraced(function* (
   }
 })
 
-/** The profile's flags with the replica's tenancy and its copies of the certificates. It writes the files that they name. */
+/**
+ * The profile's flags with the replica's tenancy and its copies of the certificates. It writes the files that they
+ * name.
+ */
 export const ownFlags = Effect.fnUntraced(function* (
   engine: EngineProcesses,
   record: ReplicaRecord,
@@ -43,8 +42,7 @@ export const ownFlags = Effect.fnUntraced(function* (
 ) {
   const { listeners, read } = startFiles(engine, directory, profile.flags)
   const [{ clientCaPem, maxBytes } = {}, platformCa] = [record.tenancy, clientCaPathIn(engine, profile.flags)]
-  if (clientCaPem !== undefined && platformCa === undefined)
-    return yield* new Refused({ message: unverified(record) })
+  if (clientCaPem !== undefined && platformCa === undefined) return yield* new Refused({ message: unverified(record) })
   const clientCaFile = clientCaPem === undefined ? undefined : join(directory, replicaFiles.clientCas)
   if (clientCaFile !== undefined) {
     const both = `${plainLines(yield* read(platformCa))}${clientCaPem}`

@@ -72,24 +72,12 @@ const host = section({
 const commandText = 'a program and its arguments, such as [rclone, copy, "{file}", "remote:backups"]'
 
 const Backup = section({
-  every: withDefault(
-    durationBetween("1s", "365d"),
-    "12h",
-    "How often each voter is backed up. Default: `12h`."
-  ),
-  keep: withDefault(
-    durationBetween("1s", "3650d"),
-    "3d",
-    "How long a backup stays on its node. Default: `3d`."
-  ),
+  every: withDefault(durationBetween("1s", "365d"), "12h", "How often each voter is backed up. Default: `12h`."),
+  keep: withDefault(durationBetween("1s", "3650d"), "3d", "How long a backup stays on its node. Default: `3d`."),
   directory: required(FilePath, "Directory for this node's backups."),
   command: optional(
     listOf(matching(/^[^\0]*$/, 'text; put "{file}" and numbers in quotes'), 200)
-      .check(
-        Schema.makeFilter(([program]) =>
-          Schema.is(Program)(program) ? undefined : `expected ${commandText}`
-        )
-      )
+      .check(Schema.makeFilter(([program]) => (Schema.is(Program)(program) ? undefined : `expected ${commandText}`)))
       .annotate({ mayHoldSecrets: true }),
     "Copies a backup off the machine, without a shell. `{file}` stands for its path; `{name}`, `{group}` and `{id}` work too."
   )
@@ -156,12 +144,9 @@ export const hostProblems = (config: HostConfig, kinds: Engines["Service"]) => {
   // The feature `replicas` reports an engine that is missing, or whose members cannot change.
   if (only === undefined || kind?.members === undefined) return []
   const { hosting } = kind
-  if (hosting === undefined)
-    return [issueAt([...only.path, "kind"], `replicas.host cannot run ${only.engine.kind}`)]
+  if (hosting === undefined) return [issueAt([...only.path, "kind"], `replicas.host cannot run ${only.engine.kind}`)]
   if (config.replicas.host.createAccount === true && !("username" in only.engine))
-    return [
-      issueAt(["replicas", "host", "createAccount"], "needs backend.username and backend.password_file")
-    ]
+    return [issueAt(["replicas", "host", "createAccount"], "needs backend.username and backend.password_file")]
   return [...profilesOf(config)].flatMap(([name, { flags }]) => {
     const path = ["replicas", "profiles", name]
     if (!/^[A-Za-z\d][\w.-]{0,62}$/.test(name))

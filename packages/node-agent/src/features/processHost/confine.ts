@@ -1,13 +1,15 @@
 /**
  * Shows a replica only its own files.
  *
- * All replicas run as the agent's user, and a client of rqlite can name paths: `ATTACH` reads another group's database, and `VACUUM INTO` writes into
- * the agent's state directory. So with `confine: true`, bubblewrap starts the engine in an empty, read-only root. It can write to the replica's
- * directory and the profile's `confinePaths`, and read the program, the libraries, a few system files, and each file that a flag names. It has no
- * /proc, through which another replica's directory could be reached, and no writable tmpfs, which would be the machine's memory.
+ * All replicas run as the agent's user, and a client of rqlite can name paths: `ATTACH` reads another group's database,
+ * and `VACUUM INTO` writes into the agent's state directory. So with `confine: true`, bubblewrap starts the engine in
+ * an empty, read-only root. It can write to the replica's directory and the profile's `confinePaths`, and read the
+ * program, the libraries, a few system files, and each file that a flag names. It has no /proc, through which another
+ * replica's directory could be reached, and no writable tmpfs, which would be the machine's memory.
  *
- * A mounted file stays the same when it is replaced by a rename. That suits the files that the engine reads only at its start. But a certificate is
- * renewed while the replica runs, and its directory holds the agent's secrets too. So the replica gets a copy, which the host keeps up to date.
+ * A mounted file stays the same when it is replaced by a rename. That suits the files that the engine reads only at its
+ * start. But a certificate is renewed while the replica runs, and its directory holds the agent's secrets too. So the
+ * replica gets a copy, which the host keeps up to date.
  */
 import { execFile } from "node:child_process"
 import { readFile, stat } from "node:fs/promises"
@@ -22,13 +24,7 @@ import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
 import { Refused, tryTo } from "../../runtime/replicaFailure.ts"
 
 const libraries = ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/etc/ld.so.cache"]
-const namesAndTimes = [
-  "/etc/hosts",
-  "/etc/nsswitch.conf",
-  "/etc/resolv.conf",
-  "/etc/localtime",
-  "/usr/share/zoneinfo"
-]
+const namesAndTimes = ["/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/localtime", "/usr/share/zoneinfo"]
 
 /** For an engine's own uploads. */
 const systemCas = ["/etc/ssl/certs", "/etc/pki/tls/certs", "/etc/pki/ca-trust", "/usr/share/ca-certificates"]
@@ -52,10 +48,11 @@ export const sandboxOptions = ({ readable, writable }: Visible): ReadonlyArray<s
   "--"
 ]
 
-/** Returns an effect that gives its path, or says what to install or set. A run that fails is repeated only after a while. */
-export const findBubblewrap = (
-  find: (name: string) => Effect.Effect<{ readonly path: string } | undefined>
-) =>
+/**
+ * Returns an effect that gives its path, or says what to install or set. A run that fails is repeated only after a
+ * while.
+ */
+export const findBubblewrap = (find: (name: string) => Effect.Effect<{ readonly path: string } | undefined>) =>
   Effect.gen(function* () {
     let working: string | undefined
     const probe = yield* Effect.cachedWithTTL(Effect.flatMap(find("bwrap"), tryOut), "10 seconds")
@@ -86,10 +83,7 @@ const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | u
 })
 
 /** The files outside the replica's directory that these arguments name, also within a list such as `jwt,pub-key=FILE`. */
-export const filesNamedIn = (
-  args: ReadonlyArray<string>,
-  directory: string
-): Effect.Effect<ReadonlyArray<string>> =>
+export const filesNamedIn = (args: ReadonlyArray<string>, directory: string): Effect.Effect<ReadonlyArray<string>> =>
   Effect.filter(
     args
       .flatMap((word) => [word.slice(word.indexOf("=") + 1), ...word.split(/[=,]/)])
@@ -104,13 +98,8 @@ export const filesNamedIn = (
   )
 
 /** By the path in a flag, the replica's own copy of each certificate and key. */
-export const copiesOf = (
-  listeners: ReadonlyArray<TlsListener>,
-  directory: string
-): ReadonlyMap<string, string> => {
-  const paths = new Set(
-    listeners.flatMap(({ cert, key }) => [key, cert]).filter((path) => path !== undefined)
-  )
+export const copiesOf = (listeners: ReadonlyArray<TlsListener>, directory: string): ReadonlyMap<string, string> => {
+  const paths = new Set(listeners.flatMap(({ cert, key }) => [key, cert]).filter((path) => path !== undefined))
   return new Map(Array.from(paths, (path, index) => [path, join(directory, "tls", `${index}.pem`)]))
 }
 

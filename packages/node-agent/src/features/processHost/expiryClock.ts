@@ -1,8 +1,9 @@
 /**
  * The time by which old data is deleted. It follows a jump of the wall clock only after a day.
  *
- * If a faulty time server sets the clock a year ahead for five minutes, every backup looks expired, and no correction brings it back. Keeping
- * files for a day too long costs only space. A clock that is already wrong when the agent starts goes unnoticed.
+ * If a faulty time server sets the clock a year ahead for five minutes, every backup looks expired, and no correction
+ * brings it back. Keeping files for a day too long costs only space. A clock that is already wrong when the agent
+ * starts goes unnoticed.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect } from "effect"
@@ -29,8 +30,7 @@ export const makeExpiryClock: Effect.Effect<Effect.Effect<number>> = Effect.gen(
         { seconds: Math.round(jumpMillis / 1000) }
       )
     }
-    if (offset - trustedOffset >= jumpMillisMin && elapsed - jumpedAt < doubtMillis)
-      return elapsed + trustedOffset
+    if (offset - trustedOffset >= jumpMillisMin && elapsed - jumpedAt < doubtMillis) return elapsed + trustedOffset
     trustedOffset = offset
     return wall
   })

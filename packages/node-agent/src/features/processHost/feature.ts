@@ -7,7 +7,10 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import { acceptDiskCommand } from "./commands.ts"
 import { hostProblems, hostSections } from "./config.ts"
 
-/** Runs replicas as processes, and adds the keys `replicas.host` and `replicas.profiles`. Provides `ReplicaHost`, so list it before `replicas`. */
+/**
+ * Runs replicas as processes, and adds the keys `replicas.host` and `replicas.profiles`. Provides `ReplicaHost`, so
+ * list it before `replicas`.
+ */
 export const processHost = defineFeature({
   name: "processHost",
   config: hostSections,

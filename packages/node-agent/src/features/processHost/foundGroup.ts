@@ -1,4 +1,7 @@
-/** Starts a prepared replica as the first of a group. The engine knows the steps; this gives it the data and runs its programs. */
+/**
+ * Starts a prepared replica as the first of a group. The engine knows the steps; this gives it the data and runs its
+ * programs.
+ */
 import { createHash } from "node:crypto"
 import { constants, createWriteStream } from "node:fs"
 import { cp, mkdir, rename, rm } from "node:fs/promises"
@@ -12,14 +15,7 @@ import { Effect, Redacted } from "effect"
 import { unpack } from "../../runtime/archives/unpack.ts"
 import { hashing } from "../../runtime/backups/hashing.ts"
 import type { BackupTools, Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
-import {
-  DataDamaged,
-  DiskFull,
-  fromSentence,
-  Refused,
-  toSentence,
-  tryTo
-} from "../../runtime/replicaFailure.ts"
+import { DataDamaged, DiskFull, fromSentence, Refused, toSentence, tryTo } from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
@@ -83,9 +79,7 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string, tools
   const begin = Effect.fnUntraced(function* (program: string, args?: ReadonlyArray<string>) {
     yield* killProcess(home.record().process)
     const offset = yield* logSize(log)
-    const { exit } = yield* args === undefined
-      ? home.launch(profile, "found")
-      : home.spawn(profile, program, args)
+    const { exit } = yield* args === undefined ? home.launch(profile, "found") : home.spawn(profile, program, args)
     return Effect.gen(function* () {
       const [code, output] = [yield* exit, yield* logSince(log, offset)]
       const said = errorIn(output, profile.flags)
@@ -160,15 +154,13 @@ const store = Effect.fnUntraced(function* (
   yield* tryTo(`${verb} the backup`, (signal) =>
     pipeline(withinRoom(), createWriteStream(file, { mode: 0o600 }), { signal })
   )
-  if (size === 0)
-    return yield* new DataDamaged({ message: "the file is empty; give a whole backup of the engine" })
+  if (size === 0) return yield* new DataDamaged({ message: "the file is empty; give a whole backup of the engine" })
 })
 
 const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
   const { home } = survivor
   const [{ isFounding, name }, data] = [home.record(), home.pathOf("data")]
-  if (isFounding || !(yield* home.hasData))
-    return yield* new DataDamaged({ message: `${name} has no data to recover` })
+  if (isFounding || !(yield* home.hasData)) return yield* new DataDamaged({ message: `${name} has no data to recover` })
   // One copy, and the data that the engine makes of it.
   const [needed, room] = [2 * (yield* sizeOf(data)), roomOf(yield* diskOf(data))]
   if (needed > room)

@@ -22,7 +22,10 @@ export interface Hosted extends Supervised {
 
 export type HostedReplicas = Effect.Success<ReturnType<typeof hostedReplicas>>
 
-/** Supervises them until the scope closes, and then leaves them running. `address` is the host that new replicas advertise. */
+/**
+ * Supervises them until the scope closes, and then leaves them running. `address` is the host that new replicas
+ * advertise.
+ */
 export const hostedReplicas = Effect.fnUntraced(function* (
   parts: HostParts,
   address: Effect.Effect<string, ReplicaFailure>
@@ -63,8 +66,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
       if (all.get(keyOf(replica)) !== one) return
       const directory = yield* openDirectory
       const { hasHeldData, isFounding, process } = home.record()
-      if (yield* isAlive(process))
-        return yield* new Refused({ message: `${replica.name} is running; stop it first` })
+      if (yield* isAlive(process)) return yield* new Refused({ message: `${replica.name} is running; stop it first` })
       const hasData = !isFounding && (hasHeldData || (yield* Effect.orElseSucceed(home.hasData, () => true)))
       yield* setAside(parts.keys, home.directory, hasData ? (isReplaced ? "replaced" : "removed") : "empty")
       yield* drop(keyOf(replica))
@@ -126,9 +128,7 @@ const nameProblem = ({ group, name, spec }: Named & Pick<ReplicaRecord, "spec">)
   if (!/^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(group))
     return "a group's name must be a DNS label: 1 to 63 lowercase letters, digits and hyphens"
   if (!/^[^\s,=]{1,160}$/.test(name)) return "a replica's name must not contain a space, a comma or ="
-  return spec === undefined || /^\w[\w.-]*$/.test(spec.id)
-    ? undefined
-    : "a group's id must be letters and digits"
+  return spec === undefined || /^\w[\w.-]*$/.test(spec.id) ? undefined : "a group's id must be letters and digits"
 }
 
 const newRecord = Effect.fnUntraced(function* (

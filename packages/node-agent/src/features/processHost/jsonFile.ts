@@ -21,8 +21,7 @@ export const readJson = <A>(
         ? Effect.undefined
         : Effect.mapError(
             decodeStored(schema, text),
-            () =>
-              new DataDamaged({ message: `${path} is damaged${remedy === undefined ? "" : `; ${remedy}`}` })
+            () => new DataDamaged({ message: `${path} is damaged${remedy === undefined ? "" : `; ${remedy}`}` })
           )
   )
 

@@ -114,23 +114,12 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
 })
 
 /** An agent that listens on all addresses may learn its own only from its peers. */
-const advertisedHost = Effect.fnUntraced(function* (
-  config: HostConfig,
-  { members, self }: Membership["Service"]
-) {
+const advertisedHost = Effect.fnUntraced(function* (config: HostConfig, { members, self }: Membership["Service"]) {
   const learned = (yield* members).find(({ id }) => id === self)?.address
-  const host = [
-    config.replicas.host?.address,
-    hostOf(ownAddress(config)),
-    hostOf(learned),
-    config.peer.listen.host
-  ]
+  const host = [config.replicas.host?.address, hostOf(ownAddress(config)), hostOf(learned), config.peer.listen.host]
     .map((one) => one?.replace(/^\[|]$/g, ""))
     .find((one) => one !== undefined && !isWildcard(one))
-  return (
-    host ??
-    (yield* new Refused({ message: "this node does not know its own address; set replicas.host.address" }))
-  )
+  return host ?? (yield* new Refused({ message: "this node does not know its own address; set replicas.host.address" }))
 })
 
 const reportFindings = (
@@ -139,9 +128,9 @@ const reportFindings = (
   { unreadable }: HostedReplicas,
   known: Effect.Effect<ReadonlyArray<Clone>>
 ) => {
-  const cannotConfine = Effect.suspend(() =>
-    Effect.forEach(profiles.current().values(), profiles.sandboxOf)
-  ).pipe(Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message }))
+  const cannotConfine = Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)).pipe(
+    Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message })
+  )
   const read = Effect.zipWith(known, cannotConfine, (clones, why) => ({
     findings: applyRules(hostRules, { node, unreadable: unreadable(), clones, cannotConfine: why })
   }))
@@ -170,20 +159,16 @@ const replicaHost = (
   const cpu = makeCpuMeter()
   const known = (replica: Replica) =>
     Effect.suspend(() => Effect.fromNullishOr(replicas.find(replica))).pipe(
-      Effect.mapError(
-        () => new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` })
-      )
+      Effect.mapError(() => new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
     )
   return {
     suppliesSettings: true,
     wanted: async () => [],
     list: () => run(listAll(parts, replicas)),
     prepare: (group, name, spec) => run(Effect.map(replicas.prepare({ group, name, spec }), only)),
-    start: (replica, { command, role }) =>
-      run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
+    start: (replica, { command, role }) => run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
     stop: (replica) => run(ports.closedDuring(replica, replicas.find(replica)?.stop ?? Effect.void)),
-    restart: (replica) =>
-      run(Effect.flatMap(known(replica), (one) => ports.closedDuring(replica, one.restart))),
+    restart: (replica) => run(Effect.flatMap(known(replica), (one) => ports.closedDuring(replica, one.restart))),
     destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
@@ -200,9 +185,7 @@ const replicaHost = (
           Effect.gen(function* () {
             const one = yield* known(replica)
             const from =
-              source._tag === "survivor"
-                ? { _tag: source._tag, survivor: yield* known(source.replica) }
-                : source
+              source._tag === "survivor" ? { _tag: source._tag, survivor: yield* known(source.replica) } : source
             return yield* one.found(foundGroup(parts, one.home, from))
           })
         ),
@@ -238,8 +221,7 @@ const listed = Effect.fnUntraced(function* (
     isRunning,
     isBroken: whyBroken !== undefined,
     problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
-    ...(!isRunning &&
-      whyWaiting(parts.fullDisk.current, keyOf(record)) !== undefined && { awaitsRoom: true }),
+    ...(!isRunning && whyWaiting(parts.fullDisk.current, keyOf(record)) !== undefined && { awaitsRoom: true }),
     isOutdated,
     ...(profile && settingsOf(parts, profile)),
     ...(record.tenancy && {

@@ -14,7 +14,10 @@ const logBytesMax = 8 * 2 ** 20
 export const logSize = (log: string): Effect.Effect<number, ReplicaFailure> =>
   tryTo(`read ${log}`, () => stat(log).then(({ size }) => size, ifMissing(0)))
 
-/** Moves the end of a log that has grown too large to `log.1`. It empties the log even if the disk has no room for that copy. */
+/**
+ * Moves the end of a log that has grown too large to `log.1`. It empties the log even if the disk has no room for that
+ * copy.
+ */
 export const boundLog = Effect.fnUntraced(function* (log: string) {
   const size = yield* logSize(log)
   if (size <= logBytesMax) return

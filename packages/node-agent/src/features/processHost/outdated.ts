@@ -8,11 +8,7 @@ import { servesOtherCertificate } from "./servedCertificates.ts"
 import { startFiles } from "./startFiles.ts"
 import { tenancyVersionOf } from "./tenancy.ts"
 
-export const differsFromStart = Effect.fnUntraced(function* (
-  parts: HostParts,
-  home: ReplicaHome,
-  profile: Runnable
-) {
+export const differsFromStart = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome, profile: Runnable) {
   const { filesHash, profileVersion, tenancyVersion } = home.record()
   yield* Effect.ignore(refreshCopies(new Map(home.record().copies), home.directory))
   // It comes first, because it also makes the replica load its certificate.

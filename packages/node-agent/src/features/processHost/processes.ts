@@ -34,10 +34,16 @@ export interface Command {
   readonly isConfined?: boolean
 }
 
-/** The shell becomes the program once it gets a line. If the agent dies first, it exits, so no process runs that is not on record. */
+/**
+ * The shell becomes the program once it gets a line. If the agent dies first, it exits, so no process runs that is not
+ * on record.
+ */
 const gate = 'read -r line && exec "$@" </dev/null'
 
-/** Runs the command once `record` has stored its id. Returns an effect that waits for its exit code, or for the name of a signal. */
+/**
+ * Runs the command once `record` has stored its id. Returns an effect that waits for its exit code, or for the name of
+ * a signal.
+ */
 export const spawnRecorded = Effect.fnUntraced(function* (
   { args, directory, environment, isConfined = false, log, program }: Command,
   record: (id: ProcessId) => Effect.Effect<void, ReplicaFailure>
@@ -45,16 +51,12 @@ export const spawnRecorded = Effect.fnUntraced(function* (
   const { child, exit } = yield* tryTo(`start ${program}`, async () => {
     const output = await open(log, "a", 0o600)
     try {
-      const child = spawn(
-        "/bin/sh",
-        ["-c", gate, "sh", program, ...(isConfined ? ["--info-fd", "3"] : []), ...args],
-        {
-          cwd: directory,
-          env: environment,
-          detached: true,
-          stdio: ["pipe", output.fd, output.fd, ...(isConfined ? ["pipe" as const] : [])]
-        }
-      )
+      const child = spawn("/bin/sh", ["-c", gate, "sh", program, ...(isConfined ? ["--info-fd", "3"] : []), ...args], {
+        cwd: directory,
+        env: environment,
+        detached: true,
+        stdio: ["pipe", output.fd, output.fd, ...(isConfined ? ["pipe" as const] : [])]
+      })
       const exit = new Promise<number | string>((resolve) =>
         child.once("exit", (code, signal) => resolve(code ?? String(signal)))
       )
@@ -105,8 +107,9 @@ export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, Repli
 const ended = new WeakSet<ProcessId>()
 
 /**
- * With `hidepid` or systemd's `ProtectProc`, /proc lacks the processes of other users, such as a replica that root has started. Taking it for
- * gone would start a second process on its data. Each of ours leads a process group, which few other processes do.
+ * With `hidepid` or systemd's `ProtectProc`, /proc lacks the processes of other users, such as a replica that root has
+ * started. Taking it for gone would start a second process on its data. Each of ours leads a process group, which few
+ * other processes do.
  */
 const isHidden = ({ birth, pid, leader = pid }: ProcessId): boolean =>
   birth.startsWith(`${bootId()}/`) &&
@@ -123,8 +126,7 @@ const signalProbe = (pid: number): "allowed" | "denied" | "gone" => {
 }
 
 /** Far cheaper than `isAlive`, but also true for a zombie, and for another process with the same PID. */
-export const mayBeAlive = (id: ProcessId | undefined): boolean =>
-  id !== undefined && signalProbe(id.pid) !== "gone"
+export const mayBeAlive = (id: ProcessId | undefined): boolean => id !== undefined && signalProbe(id.pid) !== "gone"
 
 /** Fails if the process is running, and this user may not end it. */
 export const requireOwnProcess = Effect.fnUntraced(function* (id: ProcessId | undefined) {
@@ -134,7 +136,10 @@ export const requireOwnProcess = Effect.fnUntraced(function* (id: ProcessId | un
     })
 })
 
-/** How long before this process the oldest of those has started that is still running. It is 0 without one, and outside Linux. */
+/**
+ * How long before this process the oldest of those has started that is still running. It is 0 without one, and outside
+ * Linux.
+ */
 export const headStartMillis = Effect.fnUntraced(
   function* (ids: ReadonlyArray<ProcessId | undefined>) {
     const own = startMillisIn(yield* birthOf(process.pid))
@@ -148,10 +153,7 @@ export const headStartMillis = Effect.fnUntraced(
 const startMillisIn = (birth = ""): number => 10 * Number(birth.split("/")[1])
 
 /** Asks Linux about a living process. False wherever that fails. */
-const inspect = (
-  id: ProcessId | undefined,
-  test: (path: string) => Promise<boolean>
-): Effect.Effect<boolean> =>
+const inspect = (id: ProcessId | undefined, test: (path: string) => Promise<boolean>): Effect.Effect<boolean> =>
   Effect.tryPromise(async () => id !== undefined && (await test(`/proc/${id.pid}`))).pipe(
     Effect.flatMap((holds) => (holds ? isAlive(id) : Effect.succeed(false))),
     Effect.orElseSucceed(() => false)
@@ -168,12 +170,11 @@ export const runsElsewhere = (id: ProcessId | undefined, directory: string): Eff
 export const runsInDeletedDirectory = (id: ProcessId | undefined): Effect.Effect<boolean> =>
   inspect(id, async (path) => (await readlink(`${path}/cwd`)).endsWith(" (deleted)"))
 
-/** Whether it runs in that directory, and `file` is gone from there. What is mounted at the directory's path does not matter. */
-export const runsWithout = (
-  id: ProcessId | undefined,
-  directory: string,
-  file: string
-): Effect.Effect<boolean> =>
+/**
+ * Whether it runs in that directory, and `file` is gone from there. What is mounted at the directory's path does not
+ * matter.
+ */
+export const runsWithout = (id: ProcessId | undefined, directory: string, file: string): Effect.Effect<boolean> =>
   inspect(id, async (path) => {
     const isGone = await stat(`${path}/cwd/${file}`).then(() => false, ifMissing(true))
     return isGone && basename(await readlink(`${path}/cwd`)) === basename(directory)
@@ -193,8 +194,7 @@ export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =
 
 /** The resident memory in bytes. Undefined outside Linux. */
 export const memoryOf = (id: ProcessId | undefined): number | undefined => {
-  const [, kibibytes] =
-    (process.platform === "linux" && /^VmRSS:\s*(\d+)/m.exec(readProc(`${id?.pid}/status`))) || []
+  const [, kibibytes] = (process.platform === "linux" && /^VmRSS:\s*(\d+)/m.exec(readProc(`${id?.pid}/status`))) || []
   return kibibytes === undefined ? undefined : 1024 * Number(kibibytes)
 }
 
@@ -232,9 +232,7 @@ let knownBootId: string | undefined
 /** It changes with each boot. Outside Linux, the machine's name stands in for it. */
 export const bootId = (): string =>
   (knownBootId ??=
-    process.platform === "linux"
-      ? readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim()
-      : hostname())
+    process.platform === "linux" ? readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim() : hostname())
 
 /** It reads without Node's threads for files, all of which a hung disk may be holding. */
 const readProc = (path: string): string => {
@@ -252,9 +250,7 @@ const birthInProc = async (pid: number): Promise<string | undefined> => {
   const fields = line.slice(line.lastIndexOf(")") + 2).split(" ")
   const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
   // A zombie holds its files and ports until its last thread has ended.
-  return startTime === undefined || (state === "Z" && threads === "1")
-    ? undefined
-    : `${bootId()}/${startTime}`
+  return startTime === undefined || (state === "Z" && threads === "1") ? undefined : `${bootId()}/${startTime}`
 }
 
 const birthByPs = (pid: number): Promise<string | undefined> =>

@@ -50,13 +50,7 @@ export const makeProfiles = Effect.fnUntraced(function* (
   const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, ReplicaFailure> {
     const { found, profile } = yield* locate(name)
     const version = createHash("sha256")
-      .update(
-        JSON.stringify([
-          found,
-          profile.flags,
-          ...(profile.confine === true ? [profile.confinePaths ?? []] : [])
-        ])
-      )
+      .update(JSON.stringify([found, profile.flags, ...(profile.confine === true ? [profile.confinePaths ?? []] : [])]))
       .digest("hex")
     return { ...profile, program: found.path, version, engineVersion: yield* versionOf(found) }
   })
@@ -105,11 +99,7 @@ const profileFrom = (runnable: (name: string) => Effect.Effect<Runnable, Replica
     }
   })
 
-export const toolsOf = (
-  profiles: Profiles,
-  profile: Runnable,
-  replica: Pick<ReplicaRecord, "spec">
-): BackupTools => ({
+export const toolsOf = (profiles: Profiles, profile: Runnable, replica: Pick<ReplicaRecord, "spec">): BackupTools => ({
   engineVersion: profile.engineVersion,
   restoreProgram: restoreProgramOf(profile, replica),
   // etcdutl opens the file for writing.
@@ -127,10 +117,7 @@ const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec"
     const { program, restoreProgram = usualName } = profile
     const found = yield* findProgram(restoreProgram, [dirname(program)])
     const key = `replicas.profiles.${profileNameOf(replica)}.restoreProgram`
-    return (
-      found?.path ??
-      (yield* new Refused({ message: `cannot find ${restoreProgram}; install it, or set ${key}` }))
-    )
+    return found?.path ?? (yield* new Refused({ message: `cannot find ${restoreProgram}; install it, or set ${key}` }))
   }, toSentence)
 
 /** Looks in the directories `first`, and then on PATH. */

@@ -28,7 +28,10 @@ interface ProgramFile {
   readonly changedAt: number
 }
 
-/** A changed file is read at once. An entry also expires, because a script stays the same when the server behind it changes. */
+/**
+ * A changed file is read at once. An entry also expires, because a script stays the same when the server behind it
+ * changes.
+ */
 export const cachedVersions = (engine: EngineProcesses) =>
   Cache.makeWith(({ path }: ProgramFile) => readVersion(engine, path), {
     capacity: 256,

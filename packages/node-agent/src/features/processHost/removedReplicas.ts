@@ -1,4 +1,7 @@
-/** The data of destroyed replicas. A directory's name says when and why it was set aside, so that doing so works on a full disk. */
+/**
+ * The data of destroyed replicas. A directory's name says when and why it was set aside, so that doing so works on a
+ * full disk.
+ */
 import { mkdir, readdir, rename, rm } from "node:fs/promises"
 import { basename, join } from "node:path"
 
@@ -31,13 +34,15 @@ export const purgeRemoved = Effect.fnUntraced(function* (keys: HostKeys, group: 
     if (name.startsWith(`${group}@`)) yield* remove(join(removedIn(keys), name))
 })
 
-const namesIn = (directory: string) =>
-  tryTo(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
+const namesIn = (directory: string) => tryTo(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
 
 /** Below the 90 % at which a node gets no more replicas, so that old data does not keep new replicas away. */
 const shortShare = 0.85
 
-/** Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest first. */
+/**
+ * Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest
+ * first.
+ */
 export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys, now: number) {
   const directory = removedIn(keys)
   const oldestFirst = (yield* namesIn(directory))

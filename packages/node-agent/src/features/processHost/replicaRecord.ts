@@ -45,7 +45,10 @@ export const ReplicaRecord = Schema.Struct({
   process: Schema.optional(ProcessId),
   /** The version of the profile with which that process began. */
   profileVersion: Schema.optional(Schema.String),
-  /** The flags that its tenancy has given that process, and the copies that it reads instead of its certificates and keys. */
+  /**
+   * The flags that its tenancy has given that process, and the copies that it reads instead of its certificates and
+   * keys.
+   */
   tenancyVersion: Schema.optional(Schema.String),
   copies: Schema.optional(Schema.Array(Schema.Tuple([Schema.String, Schema.String]))),
   /** The hash of the files that this process read only at its start. */

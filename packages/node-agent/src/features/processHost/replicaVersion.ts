@@ -42,8 +42,7 @@ export const followVersions = Effect.fnUntraced(function* ({ engine }: HostParts
     const before = home.record()
     const engineVersion = before.engineVersion ?? (yield* ofProcess)
     if (engineVersion === undefined || seriesOf(engineVersion) === before.groupVersion) return
-    const groupVersion =
-      (yield* engine.versions?.ofGroup?.([before.url]) ?? Effect.undefined) ?? before.groupVersion
+    const groupVersion = (yield* engine.versions?.ofGroup?.([before.url]) ?? Effect.undefined) ?? before.groupVersion
     if (engineVersion !== before.engineVersion || groupVersion !== before.groupVersion)
       yield* home.save({ engineVersion, groupVersion })
   })

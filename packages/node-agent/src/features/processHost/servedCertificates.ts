@@ -1,9 +1,9 @@
 /**
  * Finds a replica that serves another certificate than its file holds.
  *
- * rqlite reloads a certificate only if the file's time has risen, and `mv`, `cp -p` and `rsync -a` keep the old time. So only a handshake
- * shows what it serves. If that differs, the host touches the file, because a restart is refused while the agents distrust the replicas. If
- * that is not allowed or does not help, the replica is outdated.
+ * rqlite reloads a certificate only if the file's time has risen, and `mv`, `cp -p` and `rsync -a` keep the old time.
+ * So only a handshake shows what it serves. If that differs, the host touches the file, because a restart is refused
+ * while the agents distrust the replicas. If that is not allowed or does not help, the replica is outdated.
  */
 import { stat, utimes } from "node:fs/promises"
 import { resolve } from "node:path"

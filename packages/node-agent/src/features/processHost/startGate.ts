@@ -1,4 +1,7 @@
-/** After a boot, the host starts no replica before the feature `replicas` has asked the other agents whether its group still exists. */
+/**
+ * After a boot, the host starts no replica before the feature `replicas` has asked the other agents whether its group
+ * still exists.
+ */
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect } from "effect"
 

@@ -1,34 +1,33 @@
 /**
  * Keeps one replica as it was last told to be: running or stopped.
  *
- * Replicas outlive their agent, so that its restart or upgrade interrupts no database. An agent therefore cannot wait for a child process, or keep
- * its orders in memory. The order is the file `enabled` in the replica's directory, the process is named in the replica's record, and a poll
- * compares the two: twice a second, or every few seconds once the replica has stayed up.
+ * Replicas outlive their agent, so that its restart or upgrade interrupts no database. An agent therefore cannot wait
+ * for a child process, or keep its orders in memory. The order is the file `enabled` in the replica's directory, the
+ * process is named in the replica's record, and a poll compares the two: twice a second, or every few seconds once the
+ * replica has stayed up.
  *
- * Say n2 is told to stop its replica of `orders`. It removes `enabled`, and its agent is killed before it can end the process. The next agent finds
- * a process that should not run, and ends it. Had the process crashed while `enabled` existed, the poll would have started it again.
+ * Say n2 is told to stop its replica of `orders`. It removes `enabled`, and its agent is killed before it can end the
+ * process. The next agent finds a process that should not run, and ends it. Had the process crashed while `enabled`
+ * existed, the poll would have started it again.
  *
  * What must hold:
  *
- * - The order is stored before the process is touched, but a stop ends the process even if the disk fails. Polls, starts, stops and foundings take
- *   turns, so no poll undoes one that is half done.
- * - A replica that has held data never starts on an empty directory or a stale copy (`requireData`). It would be a voter that has forgotten writes
- *   which it acknowledged. It is reported as broken instead.
- * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute. After five failures in a row the
- *   replica is reported as broken, but the starts continue, because the cause may pass (`core/restarts.ts`).
- * - A stop for a full disk, a suspension or a tenant's limit is no failure. The replica stays enabled, and starts when the hold ends (`watchHolds.ts`).
- * - After a boot, a poll starts nothing until `startGate.ts` allows it, because the group may have been deleted meanwhile.
+ * - The order is stored before the process is touched, but a stop ends the process even if the disk fails. Polls, starts,
+ *   stops and foundings take turns, so no poll undoes one that is half done.
+ * - A replica that has held data never starts on an empty directory or a stale copy (`requireData`). It would be a voter
+ *   that has forgotten writes which it acknowledged. It is reported as broken instead.
+ * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute. After
+ *   five failures in a row the replica is reported as broken, but the starts continue, because the cause may pass
+ *   (`core/restarts.ts`).
+ * - A stop for a full disk, a suspension or a tenant's limit is no failure. The replica stays enabled, and starts when
+ *   the hold ends (`watchHolds.ts`).
+ * - After a boot, a poll starts nothing until `startGate.ts` allows it, because the group may have been deleted
+ *   meanwhile.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
-import {
-  DataDamaged,
-  Failed,
-  failureFrom,
-  Refused,
-  type ReplicaFailure
-} from "../../runtime/replicaFailure.ts"
+import { DataDamaged, Failed, failureFrom, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
 import {
   afterFailure,
@@ -90,8 +89,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     state: runner.state,
     exits: exits.recent,
     lastFailure: runner.lastFailure,
-    start: (role: "learner" | "voter", command: ReadonlyArray<string>) =>
-      turn.withPermit(runner.start(role, command)),
+    start: (role: "learner" | "voter", command: ReadonlyArray<string>) => turn.withPermit(runner.start(role, command)),
     restart: turn.withPermit(runner.restart),
     /** It also cancels a founding. */
     stop: Effect.suspend(() =>
@@ -108,8 +106,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     /** Runs a founding, with the replica to itself. */
     found: Effect.fnUntraced(function* <A>(steps: Effect.Effect<A, ReplicaFailure>) {
       const { name } = home.record()
-      if (founding !== undefined)
-        return yield* new Refused({ message: `${name} has begun to found a group already` })
+      if (founding !== undefined) return yield* new Refused({ message: `${name} has begun to found a group already` })
       const fiber = yield* Effect.forkChild(turn.withPermit(steps))
       founding = fiber
       const exit = yield* Fiber.await(fiber)
@@ -152,8 +149,7 @@ const conditionsOf = (parts: HostParts, home: ReplicaHome, whyHeld: () => string
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
   const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
-    if (home.record().isFounding)
-      return yield* new Refused({ message: `${name} has not finished founding its group` })
+    if (home.record().isFounding) return yield* new Refused({ message: `${name} has not finished founding its group` })
     if (whyHeld() !== undefined) return yield* new Refused({ message: `${name} cannot start: ${whyHeld()}` })
     yield* Effect.mapError(requireData(parts, home), (failure) =>
       failureFrom(failure, (why) => `${name} cannot start, because ${why}`)
@@ -166,7 +162,10 @@ const conditionsOf = (parts: HostParts, home: ReplicaHome, whyHeld: () => string
   return { isRunning, shouldRun, runnable }
 }
 
-/** A replica on a disk that was only unmounted is left to serve. One whose files are deleted would acknowledge writes that it cannot keep. */
+/**
+ * A replica on a disk that was only unmounted is left to serve. One whose files are deleted would acknowledge writes
+ * that it cannot keep.
+ */
 const endUnwanted = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {
   const { process } = home.record()
   if (!(yield* isAlive(process))) return
@@ -178,8 +177,7 @@ const endUnwanted = Effect.fnUntraced(function* ({ disk }: HostParts, home: Repl
 
 const noteData = Effect.fnUntraced(function* (home: ReplicaHome) {
   const { hasHeldData, isFounding } = home.record()
-  if (!hasHeldData && !isFounding && (yield* home.hasData))
-    yield* Effect.ignore(home.save({ hasHeldData: true }))
+  if (!hasHeldData && !isFounding && (yield* home.hasData)) yield* Effect.ignore(home.save({ hasHeldData: true }))
 })
 
 const endProbation = Effect.fnUntraced(function* (home: ReplicaHome) {
@@ -222,8 +220,7 @@ const makeRunner = (
   return {
     poll: Effect.gen(function* () {
       yield* noteData(home)
-      if (!(yield* shouldRun))
-        return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
+      if (!(yield* shouldRun)) return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
       const [held, runs, now] = [yield* holds.enforce, yield* isRunning, yield* monotonicMillis]
       if (held !== undefined) {
         restarts = noFailures
@@ -248,8 +245,7 @@ const makeRunner = (
     }),
     restart: Effect.gen(function* () {
       const profile = yield* Effect.tap(runnable(), parts.disk.requireWritable)
-      if (!(yield* shouldRun))
-        return yield* new Refused({ message: `${name} is stopped, so it cannot be restarted` })
+      if (!(yield* shouldRun)) return yield* new Refused({ message: `${name} is stopped, so it cannot be restarted` })
       yield* endProcess(home.record().process)
       restarts = noFailures
       yield* launch("restart", profile)
@@ -262,11 +258,8 @@ const makeRunner = (
   }
 }
 
-const failureOf = (
-  { cause, failures }: Restarts,
-  hold: string | undefined,
-  lastExit: Effect.Effect<string>
-) => (failures === 0 || (hold ?? cause) !== undefined ? Effect.succeed(hold ?? cause) : lastExit)
+const failureOf = ({ cause, failures }: Restarts, hold: string | undefined, lastExit: Effect.Effect<string>) =>
+  failures === 0 || (hold ?? cause) !== undefined ? Effect.succeed(hold ?? cause) : lastExit
 
 const logRestart = ({ group, name }: ReplicaRecord, { failures }: Restarts) =>
   Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), {

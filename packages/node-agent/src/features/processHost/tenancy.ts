@@ -1,4 +1,7 @@
-/** Applies a group's CA and limit to one replica, and measures what it uses. `replicas/tenants/core/limits.ts` explains the suspension. */
+/**
+ * Applies a group's CA and limit to one replica, and measures what it uses. `replicas/tenants/core/limits.ts` explains
+ * the suspension.
+ */
 import { X509Certificate } from "node:crypto"
 import { stat } from "node:fs/promises"
 import { join } from "node:path"
@@ -11,8 +14,7 @@ import type { ReplicaRecord } from "./replicaRecord.ts"
 
 /** Changes only with a setting that the engine reads at its start. Undefined without one. */
 export const tenancyVersionOf = (engine: EngineProcesses, { tenancy }: ReplicaRecord): string | undefined => {
-  const flags =
-    engine.withTenancy?.([], { clientCaFile: tenancy?.clientCa, maxBytes: tenancy?.maxBytes }) ?? []
+  const flags = engine.withTenancy?.([], { clientCaFile: tenancy?.clientCa, maxBytes: tenancy?.maxBytes }) ?? []
   return flags.length === 0 ? undefined : flags.join(" ")
 }
 
@@ -39,8 +41,7 @@ export const databaseBytesIn = ({ backup }: EngineProcesses, dataDirectory: stri
     return sizes.reduce((sum, size) => sum + size, 0)
   })
 
-export const overLimit = (maxBytes = 0): string =>
-  `its group has exceeded its limit of ${formatBytes(maxBytes)}`
+export const overLimit = (maxBytes = 0): string => `its group has exceeded its limit of ${formatBytes(maxBytes)}`
 
 const warningMillis = 30 * 86_400_000
 
@@ -51,8 +52,7 @@ export const caExpiryOf = Effect.fnUntraced(function* ({ tenancy }: ReplicaRecor
   if (tenancy?.clientCaPem === undefined) return undefined
   const blocks = () => tenancy.clientCaPem?.split(/^(?=-----BEGIN )/m) ?? []
   const millis =
-    expiries.get(tenancy) ??
-    Math.min(...blocks().map((block) => new X509Certificate(block).validToDate.getTime()))
+    expiries.get(tenancy) ?? Math.min(...blocks().map((block) => new X509Certificate(block).validToDate.getTime()))
   expiries.set(tenancy, millis)
   return millis - (yield* Clock.currentTimeMillis) > warningMillis
     ? undefined

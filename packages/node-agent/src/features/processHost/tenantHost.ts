@@ -69,14 +69,14 @@ const usageOf = Effect.fnUntraced(function* ({ engine }: HostParts, { home }: Ho
   }
 })
 
-const hex = (number: string, digits: number) =>
-  Number(number).toString(16).toUpperCase().padStart(digits, "0")
+const hex = (number: string, digits: number) => Number(number).toString(16).toUpperCase().padStart(digits, "0")
 
-/** The established connections to this port, those of the agents among them. Linux lists each with its local address and its state, in hex. */
+/**
+ * The established connections to this port, those of the agents among them. Linux lists each with its local address and
+ * its state, in hex.
+ */
 const connectionsAt = async ({ hostname, port }: URL): Promise<number | undefined> => {
-  const tables = await Promise.all(
-    ["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "utf8").catch(() => ""))
-  )
+  const tables = await Promise.all(["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "utf8").catch(() => "")))
   // Machines on loopback addresses share the table, and may use the same port.
   const address = hostname.startsWith("127.")
     ? hostname

@@ -1,4 +1,7 @@
-/** Keeps a replica stopped through no fault of its own: its disk has been full, its group is suspended, or its database has exceeded the limit. */
+/**
+ * Keeps a replica stopped through no fault of its own: its disk has been full, its group is suspended, or its database
+ * has exceeded the limit.
+ */
 import { join } from "node:path"
 
 import { Effect } from "effect"
@@ -39,17 +42,14 @@ const copiesMax = 6
 const overheadBytes = 32 * 2 ** 20
 
 /**
- * A tenant can also write beside its database, as with `ATTACH 'side.db'`, and under any name that the engine uses itself. So the whole
- * directory has a bound too. Only the Raft log is exempt, because its size depends on the traffic.
+ * A tenant can also write beside its database, as with `ATTACH 'side.db'`, and under any name that the engine uses
+ * itself. So the whole directory has a bound too. Only the Raft log is exempt, because its size depends on the
+ * traffic.
  */
 const exceedsLimit = Effect.fnUntraced(function* (engine: EngineProcesses, home: ReplicaHome, limit: number) {
   const data = home.pathOf("data")
   if ((yield* databaseBytesIn(engine, data)) > limit) return true
   // In this order, a Raft log that grows meanwhile cannot count.
-  const bytes = Effect.zipWith(
-    sizeOf(home.directory),
-    sizeOf(join(data, engine.dataMarker)),
-    (all, log) => all - log
-  )
+  const bytes = Effect.zipWith(sizeOf(home.directory), sizeOf(join(data, engine.dataMarker)), (all, log) => all - log)
   return (yield* Effect.orElseSucceed(bytes, () => 0)) > copiesMax * limit + overheadBytes
 })

@@ -12,7 +12,5 @@ export const reads = defineFeature({
   config: readsSections,
   rules: async () => (await import("./core/rules.ts")).readsRules,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Runtime>> =>
-    config.reads.enabled
-      ? (await import("./layer.ts")).readsLayer(config)
-      : (await import("./offLayer.ts")).offLayer
+    config.reads.enabled ? (await import("./layer.ts")).readsLayer(config) : (await import("./offLayer.ts")).offLayer
 })

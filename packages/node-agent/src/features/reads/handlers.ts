@@ -1,4 +1,7 @@
-/** Serves `/replica` and `/near`, also to OPTIONS, which some load balancers send. The status code is the answer; the body says why. */
+/**
+ * Serves `/replica` and `/near`, also to OPTIONS, which some load balancers send. The status code is the answer; the
+ * body says why.
+ */
 import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect, Option, Schema } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
@@ -16,9 +19,7 @@ const refreshTimeout = Duration.millis(500)
 
 export const serveProbes = Effect.fnUntraced(function* (node: string, tracked: TrackedGroups) {
   const health = yield* Health
-  const draining = Effect.map(health.drainState, ({ _tag }) =>
-    _tag === "Serving" ? undefined : `${node} is draining`
-  )
+  const draining = Effect.map(health.drainState, ({ _tag }) => (_tag === "Serving" ? undefined : `${node} is draining`))
 
   const replica = Effect.gen(function* () {
     const { found, limitMillis } = yield* readQuestion(tracked, "max_staleness", "2s")
@@ -49,10 +50,7 @@ export const serveProbes = Effect.fnUntraced(function* (node: string, tracked: T
 })
 
 /** Asks the replica first: one that has just died or restarted must not pass on its old age. */
-const judgeReplica = Effect.fnUntraced(function* (
-  { group, isRoutable, replica }: TrackedGroup,
-  limitMillis: number
-) {
+const judgeReplica = Effect.fnUntraced(function* ({ group, isRoutable, replica }: TrackedGroup, limitMillis: number) {
   if (!isRoutable) {
     return yield* new NotThere({
       detail: `the engine of ${group} sends a read to any replica, so no probe can bound its age; coterie engine shows the ages`
@@ -95,9 +93,7 @@ const findGroup = (
 ): Effect.Effect<TrackedGroup, NotThere | ProbeInvalid> => {
   const names = [...groups.keys()]
   if (name === undefined && names.length > 1) {
-    return Effect.fail(
-      new ProbeInvalid({ detail: `this agent tracks ${fewOf(names)}; choose one with group=` })
-    )
+    return Effect.fail(new ProbeInvalid({ detail: `this agent tracks ${fewOf(names)}; choose one with group=` }))
   }
   const found = groups.get(name ?? names[0] ?? "")
   if (found !== undefined) return Effect.succeed(found)

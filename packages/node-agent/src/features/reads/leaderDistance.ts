@@ -40,8 +40,7 @@ export const makeLeaderDistance = (
     Effect.catch(({ reason }) => Effect.succeed({ problem: reason.message })),
     Effect.timeoutOrElse({
       duration: timeout,
-      orElse: () =>
-        Effect.succeed({ problem: `no answer from the leader within ${Duration.toMillis(timeout)} ms` })
+      orElse: () => Effect.succeed({ problem: `no answer from the leader within ${Duration.toMillis(timeout)} ms` })
     })
   )
   return Effect.map(makeSteadyCache<LeaderDistance, never, never>(measure, maxAge), ({ get }) => get)

@@ -14,7 +14,10 @@ const agesCall = PeerCall.make({
   timeout: Duration.seconds(1)
 })
 
-/** Answers the other agents until the scope closes, and returns the function that asks them. An agent that does not answer has no ages. */
+/**
+ * Answers the other agents until the scope closes, and returns the function that asks them. An agent that does not
+ * answer has no ages.
+ */
 export const shareAges = Effect.fnUntraced(function* ({ groups }: TrackedGroups) {
   const { calls } = yield* PeerNetwork
   const { self } = yield* Membership

@@ -43,8 +43,7 @@ export const trackGroups = Effect.fnUntraced(function* (
   let surplus: ReadonlyArray<string> = []
   let missing: ReadonlyArray<string> = []
   const view = { groups, surplus: () => surplus, missing: () => missing }
-  if (engine === undefined)
-    return { ...view, obstacle: "this agent has no engine with groups; set backend.kind" }
+  if (engine === undefined) return { ...view, obstacle: "this agent has no engine with groups; set backend.kind" }
   const { confirmed, readable } = engine
   if (confirmed === undefined || readable === undefined) {
     return { ...view, obstacle: `the driver of ${engine.engine} reports no positions` }

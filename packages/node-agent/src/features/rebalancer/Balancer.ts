@@ -1,4 +1,7 @@
-/** The port to whatever an agent balances: a user's shards, or the slots of a cluster. `serveBalance` turns it into routes and a status line. */
+/**
+ * The port to whatever an agent balances: a user's shards, or the slots of a cluster. `serveBalance` turns it into
+ * routes and a status line.
+ */
 import type { PlacementUnavailable } from "@coterie/rebalancer"
 import type { Effect } from "effect"
 
@@ -10,10 +13,7 @@ import type { BalanceReport, ExplainBalanceReport } from "./responses.ts"
 /** The keys of `rebalancer` that apply to slots and shards alike. */
 export type BalanceSettings = Pick<RebalancerConfig["rebalancer"], "interval" | "mode">
 
-type Explained = Effect.Effect<
-  Pick<ExplainBalanceReport, "sentences" | "subject">,
-  NotThere | PlacementUnavailable
->
+type Explained = Effect.Effect<Pick<ExplainBalanceReport, "sentences" | "subject">, NotThere | PlacementUnavailable>
 
 export interface Balancer {
   /** Absent for slots, which any agent may plan and move. Only the agents' leader does that for shards. */

@@ -8,10 +8,7 @@ import { asking } from "../../cli/runCommand.ts"
 
 const rebalanceModule = () => import("./cli/rebalance.ts")
 
-const allowsNoReplica = onOff(
-  "allow-no-replica",
-  "Also give slots to primaries that are waiting for a replica"
-)
+const allowsNoReplica = onOff("allow-no-replica", "Also give slots to primaries that are waiting for a replica")
 
 /** `coterie rebalance` */
 export const rebalanceCommand = Command.make(
@@ -40,8 +37,7 @@ export const rebalanceCommand = Command.make(
       asking(rebalanceModule, ({ applyBalance }) => applyBalance(flags.allowsNoReplica))
     ).pipe(
       withHelp({
-        description:
-          "Carry out the plan; exit code 6 if a move fails. After Ctrl-C, run it again to continue",
+        description: "Carry out the plan; exit code 6 if a move fails. After Ctrl-C, run it again to continue",
         uses: changeFlags,
         examples: { "coterie rebalance apply": "Move the slots or shards now" }
       })

@@ -1,12 +1,5 @@
 /** The keys of `rebalancer` that do not concern slots. */
-import {
-  durationBetween,
-  oneOf,
-  optional,
-  percentUpTo,
-  Switch,
-  withDefault
-} from "../../config/configValues.ts"
+import { durationBetween, oneOf, optional, percentUpTo, Switch, withDefault } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 
 /** The feature `slots` shares all but `enabled`. */

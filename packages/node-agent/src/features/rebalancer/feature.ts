@@ -15,14 +15,13 @@ import { rebalancerStatus } from "./status.ts"
 /** What a program gives in code. */
 export interface RebalancerParts {
   /** The ports of the rule `nodedbCompat`, which then runs on the elected node when `rebalancer.enabled` is set. */
-  readonly rebalancing?: Layer.Layer<
-    ControlStore | LoadMetrics | MigrationDispatcher,
-    AgentFailed,
-    ClusterServices
-  >
+  readonly rebalancing?: Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>
 }
 
-/** Adds `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides `Placement` and `MigrationDispatcher`. */
+/**
+ * Adds `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides
+ * `Placement` and `MigrationDispatcher`.
+ */
 export const rebalancer = defineFeature({
   name: "rebalancer",
   config: { rebalancer: rebalancerKeys },
@@ -40,13 +39,11 @@ export const rebalancer = defineFeature({
 })
 
 /**
- * Gives the feature `rebalancer` a dispatcher whose layer needs `LeaderLease`. Return it from an earlier feature, beside `Placement`. The
- * layer is built each time that this agent becomes the leader, and closed when it stops leading. If the layer fails, moves fail with its
- * error, and it is built again after 10 s.
+ * Gives the feature `rebalancer` a dispatcher whose layer needs `LeaderLease`. Return it from an earlier feature,
+ * beside `Placement`. The layer is built each time that this agent becomes the leader, and closed when it stops
+ * leading. If the layer fails, moves fail with its error, and it is built again after 10 s.
  */
 export const fencedDispatcher = <E, R>(
   dispatcher: Layer.Layer<MigrationDispatcher, E, R>
 ): Layer.Layer<never, never, Exclude<R, LeaderLease>> =>
-  Layer.unwrap(
-    Effect.promise(async () => (await import("./shards/FencedDispatcher.ts")).keepForTerms(dispatcher))
-  )
+  Layer.unwrap(Effect.promise(async () => (await import("./shards/FencedDispatcher.ts")).keepForTerms(dispatcher)))

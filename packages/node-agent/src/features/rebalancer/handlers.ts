@@ -58,8 +58,7 @@ export const serveBalance = Effect.fnUntraced(function* (balancer: Balancer) {
   yield* showBalance(balancer)
 })
 
-const unavailable = ({ message }: PlacementUnavailable) =>
-  Effect.fail(new EngineUnavailable({ detail: message }))
+const unavailable = ({ message }: PlacementUnavailable) => Effect.fail(new EngineUnavailable({ detail: message }))
 
 const showBalance = Effect.fnUntraced(function* ({ settings, unit, wanted }: Balancer) {
   const status = yield* Status

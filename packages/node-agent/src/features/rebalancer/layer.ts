@@ -19,7 +19,10 @@ import { registerShardWorkloads } from "./shards/shardWorkloads.ts"
 
 type Started = Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>
 
-/** Provides `ShardBalance`, or `Rebalancer` over the ports of the older rule. Fails with `AgentFailed` when a port is missing. */
+/**
+ * Provides `ShardBalance`, or `Rebalancer` over the ports of the older rule. Fails with `AgentFailed` when a port is
+ * missing.
+ */
 export const rebalancerLayer = (
   settings: RebalancerConfig["rebalancer"],
   compatPorts: CompatPorts | undefined
@@ -49,9 +52,7 @@ const givenPorts = Layer.unwrap(
       })
     }
     return Layer.merge(
-      Layer.succeedContext(
-        Context.add(Context.make(Placement, placement.value), FencedDispatcher, dispatcher)
-      ),
+      Layer.succeedContext(Context.add(Context.make(Placement, placement.value), FencedDispatcher, dispatcher)),
       Option.match(yield* Effect.serviceOption(Planner), {
         onNone: () => Planner.layer(),
         onSome: (planner) => Layer.succeed(Planner, planner)

@@ -21,11 +21,7 @@ import { offLayer } from "./offLayer.ts"
 import { rebalancerStatus } from "./status.ts"
 
 /** What the rule reads and changes. */
-export type CompatPorts = Layer.Layer<
-  ControlStore | LoadMetrics | MigrationDispatcher,
-  AgentFailed,
-  ClusterServices
->
+export type CompatPorts = Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>
 
 /** Undefined unless earlier features provide all of them, and no `Placement`. */
 export const compatPortsOfFeatures: Effect.Effect<CompatPorts | undefined> = Effect.gen(function* () {

@@ -28,7 +28,10 @@ export const BalanceReport = Schema.Struct({
   plan: Schema.String,
   /** As they were given. */
   assumptions: Schema.Array(Schema.String),
-  /** For each kind of load the fullest node's part of its fair share: now, with every move done, and the least that any placement can reach. */
+  /**
+   * For each kind of load the fullest node's part of its fair share: now, with every move done, and the least that any
+   * placement can reach.
+   */
   balance: Schema.Array(
     Schema.Struct({ load: Schema.String, before: Schema.Finite, after: Schema.Finite, bound: Schema.Finite })
   ),

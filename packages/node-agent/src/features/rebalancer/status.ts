@@ -6,7 +6,10 @@ import { shortDuration } from "../../core/shortDuration.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 import { Unit } from "./responses.ts"
 
-/** How often it runs. Except with the rule `nodedbCompat` also its mode, and how many slots or shards the last plan would move. */
+/**
+ * How often it runs. Except with the rule `nodedbCompat` also its mode, and how many slots or shards the last plan
+ * would move.
+ */
 export const rebalancerStatus = statusField({
   name: "rebalancer",
   schema: Schema.Struct({

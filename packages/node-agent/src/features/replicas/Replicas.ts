@@ -6,18 +6,15 @@ import type { GroupChangeRefused, PlacementRefused } from "./model/errors.ts"
 import type { EndpointsReport } from "./model/responses.ts"
 
 /** Resolves once the decision is recorded, with sentences that say what it gives up. */
-type Decided = Effect.Effect<
-  ReadonlyArray<string>,
-  GroupChangeRefused | LeaderUnavailable | MutationRefused | NotThere
->
+type Decided = Effect.Effect<ReadonlyArray<string>, GroupChangeRefused | LeaderUnavailable | MutationRefused | NotThere>
 
 /** Places, creates and changes groups. A feature that is listed after `replicas` can use it. */
 export class Replicas extends Context.Service<
   Replicas,
   {
     /**
-     * Says on which nodes, and under which names, to bootstrap a new group. The coordinator gives the same response for a minute. Fails with
-     * `PlacementRefused` if a node has a replica of the group, or too few nodes can take one.
+     * Says on which nodes, and under which names, to bootstrap a new group. The coordinator gives the same response for
+     * a minute. Fails with `PlacementRefused` if a node has a replica of the group, or too few nodes can take one.
      */
     place(
       group: string,
@@ -37,8 +34,6 @@ export class Replicas extends Context.Service<
     /** As `coterie group delete GROUP --yes`. */
     delete(group: string): Decided
     /** As `coterie group endpoints GROUP`. */
-    endpoints(
-      group: string
-    ): Effect.Effect<Omit<typeof EndpointsReport.Type, "schema">, EngineUnavailable | NotThere>
+    endpoints(group: string): Effect.Effect<Omit<typeof EndpointsReport.Type, "schema">, EngineUnavailable | NotThere>
   }
 >()("@coterie/node-agent/features/replicas/Replicas") {}

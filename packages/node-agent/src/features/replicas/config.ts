@@ -59,8 +59,7 @@ export type Settings = () => ReplicasConfig["replicas"]
 export const replicasProblems = (config: ReplicasConfig, kinds: Engines["Service"]) => {
   const [only, ...others] = enginesOf(config)
   if (only === undefined) return [issueAt(["backend", "kind"], "is required: the engine of the replicas")]
-  if (others.length > 0)
-    return [issueAt(["backends"], "must name one engine, whose replicas the agents move")]
+  if (others.length > 0) return [issueAt(["backends"], "must name one engine, whose replicas the agents move")]
   return kinds[only.engine.kind]?.members === undefined
     ? [issueAt([...only.path, "kind"], `the agents cannot move the replicas of ${only.engine.kind}`)]
     : []

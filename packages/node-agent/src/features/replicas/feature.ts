@@ -18,8 +18,8 @@ export { Replicas } from "./Replicas.ts"
 type Needs = Groups | Overrides | ReplicaHost | Runtime | Turns | Workloads
 
 /**
- * Adds `coterie replicas`, `group`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`, `groups`, and an earlier feature that
- * provides `ReplicaHost`; provides `Replicas`.
+ * Adds `coterie replicas`, `group`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`,
+ * `groups`, and an earlier feature that provides `ReplicaHost`; provides `Replicas`.
  */
 export const replicas = defineFeature({
   name: "replicas",

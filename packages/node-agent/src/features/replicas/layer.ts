@@ -1,4 +1,7 @@
-/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
+/**
+ * Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents'
+ * leader.
+ */
 import { join } from "node:path"
 
 import type { Finding } from "@coterie/election"
@@ -69,8 +72,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const settings = yield* followSettings(config)
       const { calls, measureAt, node, nodes, reports, withPortClosed } = yield* startNode(config, settings)
       const [{ host }, { locateLeaders }] = [node, yield* Groups]
-      if (locateLeaders !== undefined)
-        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
+      if (locateLeaders !== undefined) yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
 
       let state: ReturnType<Latest>
       const coordinator = yield* askCoordinator(
@@ -105,9 +107,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       })
       const services = yield* Effect.context<Effect.Services<typeof task>>()
       const forget = Effect.sync(() => void (state = undefined))
-      yield* (yield* AgentElection).whileLeading(
-        Effect.ensuring(Effect.provideContext(task, services), forget)
-      )
+      yield* (yield* AgentElection).whileLeading(Effect.ensuring(Effect.provideContext(task, services), forget))
       return serviceOf(coordinator, endpoints)
     })
   )
@@ -135,18 +135,13 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
 })
 
 /** A feature has no operator to ask, so it takes the id from a dry run. */
-const decide = <E>(
-  send: (how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) => Effect.Effect<GroupChange, E>
-) =>
+const decide = <E>(send: (how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) => Effect.Effect<GroupChange, E>) =>
   send({ dryRun: true }).pipe(
     Effect.flatMap(({ id, replica }) => send({ id, replica })),
     Effect.map(({ sentences }) => sentences)
   )
 
-const serviceOf = (
-  coordinator: Coordinator,
-  endpoints: Replicas["Service"]["endpoints"]
-): Replicas["Service"] => {
+const serviceOf = (coordinator: Coordinator, endpoints: Replicas["Service"]["endpoints"]): Replicas["Service"] => {
   const by = "a feature"
   const settle = (action: ReplicaRequest["action"], group: string, node: string, again?: boolean) =>
     decide((how) => coordinator.settle({ action, group, node, again, by, ...how }))
@@ -156,8 +151,7 @@ const serviceOf = (
     discard: (group, { node }) => settle("discard", group, node),
     create: (group, wanted = {}) =>
       Effect.map(coordinator.create(createRequest(group, wanted, by)), ({ sentences }) => sentences),
-    set: (group, { replicas }) =>
-      Effect.map(coordinator.resize({ group, replicas, by }), ({ sentences }) => sentences),
+    set: (group, { replicas }) => Effect.map(coordinator.resize({ group, replicas, by }), ({ sentences }) => sentences),
     delete: (group) => decide((how) => coordinator.delete({ group, by, ...how })),
     endpoints
   }
@@ -170,9 +164,7 @@ const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
   const { election } = yield* AgentElection
   const { required } = yield* Overrides
   const canAct = Effect.andThen(Effect.mapError(required, cannotAct), () =>
-    election?.termsFence === true
-      ? Effect.void
-      : Effect.fail(cannotAct("this needs an election with fencing tokens"))
+    election?.termsFence === true ? Effect.void : Effect.fail(cannotAct("this needs an election with fencing tokens"))
   )
   const check = ({ replicas }: ReplicasConfig) => (replicas.mode === "act" ? canAct : Effect.void)
   let settings = config.replicas
@@ -192,9 +184,7 @@ type WithConsent = ReplicasConfig & { readonly decommission?: { readonly enabled
 /** Returns the check that `recover`, `discard` and `delete` are allowed. */
 const followConsent = Effect.fnUntraced(function* (config: WithConsent) {
   let consent = config.decommission
-  yield* onReload((next: WithConsent) =>
-    Effect.succeed(Effect.sync(() => void (consent = next.decommission)))
-  )
+  yield* onReload((next: WithConsent) => Effect.succeed(Effect.sync(() => void (consent = next.decommission))))
   return Effect.suspend(() => {
     if (consent?.enabled === true) return Effect.void
     const missing = "this program lacks the feature decommission; add it, and set decommission.enabled: true"
@@ -214,12 +204,11 @@ const hostedEngine = Effect.gen(function* () {
   return engine
 })
 
-/** Any agent shows the coordinator's findings when it is asked. Only the coordinator watches them, so the others send nothing at rest. */
-const showStatus = Effect.fnUntraced(function* (
-  coordinator: Coordinator,
-  latest: Latest,
-  hasRegistry: boolean
-) {
+/**
+ * Any agent shows the coordinator's findings when it is asked. Only the coordinator watches them, so the others send
+ * nothing at rest.
+ */
+const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest: Latest, hasRegistry: boolean) {
   const status = yield* Status
   const interval = Duration.times((yield* CurrentConfig).membership.interval, 3)
   yield* status.show(

@@ -4,14 +4,7 @@ import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/htt
 
 import { describe } from "../../api/parameters.ts"
 import { LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
-import {
-  Claim,
-  HandOverReport,
-  HandOverRequest,
-  Renewal,
-  RestartNodesReport,
-  RestartReport
-} from "./responses.ts"
+import { Claim, HandOverReport, HandOverRequest, Renewal, RestartNodesReport, RestartReport } from "./responses.ts"
 
 /** It is not this caller's turn; nothing was changed. */
 export class RestartRefused extends HttpApiError.Problem<RestartRefused>()("RestartRefused", {
@@ -52,8 +45,6 @@ export const RestartApi = HttpApiGroup.make("restart")
     HttpApiEndpoint.put("renew", path, { ...answer, payload: Renewal }).annotateMerge(
       describe("Store the progress, and keep the turn for another 20 s or give it up.")
     ),
-    HttpApiEndpoint.delete("cancel", path, answer).annotateMerge(
-      describe("Forget a restart that has stopped.")
-    )
+    HttpApiEndpoint.delete("cancel", path, answer).annotateMerge(describe("Forget a restart that has stopped."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Rolling restarts." }))

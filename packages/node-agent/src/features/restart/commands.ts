@@ -45,14 +45,8 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only replica is in memory"),
       acceptsUnchecked: acceptUnchecked,
       ignored: waiveFlag,
-      dryRun: onOff(
-        "dry-run",
-        "Only print the order and the commands; exit code 5 if a node may not stop now"
-      ),
-      cancel: onOff(
-        "cancel",
-        "Forget an unfinished restart, so that the next restart starts from the beginning"
-      ),
+      dryRun: onOff("dry-run", "Only print the order and the commands; exit code 5 if a node may not stop now"),
+      cancel: onOff("cancel", "Forget an unfinished restart, so that the next restart starts from the beginning"),
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),
         Flag.withDescription("Maximum time for each step, such as the command or catching up (default 10m)"),

@@ -1,4 +1,7 @@
-/** Restarts the engine's nodes one at a time. The command line does the work. Agents add the drain, and keep a second operator out. */
+/**
+ * Restarts the engine's nodes one at a time. The command line does the work. Agents add the drain, and keep a second
+ * operator out.
+ */
 import { defineFeature } from "../../Feature.ts"
 import { restartCommand } from "./commands.ts"
 

@@ -19,7 +19,10 @@ import { combineReadings, nodesOf, qualified } from "./core/nodesOf.ts"
 import { isCalled } from "./core/progress.ts"
 import type { RestartFacts, RestartNode, RestartNodesReport } from "./responses.ts"
 
-/** With `wanted`, the report also has what a restart plans with. With `of`, a platform reads only the groups of those replicas or nodes. */
+/**
+ * With `wanted`, the report also has what a restart plans with. With `of`, a platform reads only the groups of those
+ * replicas or nodes.
+ */
 export const readNodes = Effect.fnUntraced(function* (
   wanted: "fresh" | "thorough" | undefined,
   of?: ReadonlyArray<string>
@@ -29,9 +32,7 @@ export const readNodes = Effect.fnUntraced(function* (
   const move = wanted === "thorough" ? yield* (yield* Turns).obstacle : undefined
   const health = yield* EngineHealth
   const read: Effect.Effect<ReadonlyArray<NamedReading>> =
-    of === undefined
-      ? health[wanted ?? "fresh"]
-      : health.about({ nodes: of, isThorough: wanted === "thorough" })
+    of === undefined ? health[wanted ?? "fresh"] : health.about({ nodes: of, isThorough: wanted === "thorough" })
   const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
   // Such an engine cannot be given a successor.
   const views = engine?.capabilities.targeted === false ? [] : seen.groups
@@ -45,8 +46,7 @@ export const readNodes = Effect.fnUntraced(function* (
     })
   )
   // A node without a run id shows its restart only while it is down, which may be shorter than a reading is kept.
-  if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined))
-    yield* health.forget
+  if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined)) yield* health.forget
   const facts = wanted && {
     reading,
     routes: yield* routesOf(engines, views),
@@ -64,10 +64,7 @@ const readObstacle = OpenEngines.use(({ all }) =>
 )
 
 /** The agents' own transfers come first: they enter the history, and never meet a move of slots. */
-const routesOf = Effect.fnUntraced(function* (
-  engines: ReadonlyArray<NamedReading>,
-  views: ReadonlyArray<GroupView>
-) {
+const routesOf = Effect.fnUntraced(function* (engines: ReadonlyArray<NamedReading>, views: ReadonlyArray<GroupView>) {
   const { all } = yield* OpenEngines
   const hasPrimaries = (yield* Ref.get((yield* Groups).primaries)) !== undefined
   const byId = new Map(views.map((view) => [view.group, view]))
@@ -77,8 +74,7 @@ const routesOf = Effect.fnUntraced(function* (
     return reading.groups.flatMap((group): RestartFacts["routes"] => {
       const title = titleOf(qualified(engines, name, group))
       const choosesSuccessor = handOver?.choosesSuccessor
-      if (handOver !== undefined && (choosesSuccessor === true || !hasPrimaries))
-        return [{ title, choosesSuccessor }]
+      if (handOver !== undefined && (choosesSuccessor === true || !hasPrimaries)) return [{ title, choosesSuccessor }]
       if (group.rule === "promotion") return [{ title, id: group.leader }]
       const view = byId.get(`${name}/${driverIdOf(group)}`) ?? byId.get(driverIdOf(group))
       const from = view?.replicas.filter(({ agents }) => agents.length > 0).map(({ id }) => id)
@@ -94,9 +90,7 @@ const readAgents = Effect.gen(function* () {
   const nowMillis = yield* monotonicMillis
   // A voter that has started gives no vote until the lease that it may have granted has run out.
   const settleMillis =
-    election.strategy === "leased"
-      ? Duration.toMillis(election.lease) + 3 * Duration.toMillis(membership.interval)
-      : 0
+    election.strategy === "leased" ? Duration.toMillis(election.lease) + 3 * Duration.toMillis(membership.interval) : 0
   const living = livingAgents(members)
   return members
     .filter(({ id, state }) => state === "alive" && living.includes(id))
@@ -116,8 +110,7 @@ const transferOf = (
 ): RestartNode["transfers"] => {
   if (!replicas.some(({ agents, id, role }) => role === "leader" && isIt(id) && agents.length > 0)) return []
   const successors = replicas.filter(
-    ({ agents, answers, role }) =>
-      role === "voter" && answers !== false && !agents.some((agent) => draining.has(agent))
+    ({ agents, answers, role }) => role === "voter" && answers !== false && !agents.some((agent) => draining.has(agent))
   )
   return [{ group, successors: successors.map(({ id }) => id) }]
 }

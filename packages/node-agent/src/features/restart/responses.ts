@@ -1,4 +1,7 @@
-/** What the API says about a rolling restart. Agents of different releases store and exchange these shapes: add only optional fields. */
+/**
+ * What the API says about a rolling restart. Agents of different releases store and exchange these shapes: add only
+ * optional fields.
+ */
 import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 

@@ -1,6 +1,7 @@
 /**
- * Whose turn it is to restart nodes, and how far the restart is. The agent that leads keeps that beside the operators' overrides. It also drains
- * and undrains for the restart, so that a command line that is killed leaves nothing drained.
+ * Whose turn it is to restart nodes, and how far the restart is. The agent that leads keeps that beside the operators'
+ * overrides. It also drains and undrains for the restart, so that a command line that is killed leaves nothing
+ * drained.
  */
 import { askLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
@@ -43,8 +44,7 @@ const turnMillis = 20_000
 /** Answers whenever this agent leads, until the scope closes. Returns how to ask the agent that leads. */
 export const openTurns = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
-  if (Result.isFailure(opened))
-    return (): Answer => Effect.fail(new MutationRefused({ detail: opened.failure }))
+  if (Result.isFailure(opened)) return (): Answer => Effect.fail(new MutationRefused({ detail: opened.failure }))
   const { decisions, election, intents } = opened.success
   const { loop, here } = yield* makeKeeper(makeStore(decisions, intents))
   const calls = yield* PeerCalls
@@ -139,9 +139,7 @@ const renewed = (
   if (turn?.runner !== runner)
     return isOver
       ? Effect.succeed(turn)
-      : Effect.fail(
-          refuse("this command was out of contact for too long, and another has taken over or cancelled it")
-        )
+      : Effect.fail(refuse("this command was out of contact for too long, and another has taken over or cancelled it"))
   const next = progress ?? turn.progress
   const isEmpty = next.left.length === 0 || (stops && next.done.length === 0 && next.started === undefined)
   return Effect.succeed(

@@ -55,14 +55,11 @@ export const shardCommand = Command.make("shard", oneShard, (wanted) =>
 )
 
 /** `coterie pin shard` */
-export const pinShardCommand = Command.make(
-  "shard",
-  { ...oneShard, node: memberArgument },
-  ({ node, ...wanted }) =>
-    asking(
-      () => import("./cli/pins.ts"),
-      ({ pinShard }) => pinShard(wanted, node)
-    )
+export const pinShardCommand = Command.make("shard", { ...oneShard, node: memberArgument }, ({ node, ...wanted }) =>
+  asking(
+    () => import("./cli/pins.ts"),
+    ({ pinShard }) => pinShard(wanted, node)
+  )
 ).pipe(
   withHelp({
     description: "Move the shard of a key to a node, and pin it there",

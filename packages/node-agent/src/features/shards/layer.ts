@@ -36,8 +36,7 @@ export const shardsLayer = (config: RuntimeConfig) =>
         kind: "shards",
         isCounted: true,
         on: (node) => shardsOn(directory ?? noDirectory, node),
-        checkPin: (pin) =>
-          "space" in pin ? Effect.as(mayPin(directory, pin), { node: pin.node }) : Effect.undefined
+        checkPin: (pin) => ("space" in pin ? Effect.as(mayPin(directory, pin), { node: pin.node }) : Effect.undefined)
       })
       const provided: Context.Context<never> =
         directory === undefined ? Context.empty() : Context.make(ShardDirectory, directory)
@@ -70,10 +69,7 @@ const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service
 })
 
 /** A drain also waits until the member's standbys have been replaced, as far as they can be. */
-const workloadsOf = (
-  { copies, isSettled, name, processes }: ShardSpace,
-  member: string
-): ReadonlyArray<Workload> => {
+const workloadsOf = ({ copies, isSettled, name, processes }: ShardSpace, member: string): ReadonlyArray<Workload> => {
   const own = processes.filter(({ node }) => node === member)
   const count = own.reduce((sum, { shards }) => sum + shards, 0)
   const loading = copies?.moves.filter(({ from, state }) => from === member && state === "loading") ?? []

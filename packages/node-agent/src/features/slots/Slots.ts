@@ -1,10 +1,5 @@
 /** The running connection to the Valkey Cluster beside this agent, with the plans and moves of its slots. */
-import type {
-  ClusterUnreachable,
-  Precheck,
-  ValkeyCluster,
-  ValkeyFailover
-} from "@coterie/rebalancer/engine/valkey"
+import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Context, type Effect } from "effect"
 
 import type { Marks } from "../../engines/valkey/health/core/clusterTable.ts"
@@ -30,14 +25,8 @@ export class Slots extends Context.Service<
     /** What the agents and the operators' drains add to these shards. */
     readonly marksOf: (shards: ReadonlyArray<Shard>) => Effect.Effect<Marks>
     /** Says why the shard cannot give its slots away in addition to those that are draining, or returns `undefined`. */
-    readonly drainRefusal: (
-      shard: string,
-      drains: Drains
-    ) => Effect.Effect<string | undefined, ClusterUnreachable>
+    readonly drainRefusal: (shard: string, drains: Drains) => Effect.Effect<string | undefined, ClusterUnreachable>
     /** Everything that would keep the shard's slots from moving, including permissions and versions. */
-    readonly checkDrain: (
-      shard: string,
-      drains: Drains
-    ) => Effect.Effect<Precheck | undefined, ClusterUnreachable>
+    readonly checkDrain: (shard: string, drains: Drains) => Effect.Effect<Precheck | undefined, ClusterUnreachable>
   }
 >()("@coterie/node-agent/engines/valkey/slots/Slots") {}

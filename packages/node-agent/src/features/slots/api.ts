@@ -18,9 +18,7 @@ export const SlotPinsApi = HttpApiGroup.make("steering").add(
     payload: Schema.Struct({ node: Schema.optionalKey(NodeId) }),
     success: OverridesReport,
     error: [...overrideRefusals, BalanceRefused, EngineUnavailable]
-  }).annotateMerge(
-    describe("Keep a slot of the Valkey Cluster on the shard of a node; without a node, where it is.")
-  ),
+  }).annotateMerge(describe("Keep a slot of the Valkey Cluster on the shard of a node; without a node, where it is.")),
   HttpApiEndpoint.delete("unpinSlot", slotPinPath, {
     params: slot,
     success: OverridesReport,

@@ -51,10 +51,9 @@ const findingsIn = (reports: ReadonlyArray<EngineReport>) =>
 
 /** The field `valkey` of `/v1/store`. */
 export const valkeyReport = Effect.gen(function* () {
-  const [{ pins, table }, reports] = yield* Effect.all(
-    [clusterState("survey"), (yield* EngineHealth).fresh],
-    { concurrency: 2 }
-  )
+  const [{ pins, table }, reports] = yield* Effect.all([clusterState("survey"), (yield* EngineHealth).fresh], {
+    concurrency: 2
+  })
   const { notes, problems } = sentencesOf(findingsIn(reports))
   return { shards: table.map(shardReport), problems, notes: [...notes, ...pins.map(lostPinNote)] }
 })
@@ -62,10 +61,9 @@ export const valkeyReport = Effect.gen(function* () {
 /** The findings about moves and pins. The metrics follow the same reading. */
 export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
   const { fresh, latest } = yield* EngineHealth
-  const [{ pins, table }, reports] = yield* Effect.all(
-    [clusterState(survey), survey === "survey" ? fresh : latest],
-    { concurrency: 2 }
-  )
+  const [{ pins, table }, reports] = yield* Effect.all([clusterState(survey), survey === "survey" ? fresh : latest], {
+    concurrency: 2
+  })
   const ofCluster = findingsIn(reports)
   const hasOutage = table.length === 0 || ofCluster.some(({ level }) => level === "outage")
   const { problems, waits: allWaits } = yield* Slots

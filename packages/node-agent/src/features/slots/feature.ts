@@ -1,4 +1,7 @@
-/** Balances the slots of a Valkey or Redis Cluster. What only that engine needs is in its own directory, and loads only with it. */
+/**
+ * Balances the slots of a Valkey or Redis Cluster. What only that engine needs is in its own directory, and loads only
+ * with it.
+ */
 import { Effect, Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -34,8 +37,9 @@ const valkey = valkeyKind({
 type Started = Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Turns | Workloads>
 
 /**
- * Adds the engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature `primaries`, with the engine
- * `sentinel`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`.
+ * Adds the engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature
+ * `primaries`, with the engine `sentinel`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its
+ * line of the status with `rebalancer`.
  */
 export const slots = defineFeature({
   name: "slots",

@@ -18,14 +18,7 @@ import { clusterReader, clusterState, slotFindings, valkeyReport } from "./clust
 import type { SlotsConfig } from "./config.ts"
 import { pinMovesNote } from "./core/pinMovesNote.ts"
 import { recordDrains } from "./overrides/recordDrains.ts"
-import {
-  drainedAs,
-  drainOutlook,
-  drainPrecheck,
-  isServer,
-  slotPin,
-  undrainOutlook
-} from "./overrides/slotOverrides.ts"
+import { drainedAs, drainOutlook, drainPrecheck, isServer, slotPin, undrainOutlook } from "./overrides/slotOverrides.ts"
 import { slotWorkloads } from "./overrides/slotWorkloads.ts"
 import { slotBalancer } from "./slotBalancer.ts"
 import { Slots } from "./Slots.ts"
@@ -59,10 +52,7 @@ const reportSlots = Effect.fnUntraced(function* ({ membership }: SlotsConfig) {
   const [status, provide] = [yield* Status, yield* captureServices]
   yield* status.logAtStart({ backend: "valkey" })
   yield* Ref.update((yield* Groups).storeFields, (fields) => ({ ...fields, valkey: provide(valkeyReport) }))
-  yield* status.show(
-    valkeyStatus,
-    provide(Effect.map(clusterState("survey"), ({ table }) => valkeySummary(table)))
-  )
+  yield* status.show(valkeyStatus, provide(Effect.map(clusterState("survey"), ({ table }) => valkeySummary(table))))
   yield* status.reportFindings("slots", {
     read: provide(slotFindings("survey")),
     watch: (report) => {

@@ -63,8 +63,7 @@ const measurePlan = Effect.fnUntraced(function* (
     plan: renamePlan(plan, names)
   }
   const keysOnly = yield* cluster.keysOnly ?? Effect.succeed([])
-  const { unchecked = [], waits = [] } =
-    (yield* Context.get(parts, SlotMover).readiness ?? Effect.undefined) ?? {}
+  const { unchecked = [], waits = [] } = (yield* Context.get(parts, SlotMover).readiness ?? Effect.undefined) ?? {}
   const notes = [...waits.filter(({ isEmpty }) => isEmpty).map(({ sentence }) => sentence), ...unchecked]
   return {
     plan: { ...planReport(planned), notes, obstacle: yield* cluster.obstacle },
@@ -84,11 +83,11 @@ const gainOf = ({ balance, moves }: Plan): string | undefined => {
     : `moving ${plural(slots, "slot")} would take the busiest server from ${Math.round(100 * worst.before)} % of its fair share (${worst.load}) to ${Math.round(100 * worst.after)} %; --verbose shows the plan`
 }
 
-/** A kind of load of which no node has much is 0 %, and the plan ignores it. Neither an obstacle nor a hot node is a fault of the engine, so they are notes. */
-const planLines = (
-  { balance, hot, notes = [], obstacle, ...plan }: Plan,
-  paint: Paint
-): ReadonlyArray<string> => {
+/**
+ * A kind of load of which no node has much is 0 %, and the plan ignores it. Neither an obstacle nor a hot node is a
+ * fault of the engine, so they are notes.
+ */
+const planLines = ({ balance, hot, notes = [], obstacle, ...plan }: Plan, paint: Paint): ReadonlyArray<string> => {
   const counted = balance.filter(({ before }) => before > 0)
   return [
     ...(counted.length === 0

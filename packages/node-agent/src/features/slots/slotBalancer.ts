@@ -90,8 +90,7 @@ const slotDrains = Effect.gen(function* () {
 const whySlot = Effect.fnUntraced(function* (slot: number) {
   const { plans, problems } = yield* Slots
   const explained = explainShard(yield* plans.recent, slot, "slot")
-  if (explained === undefined)
-    return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to 16383` })
+  if (explained === undefined) return yield* new NotThere({ detail: `there is no slot ${slot}; slots are 0 to 16383` })
   const notes = [
     ...largeKeyNotes(yield* problems.largeKeySlots, slot),
     ...(yield* pinNotes(slot)),
@@ -109,9 +108,7 @@ const whyNode = Effect.fnUntraced(function* (name: string) {
     const known = made.snapshot.nodes.map(({ id }) => id).join(", ")
     return yield* new NotThere({ detail: `there is no node ${primary}; the primaries are ${known}` })
   }
-  const waiting = (yield* waits.fresh)
-    .filter((wait) => wait.primary === primary)
-    .map(({ sentence }) => sentence)
+  const waiting = (yield* waits.fresh).filter((wait) => wait.primary === primary).map(({ sentence }) => sentence)
   return {
     subject: primary,
     sentences: [...notes, ...explained.sentences, ...waiting, ...(yield* primaryNotes(name))]

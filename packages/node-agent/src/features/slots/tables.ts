@@ -19,8 +19,7 @@ const fromShards = <Row>(rowsOf: (shards: ReadonlyArray<ValkeyShardReport>) => R
   )
 })
 
-const primaryOf = (shard: ValkeyShardReport | undefined) =>
-  shard?.servers.find(({ role }) => role === "primary")
+const primaryOf = (shard: ValkeyShardReport | undefined) => shard?.servers.find(({ role }) => role === "primary")
 
 /** The shard of each slot. */
 const ownersIn = (shards: ReadonlyArray<ValkeyShardReport>) => {
@@ -91,8 +90,6 @@ export const slotsTables: FeatureTables = {
   ),
   routing: (key) => {
     const { slot } = keySlot(key)
-    return fromShards((shards) => [
-      { ...place, number: slot, owner: primaryOf(ownersIn(shards)[slot])?.address }
-    ])
+    return fromShards((shards) => [{ ...place, number: slot, owner: primaryOf(ownersIn(shards)[slot])?.address }])
   }
 }

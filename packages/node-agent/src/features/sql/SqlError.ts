@@ -11,8 +11,7 @@ export class SqlError extends Data.TaggedError("SqlError")<{ readonly problem: S
   }
 }
 
-export const sqlError = (code: string, message: string): SqlError =>
-  new SqlError({ problem: { code, message } })
+export const sqlError = (code: string, message: string): SqlError => new SqlError({ problem: { code, message } })
 
 /** The agent did not answer, or refused the caller. */
 export const fromCliFailure = ({ code, detail }: CliFailure): SqlError =>

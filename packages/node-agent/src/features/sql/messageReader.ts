@@ -6,7 +6,10 @@ import { Effect } from "effect"
 import { type Expected, makeFramer, type Message } from "./core/framing.ts"
 import { SqlError } from "./SqlError.ts"
 
-/** Returns the next message, or undefined when the stream has ended or broken. Fails with `SqlError` for a message that is not expected. */
+/**
+ * Returns the next message, or undefined when the stream has ended or broken. Fails with `SqlError` for a message that
+ * is not expected.
+ */
 export const messageReader = (
   stream: Readable
 ): ((expected: Expected) => Effect.Effect<Message | undefined, SqlError>) => {

@@ -32,9 +32,7 @@ export const runConsole = Effect.fnUntraced(
     const json = yield* Json
     if (csv && json) return yield* usageError("choose either --csv or --json")
     if ([file, command, wanted.listen].filter((given) => given._tag === "Some").length > 1)
-      return yield* usageError(
-        "choose one of FILE, -c and --listen; an address is given as --listen=HOST:PORT"
-      )
+      return yield* usageError("choose one of FILE, -c and --listen; an address is given as --listen=HOST:PORT")
     const address = Option.getOrUndefined(wanted.listen)
     if (address !== undefined) yield* checkAddress(address)
     const queries = address === undefined ? yield* readQueries(wanted) : undefined
@@ -45,9 +43,7 @@ export const runConsole = Effect.fnUntraced(
     if (address !== undefined) return yield* listen(address, start, options)
     const client = yield* openClient(start, options)
     const format = json ? "json" : csv ? "csv" : "table"
-    yield* queries === undefined
-      ? runPrompt(client, catalog.tables, format)
-      : runQueries(client, queries, format)
+    yield* queries === undefined ? runPrompt(client, catalog.tables, format) : runQueries(client, queries, format)
   },
   Effect.scoped,
   Effect.catchTag("SqlError", ({ problem }) => failureOf(problem))
@@ -61,9 +57,7 @@ const readQueries = Effect.fnUntraced(function* ({ command, file }: Wanted) {
   const bytes = yield* Effect.tryPromise({
     try: () => (path === "-" ? buffer(process.stdin) : readFile(path)),
     catch: (cause) =>
-      usageError(
-        `cannot read the file (${cause instanceof Error ? cause.message : String(cause)}); to run SQL, use -c`
-      )
+      usageError(`cannot read the file (${cause instanceof Error ? cause.message : String(cause)}); to run SQL, use -c`)
   })
   return queriesOf(
     yield* Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) => usageError(`${path} ${detail}`))

@@ -1,4 +1,7 @@
-/** This agent's list of agents, in `agents.json` of its state directory. The file does not exist until the list first changes. */
+/**
+ * This agent's list of agents, in `agents.json` of its state directory. The file does not exist until the list first
+ * changes.
+ */
 import { randomUUID } from "node:crypto"
 import { existsSync } from "node:fs"
 import { readFile } from "node:fs/promises"
@@ -27,7 +30,10 @@ export interface KeptAgents {
   config(): RuntimeConfig
   /** The name of the state directory, which it gets when it is first asked for. */
   readonly folder: Effect.Effect<string, AgentFailed>
-  /** Whether this directory has lent its vote to a leader of the configured list. It then keeps its vote if it misses the first stored list. */
+  /**
+   * Whether this directory has lent its vote to a leader of the configured list. It then keeps its vote if it misses
+   * the first stored list.
+   */
   isFounder(): boolean
   /** Records that in the empty file `founder`. */
   readonly becomeFounder: Effect.Effect<void, AgentFailed>
@@ -98,8 +104,7 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
       const after = next(kept ?? { folder: randomUUID(), configured, version: 0 })
       if (after !== kept) yield* write(path, after)
       kept = after
-      if (after.version > current().version)
-        yield* SubscriptionRef.set(own, Core.ownList(part, after, isFounder))
+      if (after.version > current().version) yield* SubscriptionRef.set(own, Core.ownList(part, after, isFounder))
       return after
     },
     turn.withPermits(1),
@@ -125,9 +130,7 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
     becomeSpare: record("isSpare"),
     adopt: (list) =>
       Effect.asVoid(
-        change((before) =>
-          list.version > before.version ? { ...before, version: list.version, list } : before
-        )
+        change((before) => (list.version > before.version ? { ...before, version: list.version, list } : before))
       )
   }
   return agents
@@ -144,18 +147,16 @@ export const awaitsChange = (agents: KeptAgents): boolean =>
 export const awaitsVote = (agents: KeptAgents): boolean => {
   const [{ list, votes }, { part }] = [agents.current(), agents]
   if (votes) return false
-  return (
-    Core.voterIds(list).includes(part.self) ||
-    (Core.wantsVote(part, agents.isAppointed()) && awaitsChange(agents))
-  )
+  return Core.voterIds(list).includes(part.self) || (Core.wantsVote(part, agents.isAppointed()) && awaitsChange(agents))
 }
 
-/** Whether the stored list lacks the agent: it was replaced, or has yet to be added. With SWIM, the list need not name every agent. */
+/**
+ * Whether the stored list lacks the agent: it was replaced, or has yet to be added. With SWIM, the list need not name
+ * every agent.
+ */
 export const isUnlisted = (agents: KeptAgents, agent: string = agents.part.self): boolean => {
   const { peers, version } = agents.current().list
-  return (
-    version > 0 && agents.config().membership.mode === "heartbeat" && !peers.some(({ id }) => id === agent)
-  )
+  return version > 0 && agents.config().membership.mode === "heartbeat" && !peers.some(({ id }) => id === agent)
 }
 
 const withList = (config: RuntimeConfig, list: Core.AgentList): RuntimeConfig =>

@@ -1,12 +1,8 @@
-/** How a stored list of agents reaches every agent, and how an agent asks for its place in it. Nothing is sent until there is such a list, or an agent fails. */
-import {
-  type CallFailed,
-  Heartbeats,
-  Membership,
-  monotonicMillis,
-  PeerCall,
-  PeerCalls
-} from "@coterie/membership"
+/**
+ * How a stored list of agents reaches every agent, and how an agent asks for its place in it. Nothing is sent until
+ * there is such a list, or an agent fails.
+ */
+import { type CallFailed, Heartbeats, Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, FiberMap, PubSub, Random, Schema, Stream } from "effect"
 
@@ -17,7 +13,10 @@ import { awaitsChange, type KeptAgents } from "./keepList.ts"
 
 const list = Schema.optional(AgentList)
 
-/** Each side gets the other's list. With `report`, the caller asks for a change. Agents that do not list the caller answer too. */
+/**
+ * Each side gets the other's list. With `report`, the caller asks for a change. Agents that do not list the caller
+ * answer too.
+ */
 export const listCall = PeerCall.make({
   name: "agents.list",
   request: Schema.Struct({ list, report: Schema.optional(AgentReport) }),
@@ -170,9 +169,9 @@ const followList = (agents: KeptAgents, heartbeats: Heartbeats["Service"]) =>
   )
 
 /**
- * An agent that needs a change asks all voters, or all peers where there are none, since it may not know the leader. Any other agent calls
- * those that seem silent: with different lists, two agents may refuse each other's heartbeats. While most voters are gone, other members are
- * asked too, because the votes may have moved.
+ * An agent that needs a change asks all voters, or all peers where there are none, since it may not know the leader.
+ * Any other agent calls those that seem silent: with different lists, two agents may refuse each other's heartbeats.
+ * While most voters are gone, other members are asked too, because the votes may have moved.
  */
 const keepInTouch = Effect.fnUntraced(function* (
   agents: KeptAgents,
@@ -192,15 +191,11 @@ const keepInTouch = Effect.fnUntraced(function* (
     const asks = awaitsChange(agents)
     const request = asks ? yield* report : undefined
     const living = new Set((yield* members).filter(({ state }) => state === "alive").map(({ id }) => id))
-    const isCutOff =
-      voters.length > 0 && 2 * voters.filter(({ id }) => living.has(id)).length <= voters.length
+    const isCutOff = voters.length > 0 && 2 * voters.filter(({ id }) => living.has(id)).length <= voters.length
     const listed = voters.length === 0 || (asks && isCutOff) ? [...voters, ...peers] : voters
     for (const { id } of listed) if (asks || !living.has(id)) yield* exchange(id, request)
     if (isCutOff) for (const id of (yield* Random.shuffle(living)).slice(0, 2)) yield* exchange(id, request)
   })
-  const pause = Effect.timeoutOption(
-    Stream.runHead(Stream.drop(agents.changes, 1)),
-    askRounds * intervalMillis
-  )
+  const pause = Effect.timeoutOption(Stream.runHead(Stream.drop(agents.changes, 1)), askRounds * intervalMillis)
   return yield* Effect.forever(Effect.andThen(Effect.ignore(round, { log: "Warn" }), pause))
 })

@@ -1,4 +1,7 @@
-/** Reads the only file of a zip archive, such as a compressed snapshot of k3s. The offsets are those of PKWARE's APPNOTE. */
+/**
+ * Reads the only file of a zip archive, such as a compressed snapshot of k3s. The offsets are those of PKWARE's
+ * APPNOTE.
+ */
 import { createReadStream } from "node:fs"
 import { stat } from "node:fs/promises"
 import { pipeline } from "node:stream"
@@ -40,8 +43,7 @@ const entriesOf = async (file: string) => {
 /** A damaged archive fails with a `RangeError`, or with zlib's error. */
 export async function* unzip(file: string): AsyncIterable<Uint8Array> {
   const files = (await entriesOf(file)).filter(({ name }) => !/\/$|^__MACOSX\/|\.DS_Store$/.test(name))
-  if (files[0] === undefined || files.length > 1)
-    throw new Error(`the zip file holds ${files.length} files; ${remedy}`)
+  if (files[0] === undefined || files.length > 1) throw new Error(`the zip file holds ${files.length} files; ${remedy}`)
   const { checksum, isEncrypted, method, offset, packedBytes } = files[0]
   if (isEncrypted || packedBytes === tooLarge || (method !== stored && method !== deflated))
     throw new Error(`the zip file uses encryption, ZIP64 or another method than deflate; ${remedy}`)
@@ -49,8 +51,7 @@ export async function* unzip(file: string): AsyncIterable<Uint8Array> {
   const header = await buffer(createReadStream(file, { start: offset, end: offset + 29 }))
   const start = offset + 30 + header.readUInt16LE(26) + header.readUInt16LE(28)
   const packed = createReadStream(file, { start, end: start + packedBytes - 1 })
-  const content: AsyncIterable<Uint8Array> =
-    method === stored ? packed : pipeline(packed, createInflateRaw(), () => {})
+  const content: AsyncIterable<Uint8Array> = method === stored ? packed : pipeline(packed, createInflateRaw(), () => {})
   let sum = 0
   for await (const chunk of content) {
     sum = crc32(chunk, sum)

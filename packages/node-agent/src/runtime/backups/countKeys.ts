@@ -1,4 +1,7 @@
-/** Counts the keys in a database of etcd, because the machine that has the file may lack `etcdutl`. The offsets are those of bbolt's `page.go`. */
+/**
+ * Counts the keys in a database of etcd, because the machine that has the file may lack `etcdutl`. The offsets are
+ * those of bbolt's `page.go`.
+ */
 import { type FileHandle, open } from "node:fs/promises"
 
 const page = { flags: 8, count: 10, overflow: 12, body: 16 }

@@ -1,4 +1,7 @@
-/** Says what a backup holds, before an operator gives up data for it. It refuses nothing: the host that loads the file decides. */
+/**
+ * Says what a backup holds, before an operator gives up data for it. It refuses nothing: the host that loads the file
+ * decides.
+ */
 import { createReadStream } from "node:fs"
 import { stat } from "node:fs/promises"
 import { buffer } from "node:stream/consumers"
@@ -33,8 +36,7 @@ export const describeContent = async (path: string): Promise<ReadonlyArray<strin
   const size = `the backup has ${formatBytes((await stat(path)).size)}`
   try {
     const head = await buffer(createReadStream(path, { end: 511 }))
-    if (!isSqlite(head) && !isBolt(head))
-      return [size, uncheckedWarning("it is neither an etcd nor a SQLite database")]
+    if (!isSqlite(head) && !isBolt(head)) return [size, uncheckedWarning("it is neither an etcd nor a SQLite database")]
     const { count, unit, warnings } = await (isBolt(head) ? keysIn(path) : tablesIn(path))
     return [`${size} and ${count} ${unit}${count === 1 ? "" : "s"}`, ...warnings]
   } catch (cause) {

@@ -22,9 +22,7 @@ export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
     Effect.gen(function* () {
       const agents = yield* keepList(config)
       const { keyring, services, swim } = yield* startCluster(agents.config(), given)
-      const agentsExchange = agents.canChange
-        ? yield* Effect.provideContext(spreadList(agents), services)
-        : undefined
+      const agentsExchange = agents.canChange ? yield* Effect.provideContext(spreadList(agents), services) : undefined
       const membership = Context.get(services, Membership)
       const reachability = yield* Effect.provideContext(Layer.build(Reachability.layer()), services)
       const { calls } = Context.get(reachability, Reachability)

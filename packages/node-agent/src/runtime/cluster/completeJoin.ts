@@ -10,8 +10,8 @@ import { notJoined, watchJoin } from "./core/startupJoin.ts"
 const roundsMin = 2
 
 /**
- * Ends the joining phase at the second round of heartbeats, when the first round has had time for its answers. With SWIM this node must
- * also have joined, or have had no answer for `deadAfter`.
+ * Ends the joining phase at the second round of heartbeats, when the first round has had time for its answers. With
+ * SWIM this node must also have joined, or have had no answer for `deadAfter`.
  */
 export const completeJoin = Effect.fnUntraced(function* (
   { membership: { deadAfter, interval } }: RuntimeConfig,

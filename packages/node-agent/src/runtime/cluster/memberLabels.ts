@@ -22,7 +22,10 @@ export const memberLabels = ({ node: { colocated, tags, zone } }: Pick<RuntimeCo
 
 const changingLabels = Semaphore.makeUnsafe(1)
 
-/** Sets one label of this node, or with undefined removes it. When the tags leave no room for all, `serverLabel` gives way. */
+/**
+ * Sets one label of this node, or with undefined removes it. When the tags leave no room for all, `serverLabel` gives
+ * way.
+ */
 export const setLabel = Effect.fnUntraced(
   function* (membership: Membership["Service"], label: string, value: string | undefined) {
     const own = (yield* membership.members).find(({ id }) => id === membership.self)?.metadata ?? {}
@@ -31,14 +34,11 @@ export const setLabel = Effect.fnUntraced(
     const wanted = Object.entries({ ...own, [label]: value }).filter(
       (entry): entry is [string, string] => entry[1] !== undefined
     )
-    const next = Object.fromEntries(
-      wanted.length > labelsMax ? wanted.filter(([key]) => key !== serverLabel) : wanted
-    )
+    const next = Object.fromEntries(wanted.length > labelsMax ? wanted.filter(([key]) => key !== serverLabel) : wanted)
     if (next[label] !== own[label]) yield* Effect.ignore(membership.setMetadata(next))
   },
   (change) => changingLabels.withPermit(change)
 )
 
 /** Whether a member reports that it is draining. */
-export const isDraining = ({ metadata }: Pick<Member, "metadata">): boolean =>
-  metadata[drainingLabel] !== undefined
+export const isDraining = ({ metadata }: Pick<Member, "metadata">): boolean => metadata[drainingLabel] !== undefined

@@ -9,10 +9,7 @@ import { isDraining, versionLabel } from "./memberLabels.ts"
 /** Records changes of members and notices of SWIM until the scope closes. */
 export const watchMembers = Effect.fnUntraced(function* (
   { record }: EventLog["Service"],
-  {
-    membership,
-    swim
-  }: { readonly membership: Membership["Service"]; readonly swim: Swim["Service"] | undefined }
+  { membership, swim }: { readonly membership: Membership["Service"]; readonly swim: Swim["Service"] | undefined }
 ) {
   const said = new Map((yield* membership.members).map((member) => [member.id, saidBy(member)]))
   yield* watch(

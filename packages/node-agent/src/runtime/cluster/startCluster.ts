@@ -112,8 +112,7 @@ const buildHeartbeats = Effect.fnUntraced(function* (
   if (given !== undefined && seal !== undefined)
     return yield* new AgentFailed({
       key: "membership.keys_file",
-      detail:
-        "encrypts the traffic on peer.listen; a transport that your program provides needs its own encryption"
+      detail: "encrypts the traffic on peer.listen; a transport that your program provides needs its own encryption"
     })
   const { address, transport } = yield* given === undefined
     ? openPeerListener(config, seal)

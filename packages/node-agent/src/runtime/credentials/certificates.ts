@@ -16,9 +16,7 @@ export const certificatesIn = Effect.fnUntraced(function* (
   path: string,
   text: string
 ): Effect.fn.Return<Certificates, string> {
-  const blocks = text
-    .split(/^(?=-----BEGIN )/m)
-    .filter((block) => /^-----BEGIN [\w ]*CERTIFICATE-/.test(block))
+  const blocks = text.split(/^(?=-----BEGIN )/m).filter((block) => /^-----BEGIN [\w ]*CERTIFICATE-/.test(block))
   const all = yield* parse(`${path} holds a damaged or incomplete certificate`, () =>
     blocks.map((block) => new X509Certificate(block))
   )
@@ -28,11 +26,11 @@ export const certificatesIn = Effect.fnUntraced(function* (
 export const privateKeyIn = (path: string, text: string) =>
   parse(`${path} holds no unencrypted private key`, () => createPrivateKey(plainLines(text)))
 
-/** Node itself accepts an empty text, or a key of another algorithm than the certificate's, and then fails every handshake. */
-export const checkTlsFiles = Effect.fnUntraced(function* (
-  paths: FileSet,
-  { ca = "", cert = "", key = "" }: FileSet
-) {
+/**
+ * Node itself accepts an empty text, or a key of another algorithm than the certificate's, and then fails every
+ * handshake.
+ */
+export const checkTlsFiles = Effect.fnUntraced(function* (paths: FileSet, { ca = "", cert = "", key = "" }: FileSet) {
   if (paths.ca !== undefined) yield* certificatesIn(paths.ca, plainLines(ca))
   if (paths.cert === undefined || paths.key === undefined) return
   const [leaf] = yield* certificatesIn(paths.cert, plainLines(cert))

@@ -11,18 +11,21 @@ const fileBytesMax = 1024 * 1024
 /** Uses the texts from now on. Fails with what is wrong with them, in a clause, and then uses those before. */
 type Use = (texts: FileSet) => Effect.Effect<void, string>
 
-/** Uses the files, and again after each change. Fails with `AgentFailed` for this configuration key when they cannot be used now. */
+/**
+ * Uses the files, and again after each change. Fails with `AgentFailed` for this configuration key when they cannot be
+ * used now.
+ */
 export const followFiles = Effect.fnUntraced(function* (key: string, paths: FileSet, use: Use) {
   let texts: FileSet | undefined
   const useAndKeep: Use = (next) => Effect.map(use(next), () => void (texts = next))
-  yield* Effect.mapError(
-    Effect.flatMap(readFiles(paths), useAndKeep),
-    (detail) => new AgentFailed({ key, detail })
-  )
+  yield* Effect.mapError(Effect.flatMap(readFiles(paths), useAndKeep), (detail) => new AgentFailed({ key, detail }))
   yield* watchFiles(key, () => ({ paths, texts }), useAndKeep)
 })
 
-/** Calls `use` whenever the files differ from the texts in use, until the scope closes. A failure shows in the log and the status. */
+/**
+ * Calls `use` whenever the files differ from the texts in use, until the scope closes. A failure shows in the log and
+ * the status.
+ */
 export const watchFiles = Effect.fnUntraced(function* (
   key: string,
   inUse: () => { readonly paths: FileSet; readonly texts: FileSet | undefined },

@@ -50,9 +50,7 @@ export const reportCredentials = Effect.gen(function* () {
   })
   yield* credentialsCall.serve(calls, () => own)
   const ask = Effect.fnUntraced(function* (ids: ReadonlyArray<string>) {
-    const { answers, silent } = yield* gather(ids, (id) =>
-      id === self ? own : credentialsCall.call(calls, id)
-    )
+    const { answers, silent } = yield* gather(ids, (id) => (id === self ? own : credentialsCall.call(calls, id)))
     const usesTls = Array.from(registry?.values() ?? []).some((read) => read().paths.cert !== undefined)
     return {
       findings: answers.flatMap(({ value }) => applyRules(credentialRules, value)),

@@ -36,7 +36,10 @@ export class AgentElection extends Context.Service<
       | undefined
     /** Defined if the agents keep their votes and registers on their own disks. */
     readonly stateDisks?: StateDisks | undefined
-    /** Runs the task whenever this agent leads, until the scope closes. The task may require `LeaderLease`. Without an election, every agent runs it, with no fencing token. */
+    /**
+     * Runs the task whenever this agent leads, until the scope closes. The task may require `LeaderLease`. Without an
+     * election, every agent runs it, with no fencing token.
+     */
     whileLeading(task: Effect.Effect<void, never, LeaderLease>): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/node-agent/runtime/election/AgentElection") {}

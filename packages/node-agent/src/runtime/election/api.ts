@@ -26,9 +26,7 @@ export const LeadershipGroup = HttpApiGroup.make("leadership")
       success: ExplainLeaderReport,
       error: NotThere
     }).annotateMerge(
-      describe(
-        "Why the agents' leader leads and the other nodes do not. The leader answers if it is reachable."
-      )
+      describe("Why the agents' leader leads and the other nodes do not. The leader answers if it is reachable.")
     ),
     HttpApiEndpoint.post("transferLeader", "/v1/leader/transfer", {
       payload: Target,

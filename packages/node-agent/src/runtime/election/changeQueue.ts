@@ -1,4 +1,7 @@
-/** Puts a deadline on the changes of one note. A write cannot be taken back, so it goes on after its caller has been told that it is late. */
+/**
+ * Puts a deadline on the changes of one note. A write cannot be taken back, so it goes on after its caller has been
+ * told that it is late.
+ */
 import { Duration, Effect, Fiber, Semaphore } from "effect"
 
 import { LeaderUnavailable } from "../../api/problems.ts"
@@ -10,8 +13,9 @@ const late = `a majority of the agents' voters has not stored the change within 
 const dropped = "nothing has changed, because an earlier change is still waiting to be stored"
 
 /**
- * Returns a function that runs changes one at a time, in the current scope. After 7 s it fails with `LeaderUnavailable`, whose `mayTakeEffect`
- * says whether the change has begun. A change that has not begun never will.
+ * Returns a function that runs changes one at a time, in the current scope. After 7 s it fails with
+ * `LeaderUnavailable`, whose `mayTakeEffect` says whether the change has begun. A change that has not begun never
+ * will.
  */
 export const makeChangeQueue = Effect.gen(function* () {
   const [scope, { stateDisks }] = [yield* Effect.scope, yield* AgentElection]
@@ -21,10 +25,7 @@ export const makeChangeQueue = Effect.gen(function* () {
     const begin = Effect.sync(() => void (hasBegun = true))
     const fiber = yield* Effect.forkIn(turn.withPermit(Effect.andThen(begin, change)), scope)
     const dropIfWaiting = Effect.sync(() => (hasBegun ? undefined : fiber.interruptUnsafe()))
-    const result = yield* Fiber.join(fiber).pipe(
-      Effect.timeoutOption(deadline),
-      Effect.ensuring(dropIfWaiting)
-    )
+    const result = yield* Fiber.join(fiber).pipe(Effect.timeoutOption(deadline), Effect.ensuring(dropIfWaiting))
     if (result._tag === "Some") return result.value
     const message = hasBegun ? late : dropped
     const detail = stateDisks === undefined ? message : yield* stateDisks.withCause(message)

@@ -1,4 +1,7 @@
-/** The election of an agent that may gain or lose its vote while it runs: it takes part as a voter or follows, as its list says. */
+/**
+ * The election of an agent that may gain or lose its vote while it runs: it takes part as a voter or follows, as its
+ * list says.
+ */
 import { Election, LeadershipLost } from "@coterie/election"
 import { Context, Deferred, Effect, Exit, Layer, Scope, Stream, SubscriptionRef } from "effect"
 
@@ -16,8 +19,8 @@ interface Role {
 }
 
 /**
- * A voter keeps its election over changes of the list, as it must remember to whom it has lent its vote. After a recovery it starts again, with
- * a higher promise, and waits out that vote as after any restart.
+ * A voter keeps its election over changes of the list, as it must remember to whom it has lent its vote. After a
+ * recovery it starts again, with a higher promise, and waits out that vote as after any restart.
  */
 export const changingElection = (
   agents: KeptAgents,
@@ -86,10 +89,7 @@ const forwardTo = (role: SubscriptionRef.SubscriptionRef<Role>): Election["Servi
       Effect.flatMap(SubscriptionRef.get(role), ({ election, replaced }) =>
         Effect.raceFirst(
           election.whileLeader(work),
-          Effect.flatMap(
-            Deferred.await(replaced),
-            () => new LeadershipLost({ node: self, term, leader: undefined })
-          )
+          Effect.flatMap(Deferred.await(replaced), () => new LeadershipLost({ node: self, term, leader: undefined }))
         )
       )
   }

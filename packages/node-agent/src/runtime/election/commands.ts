@@ -41,9 +41,7 @@ export const runLeader = (
 }
 
 /** `coterie leader` */
-export const leaderCommand = Command.make("leader", leaderFlags, (flags) =>
-  runLeader(flags, Option.none())
-).pipe(
+export const leaderCommand = Command.make("leader", leaderFlags, (flags) => runLeader(flags, Option.none())).pipe(
   withHelp({
     description: "Show the agents' leader, or transfer leadership",
     uses: changeFlags,
@@ -71,8 +69,7 @@ export const whyLeaderCommand = Command.make("leader", {}, () =>
   )
 ).pipe(
   withHelp({
-    description:
-      "Explain why the agents' leader leads, whose votes it has, and why the other nodes do not lead",
+    description: "Explain why the agents' leader leads, whose votes it has, and why the other nodes do not lead",
     uses: readFlags,
     examples: { "coterie why leader": "Explain the agents' election" }
   })

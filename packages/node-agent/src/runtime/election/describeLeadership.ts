@@ -9,13 +9,7 @@ import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./respon
 const none = "-"
 
 /** Who leads, and what that rests on. */
-export const describeLeader = ({
-  group,
-  isLeader,
-  leader,
-  quorum,
-  term
-}: LeaderReport): ReadonlyArray<string> =>
+export const describeLeader = ({ group, isLeader, leader, quorum, term }: LeaderReport): ReadonlyArray<string> =>
   fieldLines({
     group,
     leader: leaderName(leader, isLeader),
@@ -84,7 +78,6 @@ const rules: Readonly<Record<LeadershipRule, (explanation: LeadershipExplanation
   waitingForExpiry: () => "an earlier vote or lease must expire first",
   waitingForPreferred: () => "there is no leader, and another member is first in line",
   nextMove: ({ self }) => `there is no leader, and ${self} is next in line`,
-  standingBack: ({ self }) =>
-    `${self} resigned and is not a candidate for now; no other member has taken over`,
+  standingBack: ({ self }) => `${self} resigned and is not a candidate for now; no other member has taken over`,
   storeUnreachable: () => "the last call to the lease store failed"
 }

@@ -14,10 +14,7 @@ import { watchStateDisks } from "./stateDisks.ts"
 import { builtInStrategies } from "./strategies.ts"
 
 /** `strategies` are those of the features. */
-export const electionLayer = (
-  config: RuntimeConfig,
-  strategies: Readonly<Record<string, ElectionStrategy>>
-) =>
+export const electionLayer = (config: RuntimeConfig, strategies: Readonly<Record<string, ElectionStrategy>>) =>
   Layer.effect(
     AgentElection,
     PeerNetwork.use(({ agents }) => {
@@ -38,8 +35,7 @@ const noElection: AgentElection["Service"] = {
   clusterLeader: undefined,
   leaderlessMillis: Effect.succeed(0),
   note: undefined,
-  whileLeading: (task) =>
-    task.pipe(Effect.provideService(LeaderLease, endlessLease), Effect.forkScoped, Effect.asVoid)
+  whileLeading: (task) => task.pipe(Effect.provideService(LeaderLease, endlessLease), Effect.forkScoped, Effect.asVoid)
 }
 
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
@@ -60,8 +56,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     ...(yield* timeLeaderless(election)),
     note: strategy.note?.(config).pipe(Layer.provide(Layer.succeedContext(built))),
     namedNotes:
-      namedNote &&
-      trackNotes((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
+      namedNote && trackNotes((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
     stateDisks:
       config.election.strategy === "leased" && (agents.canChange || votes())
         ? yield* watchStateDisks(config)

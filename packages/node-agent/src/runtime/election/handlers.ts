@@ -94,8 +94,7 @@ const explainLeader = Effect.gen(function* () {
 export const transferLeader = Effect.fnUntraced(function* (to: string) {
   const leader = yield* clusterLeader
   const { members, self } = yield* Membership
-  if ((yield* members).some((member) => member.id === to && isDraining(member)))
-    return yield* targetIsDraining(to)
+  if ((yield* members).some((member) => member.id === to && isDraining(member))) return yield* targetIsDraining(to)
   const handOver = yield* leader.transfer(to).pipe(
     Effect.catchTags({
       NoLeader: (error) => Effect.fail(leaderUnavailable(error)),

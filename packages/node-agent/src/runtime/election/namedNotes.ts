@@ -1,4 +1,7 @@
-/** A leader writes each note again when it opens it. The voters may change only after that, or a note could stay behind on the old ones. */
+/**
+ * A leader writes each note again when it opens it. The voters may change only after that, or a note could stay behind
+ * on the old ones.
+ */
 import { LeaderLease, LeaderNote } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
@@ -9,9 +12,7 @@ export const trackNotes = <E, R>(layerOf: (name: string) => Layer.Layer<LeaderNo
     const { open } = Context.get(yield* Layer.build(layerOf(name)), LeaderNote)
     openedIn.set(name, undefined)
     return LeaderNote.of({
-      open: Effect.tap(open, () =>
-        Effect.map(Effect.service(LeaderLease), ({ term }) => openedIn.set(name, term))
-      )
+      open: Effect.tap(open, () => Effect.map(Effect.service(LeaderLease), ({ term }) => openedIn.set(name, term)))
     })
   })
   return {

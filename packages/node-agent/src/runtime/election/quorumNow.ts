@@ -7,8 +7,8 @@ import { electsByStore, votersOf } from "../../config/voters.ts"
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 
 /**
- * How many voters of the agents' election are alive, and how many it needs. One that is dead or has left doesn't count, although the election may
- * have heard of it a moment ago.
+ * How many voters of the agents' election are alive, and how many it needs. One that is dead or has left doesn't count,
+ * although the election may have heard of it a moment ago.
  */
 export const quorumNow = Effect.fnUntraced(function* (election: Election["Service"]) {
   const config = (yield* PeerNetwork).agents.config()

@@ -26,7 +26,10 @@ export const LeaderReport = Schema.Struct({
   leader: Schema.optional(Schema.String),
   ...leaderAddress,
   isLeader: Schema.Boolean,
-  /** A fencing token for the agents' own leader with `election.strategy: voters`; with `quorum` it is local to this node. */
+  /**
+   * A fencing token for the agents' own leader with `election.strategy: voters`; with `quorum` it is local to this
+   * node.
+   */
   term: Schema.optional(Schema.Finite),
   quorum: Schema.optional(QuorumReport)
 })

@@ -7,8 +7,8 @@ import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { AgentElection } from "./AgentElection.ts"
 
 /**
- * Answers `call` with `here` until the scope closes. Returns a function that sends the request to the leader, and gives `undefined` if no leader
- * responds. Without an election, this agent answers itself.
+ * Answers `call` with `here` until the scope closes. Returns a function that sends the request to the leader, and gives
+ * `undefined` if no leader responds. Without an election, this agent answers itself.
  */
 export const shareFromLeader = Effect.fnUntraced(function* <Request, Reply>(
   call: PeerCall<Request, Reply>,

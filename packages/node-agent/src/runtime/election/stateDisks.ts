@@ -1,4 +1,7 @@
-/** Finds agents that cannot write to their state directories. Such a voter keeps renewing its leader's lease, so only a test write reveals it. */
+/**
+ * Finds agents that cannot write to their state directories. Such a voter keeps renewing its leader's lease, so only a
+ * test write reveals it.
+ */
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 

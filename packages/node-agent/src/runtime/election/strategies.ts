@@ -47,9 +47,7 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
   },
   quorum: {
     layer: (config) =>
-      hasVote(config)
-        ? QuorumElection.layer({ masterCooldown: config.election.cooldown })
-        : followed(config, 0)
+      hasVote(config) ? QuorumElection.layer({ masterCooldown: config.election.cooldown }) : followed(config, 0)
   }
 })
 
@@ -65,8 +63,7 @@ const votersNote = (
     Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure)))
   )
 
-const listedIn = ({ list, votes }: OwnList) =>
-  votes ? { version: list.version, ids: voterIds(list) } : undefined
+const listedIn = ({ list, votes }: OwnList) => (votes ? { version: list.version, ids: voterIds(list) } : undefined)
 
 const changingVoters = (agents: KeptAgents) =>
   Layer.succeed(ChangingVoters, {
@@ -114,9 +111,7 @@ const leased = (config: RuntimeConfig, floor: number) => {
 
 /** The highest term for which this agent has voted. */
 export const storedPromise = (config: RuntimeConfig): Layer.Layer<PromiseStore, AgentFailed> =>
-  Layer.unwrap(
-    Effect.map(openStateFolder(config), (folder) => FilePromiseStore.layer(join(folder, "promise.json")))
-  )
+  Layer.unwrap(Effect.map(openStateFolder(config), (folder) => FilePromiseStore.layer(join(folder, "promise.json"))))
 
 /** The floor needs no saving, because it is on disk with the list. */
 const promiseAtLeast = (floor: number) =>

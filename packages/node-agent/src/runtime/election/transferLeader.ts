@@ -22,7 +22,10 @@ export const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean
   if (successor.leader !== to) return yield* elsewhere(`${successor.leader} leads instead of ${to}`)
 })
 
-/** A lagging node briefly reports the old leader in the old term, and then no leader. The node that resigned may lead again in a later term. */
+/**
+ * A lagging node briefly reports the old leader in the old term, and then no leader. The node that resigned may lead
+ * again in a later term.
+ */
 const awaitSuccessor = Effect.fnUntraced(function* ({ from, released, term, to }: TransferReport) {
   const timeout = yield* Timeout
   return yield* ask(LeaderApi, (agent) => agent.state.leader({ query: {} })).pipe(

@@ -4,7 +4,10 @@ import type { Duration, Effect, Schema } from "effect"
 import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
 import type { EngineProblem } from "./EngineSession.ts"
 
-/** The credentials and TLS settings of the command line, named like the keys of `backend`. It holds only keys that the engine has. Paths are absolute. */
+/**
+ * The credentials and TLS settings of the command line, named like the keys of `backend`. It holds only keys that the
+ * engine has. Paths are absolute.
+ */
 export type Access = Login & Schema.Struct.Type<typeof tlsKeys> & { readonly system?: Login }
 
 /** A server of this kind. */
@@ -35,8 +38,8 @@ export interface InitAdvice {
 }
 
 /**
- * The environment variables of the engine's own tool, by the key that they stand for; the first that is set counts. `url` may list several
- * addresses with commas, and `username` may be "user:password".
+ * The environment variables of the engine's own tool, by the key that they stand for; the first that is set counts.
+ * `url` may list several addresses with commas, and `username` may be "user:password".
  */
 export type EngineVariables = Partial<
   Readonly<
@@ -53,7 +56,10 @@ export interface EngineAddress<Values = object> {
   readonly schemes: Readonly<Record<string, { readonly isSecure: boolean; readonly port: number }>>
   /** The port of most installations, for sentences. Default: that of the first scheme. */
   readonly usualPort?: number
-  /** The port for its peers, if that hangs up on a client: its name in sentences, and how far above the port for clients it usually is. */
+  /**
+   * The port for its peers, if that hangs up on a client: its name in sentences, and how far above the port for clients
+   * it usually is.
+   */
   readonly peerPort?: { readonly name: string; readonly offset: number }
   /** Its driver takes the path of a Unix socket in place of host:port, as in `valkey:///run/valkey.sock`. */
   readonly takesSockets?: boolean
@@ -62,13 +68,13 @@ export interface EngineAddress<Values = object> {
   /** Its servers greet in plain text, and then switch to TLS by themselves. */
   readonly upgradesToTls?: boolean
   /**
-   * Tells its server by its first words: its greeting, or else its answer to `GET /version HTTP/1.0`. `isSecure` says whether they came over
-   * TLS. Without it, operators must give one of its schemes.
+   * Tells its server by its first words: its greeting, or else its answer to `GET /version HTTP/1.0`. `isSecure` says
+   * whether they came over TLS. Without it, operators must give one of its schemes.
    */
   recognize?(greeting: string, isSecure: boolean): Recognized | undefined
   /**
-   * For a kind whose servers greet like those of another `kind`. `test` gets the credentials, and says whether the server is of this kind instead;
-   * undefined if it cannot tell.
+   * For a kind whose servers greet like those of another `kind`. `test` gets the credentials, and says whether the
+   * server is of this kind instead; undefined if it cannot tell.
    */
   readonly variantOf?: {
     readonly kind: string
@@ -76,13 +82,25 @@ export interface EngineAddress<Values = object> {
   }
   /** Tries a server that no kind has recognized. `engine` holds no credentials. */
   probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
-  /** One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no credentials. */
+  /**
+   * One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no
+   * credentials.
+   */
   explainOtherPort?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** The URL of one member, if the address is a proxy that spreads its connections over several. `engine` holds no credentials. */
+  /**
+   * The URL of one member, if the address is a proxy that spreads its connections over several. `engine` holds no
+   * credentials.
+   */
   memberBehindProxy?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no credentials. */
+  /**
+   * One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no
+   * credentials.
+   */
   explainSilence?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are the URLs of all addresses on the command line. */
+  /**
+   * The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are
+   * the URLs of all addresses on the command line.
+   */
   configFor(url: string, access: Access, given?: ReadonlyArray<string>): Values
   /** One sentence for a failure that trying again will not fix; undefined for any other. `address` is host:port. */
   explain?(problem: EngineProblem, address: string): string | undefined
@@ -96,8 +114,9 @@ export interface EngineAddress<Values = object> {
   profileFlags?(tls: TlsFiles | undefined): ReadonlyArray<string>
   /** Its files don't shrink by themselves, so `init --platform` sets `defragment`. */
   readonly needsDefragmentation?: boolean
-  /** Where `init --platform` puts the agents' account: into the data of each group, or into a file of users that a flag names. */
-  readonly account?:
-    | "inGroup"
-    | { readonly flag: string; usersFile(username: string, password: string): string }
+  /**
+   * Where `init --platform` puts the agents' account: into the data of each group, or into a file of users that a flag
+   * names.
+   */
+  readonly account?: "inGroup" | { readonly flag: string; usersFile(username: string, password: string): string }
 }

@@ -28,9 +28,7 @@ export interface EngineReader {
   /** For a platform, where `read` covers only the groups that have a replica on this node. */
   readonly readAll?: ((scope: ReadingScope) => Effect.Effect<EngineReading>) | undefined
   /** For a platform's background checks: as `read`, but a healthy group is not asked again within its `maxAge`. */
-  readonly readRecent?:
-    | ((maxAge: InspectOptions["maxAge"]) => Effect.Effect<EngineReading, EngineProblem>)
-    | undefined
+  readonly readRecent?: ((maxAge: InspectOptions["maxAge"]) => Effect.Effect<EngineReading, EngineProblem>) | undefined
   readonly rearrange?: Rearrange | undefined
 }
 
@@ -57,13 +55,22 @@ export class EngineHealth extends Context.Service<
   {
     /** At most 1 s old, plus the time to read the members. */
     readonly fresh: Effect.Effect<ReadonlyArray<EngineReport>>
-    /** The reading of `check`, with data and certificates, begun after the call. It loads the members, so it is only for a decision to stop some. */
+    /**
+     * The reading of `check`, with data and certificates, begun after the call. It loads the members, so it is only for
+     * a decision to stop some.
+     */
     readonly thorough: Effect.Effect<ReadonlyArray<NamedReading>>
     /** As `fresh` or `thorough`, for a question that concerns only some groups. */
     about(scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>>
-    /** The last reports. At rest they may be minutes old. On a platform, this and `recheck` cover only the groups on this node. */
+    /**
+     * The last reports. At rest they may be minutes old. On a platform, this and `recheck` cover only the groups on
+     * this node.
+     */
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
-    /** Reads the engines now, for a caller that has seen a change. A platform reads only the groups that are unwell or have changed. */
+    /**
+     * Reads the engines now, for a caller that has seen a change. A platform reads only the groups that are unwell or
+     * have changed.
+     */
     readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Makes the next `fresh` ask the members again, also those that it reads through other agents. */
     readonly forget: Effect.Effect<void>

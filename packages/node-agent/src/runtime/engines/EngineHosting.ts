@@ -1,4 +1,7 @@
-/** What the built-in host needs to know to run an engine's replicas as processes. Each failure is a sentence for the operator. */
+/**
+ * What the built-in host needs to know to run an engine's replicas as processes. Each failure is a sentence for the
+ * operator.
+ */
 import type { Replica } from "@coterie/rebalancer"
 import type { Effect, Redacted, Scope } from "effect"
 
@@ -33,7 +36,10 @@ export interface Founding extends BackupTools {
   readonly program: string
   /** Runs a program to its end, and returns the last part of its output. */
   run(program: string, args: ReadonlyArray<string>): Effect.Effect<string, string>
-  /** Starts `program` and waits for `until`. It fails if the process exits first. Without `args`, the process is the replica. */
+  /**
+   * Starts `program` and waits for `until`. It fails if the process exits first. Without `args`, the process is the
+   * replica.
+   */
   launch(until: Effect.Effect<void, string>, args?: ReadonlyArray<string>): Effect.Effect<void, string>
 }
 
@@ -70,14 +76,20 @@ export interface EngineVersions {
   ofGroup?(members: ReadonlyArray<string>): Effect.Effect<string | undefined>
 }
 
-/** The TLS files of one of a replica's ports. The engine follows the certificate and its key, but reads the CA file only once. */
+/**
+ * The TLS files of one of a replica's ports. The engine follows the certificate and its key, but reads the CA file only
+ * once.
+ */
 export interface TlsListener {
   readonly ca: string | undefined
   readonly cert: string | undefined
   readonly key: string | undefined
   /** Who must show a certificate of that CA. */
   readonly verifies: "agents" | "peers" | undefined
-  /** Set if the engine follows the certificate only when the file's time rises. It names the replica's address that serves it. */
+  /**
+   * Set if the engine follows the certificate only when the file's time rises. It names the replica's address that
+   * serves it.
+   */
   readonly reloadsByTime?: "url" | "peerAddress"
 }
 
@@ -102,8 +114,9 @@ export interface EngineProcesses {
     findDamage?(file: string, tools: BackupTools): Effect.Effect<string | undefined, string>
   }
   /**
-   * For an engine that skips a write on a full disk, and applies its log again at the next start. The host kills such a replica when its disk is
-   * full. This names a snapshot that was completed at or after that time, in ms since the epoch: a replay would not repair what it lacks.
+   * For an engine that skips a write on a full disk, and applies its log again at the next start. The host kills such a
+   * replica when its disk is full. This names a snapshot that was completed at or after that time, in ms since the
+   * epoch: a replay would not repair what it lacks.
    */
   snapshotSince?(dataDirectory: string, millis: number): Effect.Effect<string | undefined, string>
   /** Environment variables that would configure its programs. The host does not pass them on. */
@@ -153,7 +166,10 @@ export interface EngineProcesses {
 export interface EngineHosting<Values = object> {
   /** Matches the names, without dashes, of the flags that a profile must not set. */
   readonly ownFlags: RegExp
-  /** Says how to let the agents change the members of the group at this URL, for an engine whose tenants can deny them that. */
+  /**
+   * Says how to let the agents change the members of the group at this URL, for an engine whose tenants can deny them
+   * that.
+   */
   grantAdvice?(login: Values, url: string): string
   /** `login` returns the engine's section as of the last reload, and `key` is its path. */
   load(login: () => Values, key: string): Effect.Effect<EngineProcesses>

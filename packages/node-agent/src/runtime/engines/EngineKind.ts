@@ -50,25 +50,29 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   check?(engine: Values, agent?: { readonly findsGroups: boolean }): ReadonlyArray<Schema.FilterIssue>
   /** How `coterie check` and `init` recognize the engine at an address. Without it, they refuse the engine. */
   readonly address?: EngineAddress<Values>
-  /** Loads its `rules`, for `coterie explain` and `diagnosis.ignore`. With a `judge`, `check --save` keeps the engine's raw answers. */
+  /**
+   * Loads its `rules`, for `coterie explain` and `diagnosis.ignore`. With a `judge`, `check --save` keeps the engine's
+   * raw answers.
+   */
   readonly diagnosis?: Effect.Effect<EngineRules>
-  /** Opens a session until the scope closes. It must succeed while the engine is down. `key` is the path of its section, for `AgentFailed`. */
-  open?(
-    engine: Values,
-    key: string,
-    options: OpenOptions
-  ): Effect.Effect<EngineSession, AgentFailed, Scope.Scope>
+  /**
+   * Opens a session until the scope closes. It must succeed while the engine is down. `key` is the path of its section,
+   * for `AgentFailed`.
+   */
+  open?(engine: Values, key: string, options: OpenOptions): Effect.Effect<EngineSession, AgentFailed, Scope.Scope>
   /** Instead of `open`: a layer of `ConsensusGroups`, for an engine that has only a driver. */
   groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
-  /** A layer of `GroupMembers`, which changes the members of its groups. It is built only for `decommission` and `replicas`. */
-  members?(
-    engine: Values,
-    key: string,
-    options?: OpenOptions
-  ): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
+  /**
+   * A layer of `GroupMembers`, which changes the members of its groups. It is built only for `decommission` and
+   * `replicas`.
+   */
+  members?(engine: Values, key: string, options?: OpenOptions): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
   /** For built-in engines: how the feature `processHost` runs its replicas. */
   readonly hosting?: EngineHosting<Values>
-  /** For built-in engines: offers the primaries for placement. Default: with `choosesSuccessor` in `handOver`, they are placed by `rank`. */
+  /**
+   * For built-in engines: offers the primaries for placement. Default: with `choosesSuccessor` in `handOver`, they are
+   * placed by `rank`.
+   */
   readonly primaries?: PrimariesOffer
   /** Whether each of its groups serves every key, so that `SHOW ROUTING` lists them. */
   readonly isUnsharded?: boolean

@@ -1,4 +1,7 @@
-/** The port through which an engine offers its primaries for placement. The engine judges and fails over; the feature `primaries` decides when. */
+/**
+ * The port through which an engine offers its primaries for placement. The engine judges and fails over; the feature
+ * `primaries` decides when.
+ */
 import type { EngineMember } from "@coterie/election"
 import { Data, type Duration, type Effect, type Scope } from "effect"
 
@@ -11,8 +14,8 @@ import type { EngineSession } from "./EngineSession.ts"
 /** The replica has not taken over, or the outcome is unknown. */
 export class NotPromoted extends Data.TaggedError("NotPromoted")<{
   /**
-   * Nothing has changed after `blocked` (other work is in the way, and no server was asked), `notNow` (the engine refuses for now) and `denied`
-   * (waiting won't help). After `timedOut` and `unknown`, writes may have been paused.
+   * Nothing has changed after `blocked` (other work is in the way, and no server was asked), `notNow` (the engine
+   * refuses for now) and `denied` (waiting won't help). After `timedOut` and `unknown`, writes may have been paused.
    */
   readonly kind: "blocked" | "notNow" | "denied" | "timedOut" | "unknown"
   readonly detail: string
@@ -27,7 +30,10 @@ export interface PrimaryGroup {
   readonly replicas: ReadonlyArray<EngineMember & { readonly unfit?: string | undefined }>
   /** Returns the best replica to take over from a primary that must stop. */
   successor(): string | undefined
-  /** Fails if the failover would be refused, and changes nothing. Returns a sentence for each thing that it could not check. */
+  /**
+   * Fails if the failover would be refused, and changes nothing. Returns a sentence for each thing that it could not
+   * check.
+   */
   check(to: string): Effect.Effect<ReadonlyArray<string>, NotPromoted>
   /** Promotes the replica and reads the engine again. Returns the new primary, with a `note` for the operator. */
   failOver(
@@ -67,11 +73,17 @@ export interface PrimariesReading {
 export interface EnginePrimaries {
   /** Reads all servers now. */
   readonly fresh: Effect.Effect<PrimariesReading, EngineUnavailable>
-  /** A reading that is at most 1 s old, for reports. Default: `fresh` for a group's leader, and `latest` for explanations. */
+  /**
+   * A reading that is at most 1 s old, for reports. Default: `fresh` for a group's leader, and `latest` for
+   * explanations.
+   */
   readonly recent?: Effect.Effect<PrimariesReading, EngineUnavailable>
   /** The last reading. The engine renews it within seconds of a failover. */
   latest(): PrimariesReading
-  /** The engine picks the successor by its own priorities. Placement is then only a preference: every failure backs off, and none is a problem. */
+  /**
+   * The engine picks the successor by its own priorities. Placement is then only a preference: every failure backs off,
+   * and none is a problem.
+   */
   readonly choosesSuccessor?: boolean
   /** How long the servers need to learn of a failover. An operator's request is retried for this long. */
   readonly settleTime?: Duration.Input
@@ -113,9 +125,5 @@ export interface PrimariesOffer {
   /** Watches the primaries until the scope closes. Returns `undefined` if this agent cannot place them. */
   readonly open: (
     host: PrimariesHost
-  ) => Effect.Effect<
-    EnginePrimaries | undefined,
-    never,
-    ClusterServices | EngineHealth | PeerNetwork | Scope.Scope
-  >
+  ) => Effect.Effect<EnginePrimaries | undefined, never, ClusterServices | EngineHealth | PeerNetwork | Scope.Scope>
 }

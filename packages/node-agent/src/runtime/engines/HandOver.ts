@@ -20,7 +20,10 @@ export interface Move {
 
 /** Leadership has not moved, or its outcome is not known. */
 export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
-  /** `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have moved, or writes were paused in vain. */
+  /**
+   * `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have
+   * moved, or writes were paused in vain.
+   */
   readonly kind: "refused" | "notNow" | "unknown"
   /** One sentence, with the remedy if that is known. */
   readonly detail: string
@@ -28,7 +31,10 @@ export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
 
 /** Moves leadership without losing an acknowledged write. */
 export interface HandOver {
-  /** The engine chooses the successor among the copies that can lead. A restart then moves a leader back only to the best `rank`, and stops at an `unknown` outcome. */
+  /**
+   * The engine chooses the successor among the copies that can lead. A restart then moves a leader back only to the
+   * best `rank`, and stops at an `unknown` outcome.
+   */
   readonly choosesSuccessor?: boolean | undefined
   /** Fails if the move would be refused, and changes nothing. Returns a sentence for each thing that it could not check. */
   readonly check?: ((move: Move) => Effect.Effect<ReadonlyArray<string>, HandOverFailed>) | undefined

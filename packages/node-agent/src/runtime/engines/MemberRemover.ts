@@ -1,4 +1,7 @@
-/** How `coterie decommission` takes a node out of an engine. Agents of different releases exchange these shapes: add only optional fields. */
+/**
+ * How `coterie decommission` takes a node out of an engine. Agents of different releases exchange these shapes: add
+ * only optional fields.
+ */
 import { type Effect, Schema } from "effect"
 
 const Lines = Schema.Array(Schema.String)
@@ -60,7 +63,10 @@ export const blocked = (problem: string, remedy: string): PartReport => ({
   blockers: [{ problem, remedy }]
 })
 
-/** The intent of an engine whose shards own slots. `decommission` reads it too, to know whether the drain must move slots. */
+/**
+ * The intent of an engine whose shards own slots. `decommission` reads it too, to know whether the drain must move
+ * slots.
+ */
 export const ServersIntent = Schema.Struct({
   servers: Lines,
   isWholeShard: Schema.Boolean,
@@ -80,12 +86,13 @@ export interface LeavingNode {
   /** `--shard`: the other copies of its data leave too. */
   readonly wholeShard: boolean
   /** All drained nodes, each with the ids of the servers whose shard its drain empties. */
-  readonly drains?: ReadonlyArray<
-    Pick<LeavingNode, "labels" | "name"> & { readonly servers: ReadonlyArray<string> }
-  >
+  readonly drains?: ReadonlyArray<Pick<LeavingNode, "labels" | "name"> & { readonly servers: ReadonlyArray<string> }>
 }
 
-/** Removes members from the engine. The agents' leader calls it. Only the intent is stored, so any agent can continue after a crash. */
+/**
+ * Removes members from the engine. The agents' leader calls it. Only the intent is stored, so any agent can continue
+ * after a crash.
+ */
 export interface MemberRemover {
   /** The intent to store, in the engine's own ids; undefined if the engine has nothing on that node. */
   resolve(node: LeavingNode): Effect.Effect<Schema.Json | undefined, Blocker>

@@ -32,7 +32,10 @@ export interface OpenEngine {
   /** These two change members, so they are opened at their first use. */
   readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>
   readonly remover: Effect.Effect<MemberRemover | undefined, AgentFailed>
-  /** Tells its drivers which groups this node has. From the first call on, the caller alone changes the members of this engine's groups. */
+  /**
+   * Tells its drivers which groups this node has. From the first call on, the caller alone changes the members of this
+   * engine's groups.
+   */
   setLocalGroups(groups: LocalGroups): void
   /** Whether a feature has called `setLocalGroups`. */
   isHosted(): boolean
@@ -54,9 +57,7 @@ export class OpenEngines extends Context.Service<
 
 /** Opens the engines until the scope closes. Fails with `AgentFailed`, which names the key to change. */
 export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, kinds: Engines["Service"]) {
-  const opened = yield* Effect.forEach(enginesOf(config), (at) =>
-    openEngine(at, kinds[at.engine.kind] ?? { keys: {} })
-  )
+  const opened = yield* Effect.forEach(enginesOf(config), (at) => openEngine(at, kinds[at.engine.kind] ?? { keys: {} }))
   const drivers = opened.flatMap(({ name, session }) => {
     const { groups } = session()
     return groups === undefined ? [] : [[name, newestDriver(() => session().groups ?? groups)] as const]
@@ -77,9 +78,7 @@ const openEngine = Effect.fnUntraced(function* ({ engine, path }: EngineAt, kind
   const options = { localGroups: () => hosted ?? noGroups }
   // A custom engine may mean something else by `tls`, or be unable to open twice.
   const followsTls = kind.keys["tls"] === tlsKeys.tls && kind.reloadable?.includes("tls") === true
-  const current = yield* followLogin({ engine, path }, followsTls, (login) =>
-    openParts(kind, login, key, options)
-  )
+  const current = yield* followLogin({ engine, path }, followsTls, (login) => openParts(kind, login, key, options))
   return {
     name: engine.name ?? engine.kind,
     kind: engine.kind,
@@ -93,12 +92,7 @@ const openEngine = Effect.fnUntraced(function* ({ engine, path }: EngineAt, kind
   }
 })
 
-const openParts = Effect.fnUntraced(function* (
-  kind: EngineKind,
-  engine: object,
-  key: string,
-  options: OpenOptions
-) {
+const openParts = Effect.fnUntraced(function* (kind: EngineKind, engine: object, key: string, options: OpenOptions) {
   const scope = yield* Effect.scope
   const services = yield* Effect.context<ClusterServices>()
   const onDemand = <A>(open: Effect.Effect<A, AgentFailed, ClusterServices | Scope.Scope>) =>
@@ -106,9 +100,7 @@ const openParts = Effect.fnUntraced(function* (
   const session = yield* openSession(kind, engine, key, options)
   const members = Effect.suspend(() => {
     const driver = kind.members?.(engine, key, options)
-    return driver === undefined
-      ? Effect.undefined
-      : Effect.map(Layer.build(driver), Context.get(GroupMembers))
+    return driver === undefined ? Effect.undefined : Effect.map(Layer.build(driver), Context.get(GroupMembers))
   })
   return {
     session,

@@ -32,16 +32,13 @@ export const describeMembers = (
     ANSWERS: (member) => answerOf(member, paint),
     ROLE: ({ role }) => role,
     FOLLOWS: ({ replication }) => replication?.source,
-    LAG: ({ replication }) =>
-      replication?.lagBytes === undefined ? undefined : shortBytes(replication.lagBytes),
+    LAG: ({ replication }) => (replication?.lagBytes === undefined ? undefined : shortBytes(replication.lagBytes)),
     ...more,
     SIZE: ({ storage }) => sizeOf(storage),
     ZONE: ({ zone }) => zone,
     VERSION: ({ version }) => version
   }
-  const columns = Object.entries(all).filter(([, cell]) =>
-    members.some((member) => cell(member) !== undefined)
-  )
+  const columns = Object.entries(all).filter(([, cell]) => members.some((member) => cell(member) !== undefined))
   return members.length === 0
     ? []
     : tableLines(
@@ -51,8 +48,7 @@ export const describeMembers = (
 }
 
 /** The state of a copy in a table. */
-export const stateOf = ({ state }: Pick<ReplicaCopy, "state">): string =>
-  state === "cutOff" ? "cut off" : state
+export const stateOf = ({ state }: Pick<ReplicaCopy, "state">): string => (state === "cutOff" ? "cut off" : state)
 
 /** How many of the groups each member leads, and its copies by state, such as "2 current, 1 behind". */
 export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
@@ -66,8 +62,7 @@ export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns 
   return {
     LEADS: ({ name }) => (count === 0 ? undefined : `${led.get(name)?.length ?? 0} of ${count}`),
     COPIES: ({ name }) =>
-      [...Map.groupBy(held.get(name) ?? [], stateOf)]
-        .map(([state, same]) => `${same.length} ${state}`)
-        .join(", ") || undefined
+      [...Map.groupBy(held.get(name) ?? [], stateOf)].map(([state, same]) => `${same.length} ${state}`).join(", ") ||
+      undefined
   }
 }

@@ -17,7 +17,10 @@ const lingerTime = "70 seconds"
 
 const noFiles: FileSet = {}
 
-/** Opens a driver, and opens it anew after each change. Returns a function that gives the newest driver, and the section that opened it. */
+/**
+ * Opens a driver, and opens it anew after each change. Returns a function that gives the newest driver, and the section
+ * that opened it.
+ */
 export const followLogin = Effect.fnUntraced(function* <Driver, R>(
   { engine, path }: EngineAt,
   followsTls: boolean,
@@ -34,16 +37,10 @@ export const followLogin = Effect.fnUntraced(function* <Driver, R>(
         )
       : Effect.succeed(login)
   // At the start there is nothing to fall back on, so the driver decides whether it can do with the files.
-  const { current, prepare } = yield* replaceable(
-    yield* Effect.orElseSucceed(load(engine), () => engine),
-    open
-  )
+  const { current, prepare } = yield* replaceable(yield* Effect.orElseSucceed(load(engine), () => engine), open)
   const use = Effect.fnUntraced(function* (texts: FileSet) {
     const before = current()
-    const commit = yield* Effect.mapError(
-      prepare(yield* withTexts(before.login, texts)),
-      ({ message }) => message
-    )
+    const commit = yield* Effect.mapError(prepare(yield* withTexts(before.login, texts)), ({ message }) => message)
     // A reload may have come first.
     if (current() === before) yield* commit
   }, Effect.scoped)
@@ -56,9 +53,7 @@ export const followLogin = Effect.fnUntraced(function* <Driver, R>(
     Effect.provideContext(yield* Effect.context<Scope.Scope>()),
     Effect.cached
   )
-  const watch = Effect.suspend(() =>
-    followsTls && current().login.tls !== undefined ? startWatch : Effect.void
-  )
+  const watch = Effect.suspend(() => (followsTls && current().login.tls !== undefined ? startWatch : Effect.void))
   yield* watch
   yield* onReload((next, changed) =>
     changed.some((one) => isWithin(one, section))
@@ -102,6 +97,9 @@ const replaceable = Effect.fnUntraced(function* <Driver, R>(
   return { current: () => current, prepare }
 })
 
-/** The section of an engine in this configuration, by the path that it had at the start. A reload cannot add, remove or reorder engines. */
+/**
+ * The section of an engine in this configuration, by the path that it had at the start. A reload cannot add, remove or
+ * reorder engines.
+ */
 const engineAt = ({ backend, backends }: RuntimeConfig, [, index]: ReadonlyArray<string | number>) =>
   backends[Number(index)] ?? backend

@@ -51,11 +51,7 @@ export const makeEngineHealth = Effect.gen(function* () {
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
   const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask, ages })
 
-  const read = Effect.fnUntraced(function* (
-    view: keyof GroupsSource,
-    maxAgeMillis: number,
-    isThorough?: boolean
-  ) {
+  const read = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number, isThorough?: boolean) {
     const direct = yield* shared.direct
     const [own, seen] = yield* platform() === undefined
       ? Effect.all([isThorough === true ? shared.thorough : shared.own, groups[view]], { concurrency: 2 })
@@ -90,9 +86,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
     forget: shared.expectStop,
     setReader: (name, reader) =>
-      Effect.sync(
-        () => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })
-      ),
+      Effect.sync(() => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })),
     setGroups: (source) => Effect.sync(() => void (groups = source))
   } satisfies EngineHealth["Service"]
   yield* reportEngineProblems(health, { atRest, confirm: fresh, news })
@@ -111,7 +105,10 @@ interface PlatformParts {
   readonly ages: Effect.Effect<Ages>
 }
 
-/** Returns a function that gives the readings of all groups, or undefined unless the agent is part of a platform. These are taken only on request. */
+/**
+ * Returns a function that gives the readings of all groups, or undefined unless the agent is part of a platform. These
+ * are taken only on request.
+ */
 const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
   const { members, self } = yield* Membership
   const reader = () => [...parts.readers].find(([, { readAll }]) => readAll !== undefined)
@@ -127,8 +124,7 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
   let [{ judge }, judgedAtMillis] = [makeJudge(parts.readers, parts.engines, status), -Infinity]
   const check = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
-    if (nowMillis - judgedAtMillis > gapMillisMax)
-      judge = makeJudge(parts.readers, parts.engines, status).judge
+    if (nowMillis - judgedAtMillis > gapMillisMax) judge = makeJudge(parts.readers, parts.engines, status).judge
     judgedAtMillis = nowMillis
     const readings = yield* about({})
     const reports = yield* judge(readings)
@@ -143,10 +139,7 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
 
 const readersOf = (engines: ReadonlyArray<OpenEngine>) =>
   new Map(
-    engines.map((engine) => [
-      engine.name,
-      readerOf(engine.session, engines.length > 1 ? engine.name : undefined)
-    ])
+    engines.map((engine) => [engine.name, readerOf(engine.session, engines.length > 1 ? engine.name : undefined)])
   )
 
 /** Each agent always asks the same peer, so its readings never go back in time. Different agents choose different peers. */
@@ -157,7 +150,10 @@ const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) =>
   return lender === undefined ? Effect.succeed([]) : Effect.orElseSucceed(ask(lender), () => [])
 }
 
-/** For each member that is unreachable from here, uses the reading of the agent beside it, unless the member is among `direct`. */
+/**
+ * For each member that is unreachable from here, uses the reading of the agent beside it, unless the member is among
+ * `direct`.
+ */
 const complete = Effect.fnUntraced(function* (
   chosen: ChosenReading,
   { ask, living, members }: Peers,
@@ -187,7 +183,10 @@ const complete = Effect.fnUntraced(function* (
 
 const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
 
-/** `replace` adds no member to an engine that takes members out by itself. Fixed members, and those that `replicas` replaces, have no such command. */
+/**
+ * `replace` adds no member to an engine that takes members out by itself. Fixed members, and those that `replicas`
+ * replaces, have no such command.
+ */
 const ifGone = (engine: OpenEngine | undefined) => (member: string) => {
   if (engine?.session().removal !== undefined) return shellLine(["coterie", "decommission", member, "--dead"])
   return engine?.canChangeMembers === true && !engine.isHosted()
@@ -210,8 +209,7 @@ const makeJudge = (
     const mutedCodes = yield* status.mutedCodes
     const nowMillis = yield* monotonicMillis
     const longest = new Map(told.toSorted(([, one], [, other]) => one - other))
-    const since = (key: string) =>
-      Math.min(sinceMillis.get(key) ?? nowMillis, nowMillis - (longest.get(key) ?? 0))
+    const since = (key: string) => Math.min(sinceMillis.get(key) ?? nowMillis, nowMillis - (longest.get(key) ?? 0))
     const reports = readings.map(({ label, name, reading }): EngineReport => {
       const diagnosis = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),

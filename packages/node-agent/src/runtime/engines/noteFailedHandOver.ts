@@ -5,7 +5,10 @@ import { Effect } from "effect"
 import { setLabel } from "../cluster/memberLabels.ts"
 import { failedLabel, withFailure } from "./core/failedHandOvers.ts"
 
-/** Logs a handover that paused writes and failed, because its caller may be gone, and tells the other agents not to repeat it. */
+/**
+ * Logs a handover that paused writes and failed, because its caller may be gone, and tells the other agents not to
+ * repeat it.
+ */
 export const noteFailedHandOver = Effect.fnUntraced(function* (
   membership: Membership["Service"],
   group: ReplicaGroup,

@@ -7,7 +7,10 @@ import { engineProblemOf, type EngineSession } from "./EngineSession.ts"
 import { resolvingHosts } from "./resolveHosts.ts"
 import { onRunningTime } from "./runningTime.ts"
 
-/** The session, with the `inspect` of its groups unless it has its own. Its readings have the addresses of the members' hosts. */
+/**
+ * The session, with the `inspect` of its groups unless it has its own. Its readings have the addresses of the members'
+ * hosts.
+ */
 export const withDefaults = (session: EngineSession): EngineSession => {
   const ofGroups = session.groups?.inspect
   const inspect: EngineSession["inspect"] =

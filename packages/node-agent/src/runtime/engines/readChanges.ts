@@ -6,19 +6,17 @@ import { Duration, Effect, Random } from "effect"
 import { livingAgents } from "../peers/gather.ts"
 import type { GroupsSeen } from "./core/chooseReadings.ts"
 import { groupOfFinding } from "./core/groupOfFinding.ts"
-import {
-  inspectedElsewhere,
-  inspectionAgeMillis,
-  type Observed,
-  withObserved
-} from "./core/inspectionAges.ts"
+import { inspectedElsewhere, inspectionAgeMillis, type Observed, withObserved } from "./core/inspectionAges.ts"
 import type { EngineReader } from "./EngineHealth.ts"
 import { readOne } from "./shareReadings.ts"
 
 /** A note must also end at the agents that leave the group to another. */
 const notedAgeMillis = 300_000
 
-/** Returns a function that reads this agent's own groups. `seen` are the groups as they were last observed by these `members`. */
+/**
+ * Returns a function that reads this agent's own groups. `seen` are the groups as they were last observed by these
+ * `members`.
+ */
 export const makeReadChanges = (readers: ReadonlyMap<string, EngineReader>, self: string) => {
   let observed: Observed = new Map()
   let ownGroups = 0
@@ -44,6 +42,4 @@ export const makeReadChanges = (readers: ReadonlyMap<string, EngineReader>, self
 }
 
 const groupsWithFindings = ({ findings, groups }: EngineReading): ReadonlyArray<string> =>
-  findings.flatMap(
-    (finding) => (groups.length === 1 ? groups[0] : groupOfFinding(finding, groups))?.name ?? []
-  )
+  findings.flatMap((finding) => (groups.length === 1 ? groups[0] : groupOfFinding(finding, groups))?.name ?? [])

@@ -13,7 +13,10 @@ type Inspect = NonNullable<EngineSession["inspect"]>
 /** The names get this long even after an inspection that has used all its time. */
 const lookupTimeMin = Duration.millis(500)
 
-/** A lookup cannot be cancelled, and holds one of Node's few worker threads. So each name has at most one lookup at a time. */
+/**
+ * A lookup cannot be cancelled, and holds one of Node's few worker threads. So each name has at most one lookup at a
+ * time.
+ */
 const pending = new Map<string, Promise<ReadonlyArray<string>>>()
 
 const addressesOf = (name: string): Promise<ReadonlyArray<string>> => {
@@ -28,10 +31,7 @@ const addressesOf = (name: string): Promise<ReadonlyArray<string>> => {
 }
 
 /** The addresses of each host that is a name; none for a name that does not resolve in time. */
-export const resolveNames = Effect.fnUntraced(function* (
-  hosts: ReadonlyArray<string>,
-  timeout: Duration.Input
-) {
+export const resolveNames = Effect.fnUntraced(function* (hosts: ReadonlyArray<string>, timeout: Duration.Input) {
   const names = new Set(hosts.filter((host) => !isAddress(host)))
   const resolved = new Map<string, ReadonlyArray<string>>(Array.from(names, (name) => [name, []]))
   const resolve = (name: string) =>
@@ -44,8 +44,9 @@ export const resolveNames = Effect.fnUntraced(function* (
 })
 
 /**
- * Returns a function that adds the addresses of the members' hosts to a reading. A name that stops resolving, as while its host is down, keeps
- * its last addresses. Only a new name may take `patience`, so that a slow DNS server does not hold up every reading.
+ * Returns a function that adds the addresses of the members' hosts to a reading. A name that stops resolving, as while
+ * its host is down, keeps its last addresses. Only a new name may take `patience`, so that a slow DNS server does not
+ * hold up every reading.
  */
 export const makeHostResolver = () => {
   let known: ReadonlyMap<string, ReadonlyArray<string>> = new Map()
@@ -53,9 +54,7 @@ export const makeHostResolver = () => {
     const hosts = reading.members.flatMap((member) => advertisedHost(member) ?? [])
     const isNew = hosts.some((host) => !isAddress(host) && !known.has(host))
     const found = yield* resolveNames(hosts, isNew ? Duration.max(patience, lookupTimeMin) : lookupTimeMin)
-    known = new Map(
-      Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])])
-    )
+    known = new Map(Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])]))
     const members = withHostAddresses(reading.members, known, known.size === 0 ? [] : ownAddresses())
     return { ...reading, members }
   })

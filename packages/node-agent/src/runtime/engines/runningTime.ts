@@ -1,6 +1,6 @@
 /**
- * Time in which this process could not look at its sockets, because it was throttled, stopped or busy. A response may be waiting there, so
- * such time must not count against an engine's timeouts.
+ * Time in which this process could not look at its sockets, because it was throttled, stopped or busy. A response may
+ * be waiting there, so such time must not count against an engine's timeouts.
  */
 import { monotonicMillisOf } from "@coterie/membership"
 import { Clock, Context, Duration, Effect } from "effect"
@@ -20,9 +20,7 @@ export interface Stalls {
 const isReal = (clock: Clock.Clock): boolean => clock === Context.get(Context.empty(), Clock.Clock)
 
 /** Counts the stalls while `use` runs, and tells it how to read them. */
-export const withStalls = <A, E, R>(
-  use: (stalls: () => Stalls) => Effect.Effect<A, E, R>
-): Effect.Effect<A, E, R> =>
+export const withStalls = <A, E, R>(use: (stalls: () => Stalls) => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.acquireUseRelease(
     Clock.clockWith((clock) => Effect.sync(() => countStalls(clock))),
     ({ read }) => use(read),
@@ -34,8 +32,7 @@ const countStalls = (clock: Clock.Clock) => {
   let [lastMillis, stalledMillis, isCounting] = [startMillis, 0, isReal(clock)]
   const read = (): Stalls => {
     const nowMillis = monotonicMillisOf(clock)
-    if (isCounting && nowMillis - lastMillis > gapMillisMax)
-      stalledMillis += nowMillis - lastMillis - tickMillis
+    if (isCounting && nowMillis - lastMillis > gapMillisMax) stalledMillis += nowMillis - lastMillis - tickMillis
     lastMillis = nowMillis
     return { elapsedMillis: nowMillis - startMillis, stalledMillis }
   }

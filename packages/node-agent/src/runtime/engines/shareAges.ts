@@ -1,4 +1,7 @@
-/** On a platform, only the agents beside a group watch it all the time. They tell the others how long its findings have lasted. */
+/**
+ * On a platform, only the agents beside a group watch it all the time. They tell the others how long its findings have
+ * lasted.
+ */
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 

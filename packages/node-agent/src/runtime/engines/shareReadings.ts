@@ -10,7 +10,10 @@ import type { EngineReader } from "./EngineHealth.ts"
 import { type EngineProblem, type EngineSession, usualInspectTimeout } from "./EngineSession.ts"
 import { onRunningTime } from "./runningTime.ts"
 
-/** Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call, or ignore `isThorough`. */
+/**
+ * Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call, or ignore
+ * `isThorough`.
+ */
 const readingsCall = PeerCall.make({
   name: "engine.readings",
   request: Schema.Struct({ maxAgeMs: Schema.Finite, isThorough: Schema.optional(Schema.Boolean) }),
@@ -47,10 +50,7 @@ export const readerOf = (session: () => EngineSession, label?: string): EngineRe
 }
 
 /** A failure of the reader is part of the result. */
-export const readOne = ([name, { label, read }]: readonly [
-  string,
-  EngineReader
-]): Effect.Effect<OwnReading> =>
+export const readOne = ([name, { label, read }]: readonly [string, EngineReader]): Effect.Effect<OwnReading> =>
   read === undefined
     ? Effect.succeed({ name, label })
     : read.pipe(
@@ -113,8 +113,6 @@ export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<s
     forget,
     thorough,
     ask: (agent: string, maxAgeMs: number, isThorough?: boolean) =>
-      Effect.flatMap(isExpecting, (is) =>
-        readingsCall.call(calls, agent, { maxAgeMs: is ? 0 : maxAgeMs, isThorough })
-      )
+      Effect.flatMap(isExpecting, (is) => readingsCall.call(calls, agent, { maxAgeMs: is ? 0 : maxAgeMs, isThorough }))
   }
 })

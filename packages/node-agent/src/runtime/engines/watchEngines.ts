@@ -48,7 +48,10 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
   })
 })
 
-/** A status has no "unknown", so what leaves the verdict of `check` open is a problem here. Stops and placement read the reports, not this. */
+/**
+ * A status has no "unknown", so what leaves the verdict of `check` open is a problem here. Stops and placement read the
+ * reports, not this.
+ */
 const statusFindings = (reports: Reports): ReadonlyArray<Finding> =>
   findingsOf(
     reports.map((report) => {

@@ -12,7 +12,10 @@ export const eventHead = {
 
 /** One event; its tag is also the name of the server-sent event. */
 export const AgentEvent = Schema.TaggedUnion({
-  /** A member is seen in another state, or is another process or says something else of itself; `from` is absent for one that is new. */
+  /**
+   * A member is seen in another state, or is another process or says something else of itself; `from` is absent for one
+   * that is new.
+   */
   member: {
     ...eventHead,
     change: Schema.Literals(["joined", "updated", "restarted", "suspected", "recovered", "failed", "left"]),
@@ -21,7 +24,10 @@ export const AgentEvent = Schema.TaggedUnion({
     to: MemberState,
     reason: Schema.String
   },
-  /** Something about this node itself, its network or what an operator had it do, by a word for scripts and a clause for people. */
+  /**
+   * Something about this node itself, its network or what an operator had it do, by a word for scripts and a clause for
+   * people.
+   */
   notice: {
     ...eventHead,
     notice: Schema.String,

@@ -1,5 +1,6 @@
 /**
- * The newest events of this node. Readers hold a number, not a queue: one that is slow finds a gap, and costs no memory.
+ * The newest events of this node. Readers hold a number, not a queue: one that is slow finds a gap, and costs no
+ * memory.
  */
 import { Clock, Context, DateTime, Deferred, Effect, Metric, Option, Stream } from "effect"
 

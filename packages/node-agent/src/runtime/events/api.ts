@@ -8,9 +8,7 @@ import { type AnyEvent, EventGap } from "./AgentEvent.ts"
 /** Selects events: at most `limit` (1 to 10,000), none older than `maxAgeMs`. */
 const eventSelection = {
   limit: countUpTo(10_000),
-  maxAgeMs: Schema.optionalKey(
-    Schema.NumberFromString.check(Schema.isFinite(), Schema.isGreaterThanOrEqualTo(0))
-  )
+  maxAgeMs: Schema.optionalKey(Schema.NumberFromString.check(Schema.isFinite(), Schema.isGreaterThanOrEqualTo(0)))
 }
 
 export const eventsApi = <Event extends Schema.Codec<AnyEvent, unknown>>(event: Event) =>

@@ -42,9 +42,7 @@ export const serveEvents = Effect.fnUntraced(function* (kinds: ReadonlyArray<Eve
       const after = (yield* lastEventId) ?? (yield* events.cursor({ limit, maxAgeMillis: maxAgeMs }))
       const told = Stream.scoped(Stream.unwrap(Effect.as(reading, events.follow(after))))
       return eventStream(
-        Stream.mapEffect(told, (event) =>
-          Effect.map(Effect.orDie(encode(event)), (data) => toText(event, data))
-        ),
+        Stream.mapEffect(told, (event) => Effect.map(Effect.orDie(encode(event)), (data) => toText(event, data))),
         stopping
       )
     })

@@ -19,9 +19,7 @@ export const HealthGroup = HttpApiGroup.make("health")
       describe("200 once startup is done.")
     ),
     HttpApiEndpoint.get("ready", "/health/ready", { success: probeAnswers }).annotateMerge(
-      describe(
-        "200 while the node should get traffic: started, alive in its own view, not replaced and not draining."
-      )
+      describe("200 while the node should get traffic: started, alive in its own view, not replaced and not draining.")
     ),
     HttpApiEndpoint.get("drainState", "/health/drain", { success: DrainReport }).annotateMerge(
       describe("Progress of a drain.")
@@ -30,9 +28,7 @@ export const HealthGroup = HttpApiGroup.make("health")
       success: DrainReport.pipe(HttpApiSchema.status(202)),
       error: MutationRefused
     }).annotateMerge(
-      describe(
-        "Report not ready and give up the agents' leadership, while everything else keeps working. Idempotent."
-      )
+      describe("Report not ready and give up the agents' leadership, while everything else keeps working. Idempotent.")
     ),
     HttpApiEndpoint.delete("cancelDrain", "/health/drain", {
       success: DrainReport,

@@ -78,7 +78,10 @@ export const probePaths: ReadonlySet<string> = new Set([
   ...Object.values(aliases).flat()
 ])
 
-/** Serves the probes and the drain of this node. Probes also answer under their other names, and to OPTIONS, which some load balancers send. */
+/**
+ * Serves the probes and the drain of this node. Probes also answer under their other names, and to OPTIONS, which some
+ * load balancers send.
+ */
 export const serveHealth = Effect.gen(function* () {
   const probes = yield* makeProbes
   const health = yield* Health

@@ -14,7 +14,10 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { HealthGroup } from "./api.ts"
 import { probePaths } from "./handlers.ts"
 
-/** Serves the probes until the scope closes, if `api.probes` is set. Fails with `AgentFailed` when the port cannot be opened. */
+/**
+ * Serves the probes until the scope closes, if `api.probes` is set. Fails with `AgentFailed` when the port cannot be
+ * opened.
+ */
 export const listenForProbes = ({ api }: RuntimeConfig): Layer.Layer<never, AgentFailed, Routes> =>
   api.probes === undefined
     ? Layer.empty

@@ -1,8 +1,8 @@
 /**
  * Logs as one JSON object a line on the standard error output.
  *
- * Fields: `time` (RFC 3339), `level`, `cluster`, `node`, `msg`, `event` for the moments of a life cycle, `err` with type and stack, and
- * whatever the line itself carries.
+ * Fields: `time` (RFC 3339), `level`, `cluster`, `node`, `msg`, `event` for the moments of a life cycle, `err` with
+ * type and stack, and whatever the line itself carries.
  */
 import { write } from "node:fs"
 import { promisify } from "node:util"
@@ -38,7 +38,10 @@ const droppedLines = Metric.counter("log_dropped_lines_total", {
 /** How long the last lines may take when the agent stops. */
 const flushMillis = 1000
 
-/** Replaces all other loggers; lines below `telemetry.log.level` are not formatted. Logging never waits and never fails: lost lines are counted. */
+/**
+ * Replaces all other loggers; lines below `telemetry.log.level` are not formatted. Logging never waits and never fails:
+ * lost lines are counted.
+ */
 export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Layer.Layer<never> => {
   const logger = Effect.gen(function* () {
     const context = yield* Effect.context()
@@ -51,17 +54,11 @@ export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Lay
     const queue = makeLogQueue({
       write: openStandardError(),
       onDrop,
-      onRecovery: (lines) =>
-        log.warn({ ...identity(config), event: "log.dropped", lines }, "log lines were lost")
+      onRecovery: (lines) => log.warn({ ...identity(config), event: "log.dropped", lines }, "log lines were lost")
     })
-    const log = makePino(
-      config,
-      output ?? { write: (line) => queue.add(line, isAudit(line) ? "audit" : "other") }
-    )
+    const log = makePino(config, output ?? { write: (line) => queue.add(line, isAudit(line) ? "audit" : "other") })
     yield* Effect.addFinalizer(() => Effect.promise(() => queue.flush(flushMillis)))
-    yield* onReload(({ telemetry }) =>
-      Effect.succeed(Effect.sync(() => void (log.level = telemetry.log.level)))
-    )
+    yield* onReload(({ telemetry }) => Effect.succeed(Effect.sync(() => void (log.level = telemetry.log.level))))
     return makeLogger(config, log, onDrop)
   })
   return Layer.merge(
@@ -74,7 +71,10 @@ export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Lay
 /** Quotes in users' text are escaped, so no text can look like this field. */
 const isAudit = (line: string): boolean => line.includes('"event":"audit"')
 
-/** Writes in the thread pool, as a file or a terminal can block. `process.stderr` would write to these from the event loop. */
+/**
+ * Writes in the thread pool, as a file or a terminal can block. `process.stderr` would write to these from the event
+ * loop.
+ */
 const openStandardError = (): LogQueueOptions["write"] => {
   // Opening the stream makes a pipe non-blocking: a thread that waits for a stalled reader would hold up the exit. Node's own warnings go there too.
   process.stderr.on("error", () => {})

@@ -1,7 +1,9 @@
 /**
- * Log lines on their way to a file, pipe or terminal. Adding a line never waits and never throws, whatever the output does.
+ * Log lines on their way to a file, pipe or terminal. Adding a line never waits and never throws, whatever the output
+ * does.
  *
- * Lines wait in a bounded queue while the output is slow. When the output fails, only audit lines wait. Audit lines are dropped last.
+ * Lines wait in a bounded queue while the output is slow. When the output fails, only audit lines wait. Audit lines are
+ * dropped last.
  */
 import { setTimeout as sleep } from "node:timers/promises"
 
@@ -75,8 +77,7 @@ export const makeLogQueue = ({ onDrop, onRecovery, write }: LogQueueOptions): Lo
   }
 }
 
-const isSlow = (error: unknown): boolean =>
-  error instanceof Error && "code" in error && error.code === "EAGAIN"
+const isSlow = (error: unknown): boolean => error instanceof Error && "code" in error && error.code === "EAGAIN"
 
 interface Line {
   /** What is still to be written. */

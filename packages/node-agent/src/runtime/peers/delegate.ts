@@ -5,8 +5,8 @@ import { type Duration, Effect, Stream } from "effect"
 import { abandonWhen } from "./abandonCall.ts"
 
 /**
- * Serves the call until the scope closes, and returns a function that makes it at any agent. That fails as soon as the agent's process has
- * ended. It bypasses the circuit breaker, because a step must know whether an agent responds now.
+ * Serves the call until the scope closes, and returns a function that makes it at any agent. That fails as soon as the
+ * agent's process has ended. It bypasses the circuit breaker, because a step must know whether an agent responds now.
  */
 export const delegate = Effect.fnUntraced(function* <Request, Reply, Failure>(
   peerCall: PeerCall<Request, Reply, Failure>,
@@ -22,9 +22,7 @@ export const delegate = Effect.fnUntraced(function* <Request, Reply, Failure>(
 
 const untilGone = ({ changes }: Membership["Service"], agent: string) =>
   changes.pipe(
-    Stream.filter(
-      ({ kind, member }) => member.id === agent && ["failed", "left", "restarted"].includes(kind)
-    ),
+    Stream.filter(({ kind, member }) => member.id === agent && ["failed", "left", "restarted"].includes(kind)),
     Stream.runHead,
     Effect.as("its process has ended")
   )

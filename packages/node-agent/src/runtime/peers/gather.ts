@@ -8,7 +8,10 @@ import { versionLabel } from "../cluster/memberLabels.ts"
 export interface Answer<A> {
   readonly agent: string
   readonly value: A
-  /** When the question was sent, by this node's `monotonicMillis`. Count an age from here, so that no answer seems newer than it is. */
+  /**
+   * When the question was sent, by this node's `monotonicMillis`. Count an age from here, so that no answer seems newer
+   * than it is.
+   */
   readonly askedAtMillis: number
 }
 
@@ -34,17 +37,15 @@ export const gather = Effect.fnUntraced(function* <A, E, R>(
     answers: asked.flatMap(({ agent, askedAtMillis, result }) =>
       Result.isSuccess(result) ? [{ agent, askedAtMillis, value: result.success }] : []
     ),
-    silent: asked.flatMap(({ agent, result }) =>
-      Result.isFailure(result) ? [{ agent, error: result.failure }] : []
-    )
+    silent: asked.flatMap(({ agent, result }) => (Result.isFailure(result) ? [{ agent, error: result.failure }] : []))
   }
 })
 
-/** Returns the ids of the agents that are alive or suspect, including this one. Other members, such as processes that only run shards, are left out. */
+/**
+ * Returns the ids of the agents that are alive or suspect, including this one. Other members, such as processes that
+ * only run shards, are left out.
+ */
 export const livingAgents = (members: ReadonlyArray<Member>): ReadonlyArray<string> =>
   members
-    .filter(
-      ({ metadata, state }) =>
-        (state === "alive" || state === "suspect") && metadata[versionLabel] !== undefined
-    )
+    .filter(({ metadata, state }) => (state === "alive" || state === "suspect") && metadata[versionLabel] !== undefined)
     .map(({ id }) => id)

@@ -6,8 +6,9 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { Change } from "./settings.ts"
 
 /**
- * One part's share of a reload. It does everything that may fail, changes nothing yet, and returns the effect that makes the change. That effect
- * runs only if every part has prepared. `changed` holds keys such as `locality.mode`. The scope closes when the reload ends.
+ * One part's share of a reload. It does everything that may fail, changes nothing yet, and returns the effect that
+ * makes the change. That effect runs only if every part has prepared. `changed` holds keys such as `locality.mode`. The
+ * scope closes when the reload ends.
  */
 export type PrepareReload<Config> = (
   next: Config,
@@ -30,7 +31,10 @@ export interface Reloaded {
 /** Reads the configuration again and applies all of it, or none. */
 export interface Reloader {
   register(prepare: PrepareReload<RuntimeConfig>): void
-  /** The values that the running configuration sets, by key. Secrets are `***`, and files beside the configuration have relative paths. */
+  /**
+   * The values that the running configuration sets, by key. Secrets are `***`, and files beside the configuration have
+   * relative paths.
+   */
   written(): ReadonlyMap<string, string>
   /** Waits for a reload that is in progress. */
   readonly reload: Effect.Effect<Reloaded, ReloadFailed>
@@ -39,12 +43,14 @@ export interface Reloader {
 }
 
 /** Undefined in an agent that a program has configured in code. */
-export const Reloader = Context.Reference<Reloader | undefined>(
-  "@coterie/node-agent/runtime/reload/Reloader",
-  { defaultValue: () => undefined }
-)
+export const Reloader = Context.Reference<Reloader | undefined>("@coterie/node-agent/runtime/reload/Reloader", {
+  defaultValue: () => undefined
+})
 
-/** Takes part in every reload that changes a key. Call it in a feature's layer, and list the keys in the feature's `reloadable`. */
+/**
+ * Takes part in every reload that changes a key. Call it in a feature's layer, and list the keys in the feature's
+ * `reloadable`.
+ */
 export function onReload<Config extends RuntimeConfig>(prepare: PrepareReload<Config>): Effect.Effect<void>
 export function onReload(prepare: PrepareReload<RuntimeConfig>): Effect.Effect<void> {
   return Effect.map(Effect.service(Reloader), (reloader) => reloader?.register(prepare))

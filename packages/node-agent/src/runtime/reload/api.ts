@@ -32,9 +32,7 @@ export const ReloadGroup = HttpApiGroup.make("reload")
       success: ReloadReport,
       error: [MutationRefused, NotThere, ReloadRefused]
     }).annotateMerge(
-      describe(
-        "Makes this agent read its configuration again, as SIGHUP does. It applies all changes or none."
-      )
+      describe("Makes this agent read its configuration again, as SIGHUP does. It applies all changes or none.")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Reload the configuration." }))

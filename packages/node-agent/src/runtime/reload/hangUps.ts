@@ -1,6 +1,9 @@
 import { Effect, Queue } from "effect"
 
-/** Listens for SIGHUP until the scope closes. The effect waits for the next one; several that came meanwhile count as one. */
+/**
+ * Listens for SIGHUP until the scope closes. The effect waits for the next one; several that came meanwhile count as
+ * one.
+ */
 export const listenForHangUps = Effect.gen(function* () {
   const received = yield* Queue.sliding<void>(1)
   const onSignal = () => void Queue.offerUnsafe(received, undefined)

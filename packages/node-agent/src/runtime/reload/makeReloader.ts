@@ -16,10 +16,7 @@ const prepareSeconds = 8
 const invalid = (...problems: ReadonlyArray<string>) => new ReloadFailed({ reason: "invalid", problems })
 
 /** Reads the configuration that the agent starts with. Fails with `ConfigInvalid`. */
-export const makeReloader = Effect.fnUntraced(function* (
-  features: ReadonlyArray<Feature>,
-  sources: ConfigSources
-) {
+export const makeReloader = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, sources: ConfigSources) {
   const schema = configSchema(features)
   const read = Effect.gen(function* () {
     const loaded = yield* readConfig(schema, sources)
@@ -52,9 +49,7 @@ export const makeReloader = Effect.fnUntraced(function* (
     )
     return { changes, commits, notes, next }
   }).pipe(
-    Effect.catchDefect((defect) =>
-      Effect.fail(invalid(`a feature failed to prepare the reload: ${String(defect)}`))
-    ),
+    Effect.catchDefect((defect) => Effect.fail(invalid(`a feature failed to prepare the reload: ${String(defect)}`))),
     Effect.timeoutOrElse({
       duration: `${prepareSeconds} seconds`,
       orElse: () => Effect.fail(invalid(`the configuration could not be loaded within ${prepareSeconds} s`))
@@ -84,7 +79,10 @@ export const makeReloader = Effect.fnUntraced(function* (
 const halfApplied = (defect: unknown) =>
   Effect.fail(invalid(`a feature failed to apply the reload, so restart the agent: ${String(defect)}`))
 
-/** After `coterie keyring` has rotated the keys, operators update `keys_file` for the next start. That must not block every later reload. */
+/**
+ * After `coterie keyring` has rotated the keys, operators update `keys_file` for the next start. That must not block
+ * every later reload.
+ */
 const withoutClusterKeys = (
   all: ReadonlyArray<Change>,
   { config: { membership } }: { readonly config: RuntimeConfig }

@@ -17,7 +17,10 @@ interface Setting {
 /** By key, such as `locality.mode` or `backends.0.password`. */
 export type Settings = ReadonlyMap<string, Setting>
 
-/** A key whose value differs. `from` and `to` are absent where it is not set, and equal where a secret or the contents of a file differ. */
+/**
+ * A key whose value differs. `from` and `to` are absent where it is not set, and equal where a secret or the contents
+ * of a file differ.
+ */
 export interface Change {
   readonly key: string
   readonly from?: string | undefined
@@ -60,5 +63,4 @@ export const changesBetween = (before: Settings, after: Settings): ReadonlyArray
     .map((key) => ({ key, from: before.get(key)?.shown, to: after.get(key)?.shown }))
 
 /** Whether the key is this one, or lies in this section. */
-export const isWithin = (key: string, section: string): boolean =>
-  key === section || key.startsWith(`${section}.`)
+export const isWithin = (key: string, section: string): boolean => key === section || key.startsWith(`${section}.`)

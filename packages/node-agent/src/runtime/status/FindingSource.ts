@@ -5,20 +5,25 @@ import type { Checked } from "./core/problemChanges.ts"
 
 /** A feature's findings. They show in `coterie status`, and problems that last also in events, logs and a metric. */
 export interface FindingSource {
-  /** The status mutes and sorts them, and leaves out those that another one explains. If `read` throws or takes more than 9 s, that is a finding. */
+  /**
+   * The status mutes and sorts them, and leaves out those that another one explains. If `read` throws or takes more
+   * than 9 s, that is a finding.
+   */
   readonly read: Effect.Effect<{
     readonly findings: ReadonlyArray<Finding>
     readonly unchecked?: ReadonlyArray<Unchecked> | undefined
-    /** Given the findings of all sources, returns their common causes. People see each cause in place of the findings that it explains. */
+    /**
+     * Given the findings of all sources, returns their common causes. People see each cause in place of the findings
+     * that it explains.
+     */
     readonly causesOf?: ((findings: ReadonlyArray<Finding>) => ReadonlyArray<Finding>) | undefined
     /** When the facts were read, in RFC 3339, if that was earlier than now. */
     readonly asOf?: string | undefined
   }>
   /**
-   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each check to `report`, which returns
-   * whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it dies.
+   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each check to
+   * `report`, which returns whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it
+   * dies.
    */
-  readonly watch?:
-    | ((report: (checked: Checked) => Effect.Effect<boolean>) => Effect.Effect<never>)
-    | undefined
+  readonly watch?: ((report: (checked: Checked) => Effect.Effect<boolean>) => Effect.Effect<never>) | undefined
 }

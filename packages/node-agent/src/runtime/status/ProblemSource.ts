@@ -20,7 +20,10 @@ export interface Findings {
   readonly asOf?: string
 }
 
-/** One check of a `watch`. A problem is identified by the first of its `faults`, and stays open while that lasts and any problem is shown. */
+/**
+ * One check of a `watch`. A problem is identified by the first of its `faults`, and stays open while that lasts and any
+ * problem is shown.
+ */
 interface Diagnosis {
   readonly problems: ReadonlyArray<{ readonly sentence: string; readonly faults: ReadonlyArray<string> }>
   readonly faults: ReadonlySet<string>
@@ -33,13 +36,17 @@ export interface ProblemSource {
   /** If it throws or takes more than 9 s, that is reported as its problem. */
   readonly read: Effect.Effect<Findings>
   /**
-   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each diagnosis to `report`, which returns
-   * whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it dies.
+   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each diagnosis to
+   * `report`, which returns whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it
+   * dies.
    */
   watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
 }
 
-/** The given findings, and one more for each sentence that none of them stands for. Custom features and earlier releases send such sentences. */
+/**
+ * The given findings, and one more for each sentence that none of them stands for. Custom features and earlier releases
+ * send such sentences.
+ */
 export const findingsIn = (
   source: string,
   {

@@ -17,7 +17,10 @@ interface Fields {
 export class Status extends Context.Service<
   Status,
   {
-    /** Gives a field its value; undefined leaves the field out. If `read` throws or takes more than 9 s, a problem takes its place. */
+    /**
+     * Gives a field its value; undefined leaves the field out. If `read` throws or takes more than 9 s, a problem takes
+     * its place.
+     */
     show<S extends Schema.Codec<unknown, unknown>>(
       field: StatusField<S>,
       read: Effect.Effect<S["Type"] | undefined>

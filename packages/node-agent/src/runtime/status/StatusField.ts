@@ -13,18 +13,14 @@ export interface StatusField<S extends Schema.Codec<unknown, unknown> = Schema.C
 }
 
 /** Declares a field of the status. List it in the feature's `status`, and give it a value with `Status.show`. */
-export const statusField = <S extends Schema.Codec<unknown, unknown>>(
-  field: StatusField<S>
-): StatusField<S> => field
+export const statusField = <S extends Schema.Codec<unknown, unknown>>(field: StatusField<S>): StatusField<S> => field
 
 /** The fields of all features. Throws if two have the same name. */
 export const statusFieldsOf = (
   features: ReadonlyArray<{ readonly name: string; readonly status?: ReadonlyArray<StatusField> }>
 ): ReadonlyArray<StatusField> =>
   Object.values(
-    tableOf(features, "the status", ({ status = [] }) =>
-      Object.fromEntries(status.map((field) => [field.name, field]))
-    )
+    tableOf(features, "the status", ({ status = [] }) => Object.fromEntries(status.map((field) => [field.name, field])))
   )
 
 /** The lines of the fields that a status has. A field whose `line` throws shows why, so that the rest can still be read. */

@@ -9,9 +9,7 @@ import type { StatusField } from "./StatusField.ts"
 export const statusApi = <Report extends Schema.Codec<StatusReport, unknown>>(report: Report) =>
   HttpApiGroup.make("state")
     .add(
-      HttpApiEndpoint.get("status", "/v1/status", { success: report }).annotateMerge(
-        describe("The agent at a glance.")
-      )
+      HttpApiEndpoint.get("status", "/v1/status", { success: report }).annotateMerge(describe("The agent at a glance."))
     )
     .annotateMerge(OpenApi.annotations({ description: "What this node knows and decided." }))
 

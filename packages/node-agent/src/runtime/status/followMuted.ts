@@ -13,7 +13,10 @@ import { describeMissing } from "./noteMissingCommands.ts"
 
 const warning = "diagnosis.ignore has unknown codes; coterie explain lists all"
 
-/** Returns how to read the codes. An unknown code only warns: it may be of another release, which shares the configuration. */
+/**
+ * Returns how to read the codes. An unknown code only warns: it may be of another release, which shares the
+ * configuration.
+ */
 export const followMuted = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
   const table = yield* Engines
   const missing = describeMissing(features)(warning)

@@ -37,18 +37,14 @@ export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<St
   yield* serve(statusApi(statusSchema(fields)), {
     status: () =>
       Effect.map(reportWith(fields), (report) =>
-        jsonAnswer(
-          isTaken(fields, "featureLines") ? report : { ...report, featureLines: featureLines(fields, report) }
-        )
+        jsonAnswer(isTaken(fields, "featureLines") ? report : { ...report, featureLines: featureLines(fields, report) })
       )
   })
 })
 
 /** A missing leader, and dead members. */
 const agentProblems = Effect.gen(function* () {
-  const gone = (yield* (yield* Membership).members).filter(
-    ({ state }) => state === "dead" || state === "left"
-  )
+  const gone = (yield* (yield* Membership).members).filter(({ state }) => state === "dead" || state === "left")
   const noLeader = yield* missingLeader(gone)
   const retired = yield* (yield* Status).retiredMembers
   const dead = gone.flatMap(({ id, state }) => (state === "dead" && !retired.includes(id) ? [id] : []))
@@ -98,9 +94,7 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
     problems,
     notes,
     findings: isTaken(declared, "findings") ? undefined : findings,
-    unchecked: isTaken(declared, "unchecked")
-      ? undefined
-      : reports.flatMap(({ unchecked = [] }) => unchecked),
+    unchecked: isTaken(declared, "unchecked") ? undefined : reports.flatMap(({ unchecked = [] }) => unchecked),
     membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
     election: yield* electionReport,
     ...fields.values

@@ -20,9 +20,7 @@ export const knownRules = Effect.fnUntraced(function* (
   features: ReadonlyArray<WithRules>,
   kinds: ReadonlyArray<EngineKind>
 ): Effect.fn.Return<ReadonlyArray<RuleInfo>> {
-  const ofFeatures = yield* Effect.promise(() =>
-    Promise.all(features.flatMap(({ rules }) => rules?.() ?? []))
-  )
+  const ofFeatures = yield* Effect.promise(() => Promise.all(features.flatMap(({ rules }) => rules?.() ?? [])))
   const ofEngines = yield* Effect.all(kinds.flatMap(({ diagnosis }) => diagnosis ?? []))
   const all = [sharedRules, runtimeRules, ...ofFeatures, ...ofEngines.map(({ rules }) => rules)].flat()
   return all.filter((rule, index) => all.findIndex(({ code }) => code === rule.code) === index)

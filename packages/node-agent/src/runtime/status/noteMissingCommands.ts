@@ -5,7 +5,10 @@ import { missingCommands } from "../../core/missingCommands.ts"
 import type { Feature } from "../../Feature.ts"
 import { sentenceOf } from "./core/sentencesOf.ts"
 
-/** Makes a function that names the feature of each command that a text recommends and these features lack. It returns "" if none is missing. */
+/**
+ * Makes a function that names the feature of each command that a text recommends and these features lack. It returns ""
+ * if none is missing.
+ */
 export const describeMissing = (features: ReadonlyArray<Feature>): ((text: string) => string) => {
   const commands = new Set(
     features.flatMap((feature) => [
@@ -18,7 +21,10 @@ export const describeMissing = (features: ReadonlyArray<Feature>): ((text: strin
   return (text) => missingCommands(text, (command) => commands.has(command)).join("; ")
 }
 
-/** Makes a function that completes a finding's remedy. If it names a command that these features lack, it then names the feature too. */
+/**
+ * Makes a function that completes a finding's remedy. If it names a command that these features lack, it then names the
+ * feature too.
+ */
 export const noteMissingCommands = (features: ReadonlyArray<Feature>): ((finding: Finding) => Finding) => {
   const missingIn = describeMissing(features)
   return (finding) => {

@@ -51,9 +51,7 @@ describe("a change leaves an audit line", () => {
     })
   })
 
-  it.live("and reading leaves none", () =>
-    Effect.map(audited("/v1/status", "GET"), (line) => assert.isUndefined(line))
-  )
+  it.live("and reading leaves none", () => Effect.map(audited("/v1/status", "GET"), (line) => assert.isUndefined(line)))
 })
 
 /** Sends a body of 1 GiB until the other side stops it; says what was answered, and how much was sent. */

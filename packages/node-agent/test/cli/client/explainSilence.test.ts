@@ -13,16 +13,13 @@ it.each([
   ["has expired, or its CA has; renew it", { period: expired }],
   ["is for another host", { host: "127.0.0.2" }],
   ["specify its CA with --ca-file", { isForeign: true }]
-])(
-  "a command says of an agent's certificate: %s",
-  async (words, { host = "127.0.0.1", isForeign = false, period }) => {
-    const [{ ca, issue }, file] = [await makeCa(), `${String(await forTest(temporaryFolder))}/ca.pem`]
-    writeFileSync(file, isForeign ? (await makeCa()).ca : ca)
-    const server = createServer(await issue("n1", period))
-    await once(server.listen(0, host), "listening")
-    onTestFinished(() => void server.close())
-    const address = `${host}:${server.address().port}`
-    for (const endpoint of [`https://${address}`, `http://${address},https://${address}`])
-      assert.include((await callProgram(`status --endpoint ${endpoint} --ca-file ${file}`)).err, words)
-  }
-)
+])("a command says of an agent's certificate: %s", async (words, { host = "127.0.0.1", isForeign = false, period }) => {
+  const [{ ca, issue }, file] = [await makeCa(), `${String(await forTest(temporaryFolder))}/ca.pem`]
+  writeFileSync(file, isForeign ? (await makeCa()).ca : ca)
+  const server = createServer(await issue("n1", period))
+  await once(server.listen(0, host), "listening")
+  onTestFinished(() => void server.close())
+  const address = `${host}:${server.address().port}`
+  for (const endpoint of [`https://${address}`, `http://${address},https://${address}`])
+    assert.include((await callProgram(`status --endpoint ${endpoint} --ca-file ${file}`)).err, words)
+})

@@ -23,8 +23,7 @@ const agent = async (fault?: "closed" | "frozen" | "starting" | "dying") => {
   return { address, received }
 }
 
-const run = (line, ...agents) =>
-  callProgram(`${line} --endpoint "${agents.map(({ address }) => address).join(", ")},"`)
+const run = (line, ...agents) => callProgram(`${line} --endpoint "${agents.map(({ address }) => address).join(", ")},"`)
 
 it.each(["closed", "frozen", "starting"] as const)("a change skips an agent that is %s", async (fault) => {
   const [first, second] = [await agent(fault), await agent()]

@@ -28,12 +28,9 @@ it("zsh and fish offer files for flags and for arguments", async () => {
   expect(await scriptOf("fish")).toMatch(/-l tls-ca .* -r -F[^]*from install' -r -F/)
 })
 
-it.each(["bash", "zsh", "fish", "powershell"])(
-  "the script for %s advises one line or a file",
-  async (shell) => {
-    const script = await scriptOf(shell)
-    expect(script).toMatch(new RegExp(`^# (Add this line|Run once).*coterie completion ${shell}`, "m"))
-    expect(script).not.toMatch(/>> ~|no-help/)
-    expect((await callProgram(`--completions ${shell}`)).out).toBe(script)
-  }
-)
+it.each(["bash", "zsh", "fish", "powershell"])("the script for %s advises one line or a file", async (shell) => {
+  const script = await scriptOf(shell)
+  expect(script).toMatch(new RegExp(`^# (Add this line|Run once).*coterie completion ${shell}`, "m"))
+  expect(script).not.toMatch(/>> ~|no-help/)
+  expect((await callProgram(`--completions ${shell}`)).out).toBe(script)
+})

@@ -41,9 +41,7 @@ it.each([coterie, keeper])("every command of $name has examples that parse", asy
 it("every help fits 100 columns, and has none of the parser's words", () => {
   const lines = pathsOf(coterie).flatMap((path) => helpText(coterie, path).split("\n"))
   expect(lines.filter((line) => line.length > 100)).toEqual([])
-  expect(
-    lines.filter((line) => /\b(string|integer|choices?)\b|<[a-z]|\bVALUE\b(?<!=VALUE)/.test(line))
-  ).toEqual([])
+  expect(lines.filter((line) => /\b(string|integer|choices?)\b|<[a-z]|\bVALUE\b(?<!=VALUE)/.test(line))).toEqual([])
 })
 
 it("lists only the common flags that a command uses, but accepts them all", async () => {

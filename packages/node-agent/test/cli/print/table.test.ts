@@ -25,10 +25,7 @@ describe("a table", () => {
 })
 
 it("what another machine sends cannot drive the terminal", () => {
-  assert.deepStrictEqual(tableLines(["ZONE"], [["\u001b]0;title\u0007\u001b[2Jz\r\n"]]), [
-    "ZONE",
-    "·]0;title··[2Jz··"
-  ])
+  assert.deepStrictEqual(tableLines(["ZONE"], [["\u001b]0;title\u0007\u001b[2Jz\r\n"]]), ["ZONE", "·]0;title··[2Jz··"])
   assert.deepStrictEqual(fieldLines({ zone: "a\tb" }), ["zone  a·b"])
 })
 
@@ -37,8 +34,15 @@ it("fields without a value are left out", () => {
 })
 
 it("a length of time is written in its two largest units", () => {
-  assert.deepStrictEqual(
-    [0, 999, 1000, 1234, 59_000, 60_000, 125_000, 3_600_000, 93_784_000].map(shortDuration),
-    ["0ms", "999ms", "1s", "1.2s", "59s", "1m", "2m5s", "1h", "1d2h"]
-  )
+  assert.deepStrictEqual([0, 999, 1000, 1234, 59_000, 60_000, 125_000, 3_600_000, 93_784_000].map(shortDuration), [
+    "0ms",
+    "999ms",
+    "1s",
+    "1.2s",
+    "59s",
+    "1m",
+    "2m5s",
+    "1h",
+    "1d2h"
+  ])
 })

@@ -6,39 +6,36 @@ import { load, problemsOf } from "../problems.ts"
 const file = "cluster: prod\nmembership: { interval: 1s }\n"
 
 /** Variables, and every line that the operator gets for them. */
-const mistakes: Readonly<Record<string, readonly [Readonly<Record<string, string>>, ReadonlyArray<string>]>> =
-  {
-    "a wrong value names the variable": [
-      { COTERIE_MEMBERSHIP__INTERVAL: "soon" },
-      [
-        'COTERIE_MEMBERSHIP__INTERVAL  membership.interval: expected a duration such as 500ms, 1s or 2m, got "soon"'
-      ]
-    ],
-    "an unknown key is refused with a suggestion": [
-      { COTERIE_MEMBERSHIP__DEAD_AFTR: "9s" },
-      ["COTERIE_MEMBERSHIP__DEAD_AFTR  names no key of membership; did you mean membership.deadAfter?"]
-    ],
-    "an unknown section is refused": [
-      { COTERIE_LEADERS__X: "1" },
-      [
-        "COTERIE_LEADERS__X  names no key of the configuration; known there: cluster, node, peer, membership, election, diagnosis, locality, reads, rebalancer, primaries, decommission, backend, backends, api, drain, telemetry"
-      ]
-    ],
-    "a switch is true or false": [
-      { COTERIE_LOCALITY__ENABLED: "1" },
-      ['COTERIE_LOCALITY__ENABLED  locality.enabled: expected true or false, got "1"']
-    ],
-    "a list that is no YAML": [
-      { COTERIE_MEMBERSHIP__PEERS: "[{" },
-      ["COTERIE_MEMBERSHIP__PEERS  membership.peers: is not valid YAML"]
-    ],
-    "a rule between keys names the variable that broke it": [
-      { COTERIE_MEMBERSHIP__DEAD_AFTER: "1s" },
-      [
-        "COTERIE_MEMBERSHIP__DEAD_AFTER  membership.deadAfter: must be at least twice membership.interval (1s), or one late heartbeat marks a peer dead"
-      ]
+const mistakes: Readonly<Record<string, readonly [Readonly<Record<string, string>>, ReadonlyArray<string>]>> = {
+  "a wrong value names the variable": [
+    { COTERIE_MEMBERSHIP__INTERVAL: "soon" },
+    ['COTERIE_MEMBERSHIP__INTERVAL  membership.interval: expected a duration such as 500ms, 1s or 2m, got "soon"']
+  ],
+  "an unknown key is refused with a suggestion": [
+    { COTERIE_MEMBERSHIP__DEAD_AFTR: "9s" },
+    ["COTERIE_MEMBERSHIP__DEAD_AFTR  names no key of membership; did you mean membership.deadAfter?"]
+  ],
+  "an unknown section is refused": [
+    { COTERIE_LEADERS__X: "1" },
+    [
+      "COTERIE_LEADERS__X  names no key of the configuration; known there: cluster, node, peer, membership, election, diagnosis, locality, reads, rebalancer, primaries, decommission, backend, backends, api, drain, telemetry"
     ]
-  }
+  ],
+  "a switch is true or false": [
+    { COTERIE_LOCALITY__ENABLED: "1" },
+    ['COTERIE_LOCALITY__ENABLED  locality.enabled: expected true or false, got "1"']
+  ],
+  "a list that is no YAML": [
+    { COTERIE_MEMBERSHIP__PEERS: "[{" },
+    ["COTERIE_MEMBERSHIP__PEERS  membership.peers: is not valid YAML"]
+  ],
+  "a rule between keys names the variable that broke it": [
+    { COTERIE_MEMBERSHIP__DEAD_AFTER: "1s" },
+    [
+      "COTERIE_MEMBERSHIP__DEAD_AFTER  membership.deadAfter: must be at least twice membership.interval (1s), or one late heartbeat marks a peer dead"
+    ]
+  ]
+}
 
 describe("environment variables", () => {
   it.effect("override the file; case and single underscores do not matter", () =>

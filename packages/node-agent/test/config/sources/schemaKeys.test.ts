@@ -9,11 +9,7 @@ import { defineFeature, required } from "../../../src/compose.ts"
 import { makeReloader } from "../../../src/runtime/reload/makeReloader.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
-const read = Effect.fnUntraced(function* (
-  schema: Schema.Codec<unknown, unknown>,
-  text: string,
-  environment = {}
-) {
+const read = Effect.fnUntraced(function* (schema: Schema.Codec<unknown, unknown>, text: string, environment = {}) {
   const file = join(yield* temporaryFolder, "coterie.yaml")
   writeFileSync(file, `cluster: test\nmine:\n  key: ${text}\n`)
   const mine = defineFeature({ name: "mine", config: { mine: { key: required(schema, "A key.") } } })

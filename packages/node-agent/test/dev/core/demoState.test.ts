@@ -1,12 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import {
-  agreedLeader,
-  type DemoEvent,
-  whyNotPlaced,
-  writerNode,
-  writesLedBy
-} from "../../../src/dev/core/demoState.ts"
+import { agreedLeader, type DemoEvent, whyNotPlaced, writerNode, writesLedBy } from "../../../src/dev/core/demoState.ts"
 import { after, allSee, decision, reads, story, writes } from "./demoStory.ts"
 
 describe("whether the leader is well placed", () => {
@@ -38,12 +32,9 @@ describe("whether the leader is well placed", () => {
       ],
       "b sees e suspect"
     ]
-  ] as ReadonlyArray<readonly [string, ReadonlyArray<DemoEvent>, string]>)(
-    "not while %s",
-    ([, events, reason]) => {
-      assert.strictEqual(whyNotPlaced(after(events)), reason)
-    }
-  )
+  ] as ReadonlyArray<readonly [string, ReadonlyArray<DemoEvent>, string]>)("not while %s", ([, events, reason]) => {
+    assert.strictEqual(whyNotPlaced(after(events)), reason)
+  })
 
   it("is decided once it led enough writes to compare", () => {
     const few = story.placed.filter((event) => event._tag !== "Wrote")
@@ -60,10 +51,7 @@ describe("the reads at the far node", () => {
   it("are measured under both leaders before the demo ends", () => {
     const none = story.placed.filter((event) => event._tag !== "Read")
     assert.strictEqual(whyNotPlaced(after(none)), "e led for too few reads to compare: 0")
-    assert.strictEqual(
-      whyNotPlaced(after([...none, ...reads("e", 3)])),
-      "only 0 reads were measured with a as leader"
-    )
+    assert.strictEqual(whyNotPlaced(after([...none, ...reads("e", 3)])), "only 0 reads were measured with a as leader")
   })
 })
 
@@ -86,11 +74,7 @@ describe("what the demo remembers", () => {
   })
 
   it("forgets what a dead node saw, and writes through the next near node", () => {
-    const state = after([
-      ...story.started,
-      { _tag: "Died", node: "a", lastWords: "" },
-      ...allSee("b", 4).slice(1)
-    ])
+    const state = after([...story.started, { _tag: "Died", node: "a", lastWords: "" }, ...allSee("b", 4).slice(1)])
     assert.strictEqual(agreedLeader(state), "b")
     assert.strictEqual(writerNode(state), "b")
     assert.strictEqual(

@@ -37,12 +37,7 @@ export const allSee = (leader: string, term: number, agentsLeader = "a"): Readon
   }))
 
 /** Acknowledged writes through a, every 600 ms from `fromMillis` on. */
-export const writes = (
-  leader: string,
-  count: number,
-  millis: number,
-  fromMillis: number
-): ReadonlyArray<DemoEvent> =>
+export const writes = (leader: string, count: number, millis: number, fromMillis: number): ReadonlyArray<DemoEvent> =>
   Array.from({ length: count }, (_, index) => ({
     _tag: "Wrote",
     sample: {

@@ -68,11 +68,7 @@ describe("the demo's timing", () => {
   it("leaves every answer more than the longest round trip", () => {
     for (const rttMillis of [0, 256, 1000]) {
       const timing = demoTiming(withLink(defaultLatencies(nodes), { ends: ["a", "c"], rttMillis }))
-      assert.isAbove(
-        timing.memberHeartbeatMillis / 2,
-        rttMillis,
-        "a bid for votes waits for half a heartbeat"
-      )
+      assert.isAbove(timing.memberHeartbeatMillis / 2, rttMillis, "a bid for votes waits for half a heartbeat")
       assert.isAtLeast(timing.answerTimeoutMillis, 2 * rttMillis)
       assert.isAtLeast(timing.leaseMillis, 3 * rttMillis)
       assert.isAtLeast(timing.deadAfterMillis, 2 * timing.memberHeartbeatMillis)

@@ -34,10 +34,7 @@ const temporaryFolder = Effect.flatMap(FileSystem.FileSystem, (files) => files.m
 describe("a node process", () => {
   it.live("that ends before it has loaded fails with its last words", () =>
     Effect.gen(function* () {
-      const fleet = yield* makeNodeFleet(
-        script("console.log('no report'); console.error('no memory')"),
-        nobody
-      )
+      const fleet = yield* makeNodeFleet(script("console.log('no report'); console.error('no memory')"), nobody)
       const failure = yield* Effect.flip(fleet.load("a"))
       assert.match(failure.message, /^node a did not start: no (report|memory)$/)
       assert.isFalse(fleet.isRunning("a"))

@@ -9,7 +9,10 @@ import { layerDelayedSwim } from "../../../src/dev/node/delayedSwim.ts"
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-/** A node near, whose line to `far` takes 256 ms there and back, and what `far` heard; `far` answers each word over a stream. */
+/**
+ * A node near, whose line to `far` takes 256 ms there and back, and what `far` heard; `far` answers each word over a
+ * stream.
+ */
 const world = Effect.gen(function* () {
   const network = yield* makeSwimMemoryNetwork
   const heard: Array<string> = []

@@ -39,9 +39,7 @@ const withFailedProbes = (isUp: boolean | undefined) =>
   healthy(({ change, leader, members, survey }) => {
     const followers = members.filter((member) => member !== leader)
     const ids = followers.map(({ id }) => id)
-    change(followers, ({ metrics }) =>
-      Object.assign(metrics, { uptimeSeconds: 50, probes: ids.map((id) => [id, 9]) })
-    )
+    change(followers, ({ metrics }) => Object.assign(metrics, { uptimeSeconds: 50, probes: ids.map((id) => [id, 9]) }))
     survey.watchedLinks = isUp === undefined ? [] : [{ ids, isUp }]
   })
 
@@ -59,14 +57,8 @@ export const etcdSuite: Suite = {
   },
   edits: {
     ...sharedEdits("etcd"),
-    "peer-certificate-lacks-usage": [
-      "etcd/healthy-with-peer-tls",
-      withPeerCertificate(() => ({ lacksUsage: true }))
-    ],
-    "peer-certificate-of-another-ca": [
-      "etcd/healthy-with-peer-tls",
-      withPeerCertificate(() => ({ signer: "other" }))
-    ],
+    "peer-certificate-lacks-usage": ["etcd/healthy-with-peer-tls", withPeerCertificate(() => ({ lacksUsage: true }))],
+    "peer-certificate-of-another-ca": ["etcd/healthy-with-peer-tls", withPeerCertificate(() => ({ signer: "other" }))],
     "peer-certificate-not-valid-yet": [
       "etcd/healthy-with-peer-tls",
       withPeerCertificate(({ atMillis }) => ({ fromMillis: atMillis + 60_000 }))
@@ -113,12 +105,8 @@ export const etcdSuite: Suite = {
         (data.hashes = setPair(data.hashes, other.id, { ...data.hashes[0][1], value: "1" }))
     ),
     "gateway-fails": healthy(({ other, survey }) => survey.data.brokenGateways.push(other.origin)),
-    "voter-without-a-vote": healthy(({ change, other }) =>
-      change(other, (state) => (state.lacksVote = true))
-    ),
-    downgrade: healthy(({ change, members }) =>
-      change(members, ({ status }) => (status.downgradeTo = "3.6.0"))
-    ),
+    "voter-without-a-vote": healthy(({ change, other }) => change(other, (state) => (state.lacksVote = true))),
+    downgrade: healthy(({ change, members }) => change(members, ({ status }) => (status.downgradeTo = "3.6.0"))),
     "new-member-of-another-cluster": [
       "etcd/member-added-and-never-started",
       inEachSurvey(({ peerPorts }) => Object.assign(peerPorts[0][1], { state: "answers", clusterId: "1" }))

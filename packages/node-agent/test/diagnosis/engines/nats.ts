@@ -33,9 +33,7 @@ const ofHealthy: Record<string, Edit> = {
     for (const { data } of look.system.servers) data.remotes = 3
   },
   "gateway-missing-on-one-server": ({ look }) =>
-    look.system.servers.forEach(
-      ({ data, server }) => (data.gateway = server.name === "n2" ? {} : { port: 7222 })
-    ),
+    look.system.servers.forEach(({ data, server }) => (data.gateway = server.name === "n2" ? {} : { port: 7222 })),
   "health-check-unanswered": ({ look }) =>
     (look.system.health = look.system.health.filter(({ server }) => server.name !== "n2")),
   "shared-store": (answers) => {
@@ -68,7 +66,10 @@ const inLooks =
   ({ later, look }) =>
     [look, later].forEach((one) => one && edit(one))
 
-/** Where the list of streams is incomplete, or a server runs apart from the rest, the same fault has a vaguer code without the right. */
+/**
+ * Where the list of streams is incomplete, or a server runs apart from the rest, the same fault has a vaguer code
+ * without the right.
+ */
 const whereAllIsSeen =
   (edit): Edit =>
   (answers) => {

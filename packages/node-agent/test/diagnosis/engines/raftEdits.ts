@@ -16,9 +16,7 @@ const clusterOf = (survey) => {
   const other = members.findLast(({ id, origin }) => id !== leaderId && origin !== survey.local)
   /** Changes both answers of these members. */
   const change = (some, edit: (state, look: "first" | "last") => unknown) => {
-    for (const node of survey.answers.filter(({ origin }) =>
-      [some].flat().some((one) => one.origin === origin)
-    )) {
+    for (const node of survey.answers.filter(({ origin }) => [some].flat().some((one) => one.origin === origin))) {
       Object.assign(node, { last: node.last ?? structuredClone(node.first), millisBetween: 600 })
       for (const look of ["first", "last"] as const) edit(node[look], look)
     }
@@ -36,9 +34,7 @@ const clusterOf = (survey) => {
     cut,
     /** Changes the entry of a member in every list. */
     relist: ({ id }, fields: object) =>
-      change(members, (state) =>
-        Object.assign(state.members.find((member) => member.id === id) ?? {}, fields)
-      ),
+      change(members, (state) => Object.assign(state.members.find((member) => member.id === id) ?? {}, fields)),
     silence: ({ origin }, cause: string) => {
       survey.answers = survey.answers.filter((node) => node.origin !== origin)
       survey.silences = setPair(survey.silences, origin, { cause, detail: "" })
@@ -48,9 +44,7 @@ const clusterOf = (survey) => {
       const rest = members.filter((member) => member !== other)
       cut(other, rest)
       cut(rest, other)
-      change(other, (state) =>
-        Object.assign(state, { leader: null }, "isConfirmed" in state && { isConfirmed: false })
-      )
+      change(other, (state) => Object.assign(state, { leader: null }, "isConfirmed" in state && { isConfirmed: false }))
     }
   }
 }
@@ -66,8 +60,7 @@ const certificate = ({ atMillis }, daysLeft: number) => ({
   to: new Date(atMillis + daysLeft * day).toISOString()
 })
 
-const peerLeafOf = (survey, { peerOrigin }) =>
-  survey.peerChains.find(([origin]) => origin === peerOrigin)[1][0]
+const peerLeafOf = (survey, { peerOrigin }) => survey.peerChains.find(([origin]) => origin === peerOrigin)[1][0]
 
 /** A member that is cut off, and whose peer certificate has these fields. */
 export const withPeerCertificate = (fields: (survey) => object) =>
@@ -82,8 +75,7 @@ export const sharedEdits = (engine: string): Suite["edits"] => ({
   "certificate-expires": [
     `${engine}/healthy-with-tls`,
     inCluster(
-      ({ other, survey }) =>
-        (survey.handshakes = setPair(survey.handshakes, other.origin, [certificate(survey, 20)]))
+      ({ other, survey }) => (survey.handshakes = setPair(survey.handshakes, other.origin, [certificate(survey, 20)]))
     )
   ],
   "certificate-refused-anew": [
@@ -136,23 +128,12 @@ export const inEachSurvey =
 
 const statesOf = ({ answers }) => answers.flatMap(({ first, last }) => [first, last ?? []].flat())
 
-export const inEachState = (edit: (state) => unknown): Edit =>
-  inEachSurvey((survey) => statesOf(survey).forEach(edit))
+export const inEachState = (edit: (state) => unknown): Edit => inEachSurvey((survey) => statesOf(survey).forEach(edit))
 
 export const reorder = inEachSurvey((survey) => {
   const { answers, data, handshakes, peerChains, peerPorts, silences } = survey
   const lists = statesOf(survey).flatMap(({ links, members }) => [links, members])
-  for (const list of [
-    answers,
-    data,
-    data?.hashes,
-    data?.flags,
-    handshakes,
-    peerChains,
-    peerPorts,
-    silences,
-    ...lists
-  ])
+  for (const list of [answers, data, data?.hashes, data?.flags, handshakes, peerChains, peerPorts, silences, ...lists])
     if (Array.isArray(list)) list.reverse()
 })
 

@@ -1,13 +1,6 @@
 import { rqlite } from "../../../src/engines/rqlite/engine.ts"
 import type { Suite } from "../Suite.ts"
-import {
-  inCluster,
-  inEachSurvey,
-  reorder,
-  setPair,
-  sharedEdits,
-  withExpiringCertificate
-} from "./raftEdits.ts"
+import { inCluster, inEachSurvey, reorder, setPair, sharedEdits, withExpiringCertificate } from "./raftEdits.ts"
 
 /** The nodes were asked often enough for a state that passes to have passed. */
 const healthy = (edit: Parameters<typeof inCluster>[0]) =>
@@ -22,10 +15,7 @@ const atOther = (edit: (state) => unknown) => healthy(({ change, other }) => cha
 /** At the first response, 5 forwarded requests had failed and 500 had passed. */
 const forwarding = (later: object) =>
   healthy(({ change, other, survey }) => {
-    change(
-      other,
-      ({ counters }, look) => (counters.forwarded = look === "first" ? { failed: 5, passed: 500 } : later)
-    )
+    change(other, ({ counters }, look) => (counters.forwarded = look === "first" ? { failed: 5, passed: 500 } : later))
     survey.answers.find(({ origin }) => origin === other.origin).millisBetween = 1100
   })
 const inData = (edit: (reading) => unknown) =>
@@ -37,9 +27,7 @@ export const rqliteSuite: Suite = {
   reorder,
   withExpiringCertificate,
   withoutRight: {
-    "the permission query": inEachSurvey(
-      (survey) => (survey.data = survey.data?.map(({ name }) => ({ name })))
-    )
+    "the permission query": inEachSurvey((survey) => (survey.data = survey.data?.map(({ name }) => ({ name }))))
   },
   edits: {
     ...sharedEdits("rqlite"),
@@ -57,9 +45,7 @@ export const rqliteSuite: Suite = {
       change(other, ({ counters }) => (counters.flags = flags))
     }),
     "other-id": atOther((state) => (state.id = "new")),
-    "new-raft-address": atOther((state) =>
-      Object.assign(state, { peerAddress: "127.0.1.9:7091", leader: null })
-    ),
+    "new-raft-address": atOther((state) => Object.assign(state, { peerAddress: "127.0.1.9:7091", leader: null })),
     "lacks-the-leaders-extension": healthy(({ change, leader }) =>
       change(leader, ({ health }) => (health.database.extensions = ["vec"]))
     ),
@@ -67,12 +53,8 @@ export const rqliteSuite: Suite = {
     "forwarded-requests-fail-now": forwarding({ failed: 9, passed: 501 }),
     "forwarded-requests-failed-in-the-past": forwarding({ failed: 5, passed: 500 }),
     "few-forwarded-requests-fail": forwarding({ failed: 8, passed: 520 }),
-    "backups-fail": healthy(({ change, leader }) =>
-      change(leader, ({ counters }) => (counters.backups.failed = 2))
-    ),
-    "corrupt-file": inData((reading) =>
-      Object.assign(reading, { isDamaged: true, rows: null, values: null })
-    ),
+    "backups-fail": healthy(({ change, leader }) => change(leader, ({ counters }) => (counters.backups.failed = 2))),
+    "corrupt-file": inData((reading) => Object.assign(reading, { isDamaged: true, rows: null, values: null })),
     "row-too-many": inData((reading) => (reading.rows = setPair(reading.rows, "large", "1"))),
     reaped: healthy(({ change, members, other, silence }) => {
       change(members, (state) => {
@@ -83,8 +65,7 @@ export const rqliteSuite: Suite = {
     }),
     "one-id-twice": healthy(({ other, survey }) => {
       const twin = structuredClone(survey.answers.find(({ origin }) => origin === other.origin))
-      for (const state of [twin.first, twin.last])
-        Object.assign(state, { peerAddress: "127.0.1.9:7091", leader: null })
+      for (const state of [twin.first, twin.last]) Object.assign(state, { peerAddress: "127.0.1.9:7091", leader: null })
       survey.answers.push({ ...twin, origin: "http://127.0.1.9:7090" })
     })
   }

@@ -11,8 +11,7 @@ const inEach =
 const answersOf = (members) => members.flatMap(({ answer }) => answer ?? [])
 const watchesIn = ({ sentinels }) => answersOf(sentinels).flatMap(({ watches }) => watches)
 const primaryIn = ({ servers }) => answersOf(servers).find(({ fields }) => fields.master_host === undefined)
-const replicasIn = ({ servers }) =>
-  answersOf(servers).filter(({ fields }) => fields.master_host !== undefined)
+const replicasIn = ({ servers }) => answersOf(servers).filter(({ fields }) => fields.master_host !== undefined)
 
 const denying = (command: string, field: "settings" | "users") =>
   inEach(({ servers }) => {
@@ -84,15 +83,13 @@ export const sentinelSuite: Suite = {
     }),
     "slaveof-is-renamed-on-a-replica": healthy((survey) => (replicasIn(survey)[0].renamed = ["SLAVEOF"])),
     "sentinels-user-lacks-a-permission": healthy(({ servers }) => {
-      for (const answer of answersOf(servers))
-        answer.sentinelUser = { name: "sentinel", lacks: ["+config|rewrite"] }
+      for (const answer of answersOf(servers)) answer.sentinelUser = { name: "sentinel", lacks: ["+config|rewrite"] }
     }),
     "sentinels-may-not-vote": healthy(({ sentinels }) => {
       for (const answer of answersOf(sentinels)) answer.peerUsers = [{ name: "peer", mayVote: false }]
     }),
     "votes-are-being-refused": healthy(({ sentinels }) => {
-      for (const answer of answersOf(sentinels))
-        answer.refusals = [refusal("sentinel|is-master-down-by-addr")]
+      for (const answer of answersOf(sentinels)) answer.refusals = [refusal("sentinel|is-master-down-by-addr")]
     }),
     "refusals-of-the-past": healthy(
       (survey) => (primaryIn(survey).refusals = [refusal("publish", { ageSeconds: 60 })])
@@ -100,21 +97,13 @@ export const sentinelSuite: Suite = {
     "refusals-of-another-host": healthy(
       (survey) => (primaryIn(survey).refusals = [refusal("psync", { host: "10.9.9.9" })])
     ),
-    "rewrites-fail-now": counting(
-      "cmdstat_config|rewrite",
-      "calls=5,failed_calls=5",
-      "calls=6,failed_calls=6"
-    ),
+    "rewrites-fail-now": counting("cmdstat_config|rewrite", "calls=5,failed_calls=5", "calls=6,failed_calls=6"),
     "rewrites-failed-in-the-past": counting(
       "cmdstat_config|rewrite",
       "calls=5,failed_calls=5",
       "calls=5,failed_calls=5"
     ),
-    "one-rewrite-fails": counting(
-      "cmdstat_config|rewrite",
-      "calls=0,failed_calls=0",
-      "calls=1,failed_calls=1"
-    ),
+    "one-rewrite-fails": counting("cmdstat_config|rewrite", "calls=0,failed_calls=0", "calls=1,failed_calls=1"),
     "replica-fails-its-primarys-commands": counting("unexpected_error_replies", "3", "4"),
     "replica-once-failed-a-command": counting("unexpected_error_replies", "1", "1"),
     "replica-has-keys-in-another-database-under-writes": writing(

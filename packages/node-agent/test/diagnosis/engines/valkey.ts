@@ -39,9 +39,7 @@ export const valkeySuite: Suite = {
     "+acl|users": denying("ACL USERS", (answer) => clear(answer, "users")),
     "+cluster|slot-stats": denying("CLUSTER SLOT-STATS", (answer) => clear(answer, "hiddenKeys")),
     "+cluster|info": denying("CLUSTER INFO", ({ fields }) => {
-      const names = Object.keys(fields).filter((name) =>
-        /^cluster_(state|stats|current|slot_migration)/.test(name)
-      )
+      const names = Object.keys(fields).filter((name) => /^cluster_(state|stats|current|slot_migration)/.test(name))
       for (const name of names) delete fields[name]
       return names.length > 0
     })

@@ -1,4 +1,7 @@
-/** Changes to the recording of a healthy Valkey Cluster. The primaries are `a`, `b` and `c` in the order of their slots, with the replicas `a2`, `b2` and `c2`. */
+/**
+ * Changes to the recording of a healthy Valkey Cluster. The primaries are `a`, `b` and `c` in the order of their slots,
+ * with the replicas `a2`, `b2` and `c2`.
+ */
 import type { Inspection } from "@coterie/rebalancer/engine/valkey"
 import type { Types } from "effect"
 
@@ -14,8 +17,7 @@ const clusterIn = (survey: Answers) => {
         servers.map(({ id, role }) => ["abc"[index] + (role === "primary" ? "" : "2"), id])
       )
   )
-  const server = (name: string): Answers["servers"][number] =>
-    survey.servers.find(({ id }) => id === ids[name])
+  const server = (name: string): Answers["servers"][number] => survey.servers.find(({ id }) => id === ids[name])
   /** Changes the line about a server at these servers, by default at all. */
   const line = (name: string, change: object, ...at: ReadonlyArray<string>) => {
     for (const { answer } of at.length === 0 ? survey.servers : at.map(server))
@@ -102,8 +104,7 @@ const changes: Record<string, (cluster: Cluster) => unknown> = {
   },
   "restarted-empty": (c) => {
     for (const name of ["b", "b2", "c", "c2"]) c.says(name, { uptime_in_seconds: "900" }, { keys: 100 })
-    for (const name of ["a", "a2"])
-      c.says(name, { uptime_in_seconds: "5", second_repl_offset: "-1" }, { keys: 0 })
+    for (const name of ["a", "a2"]) c.says(name, { uptime_in_seconds: "5", second_repl_offset: "-1" }, { keys: 0 })
     delete c.server("a").answer.fields["cmdstat_cluster|addslotsrange"]
   },
   "drained-replica-took-over": (c) =>
@@ -115,8 +116,7 @@ const changes: Record<string, (cluster: Cluster) => unknown> = {
     const stranger = { id: "new", address: "127.0.1.9:7090", flags: ["handshake"], slots: [] }
     answer.nodes = [...answer.nodes, { ...answer.nodes[0], ...stranger }]
   },
-  "two-owners": (c) =>
-    c.line("a", { slots: [{ first: 0, last: 5461 }], epoch: 99 }, "a", "c", "a2", "b2", "c2"),
+  "two-owners": (c) => c.line("a", { slots: [{ first: 0, last: 5461 }], epoch: 99 }, "a", "c", "a2", "b2", "c2"),
   "former-address-announced": (c) => (c.server("a2").wrongAddress = "127.0.1.9:7040"),
   "copied-nodes-conf": (c) => (c.server("a2").twinAddress = "127.0.1.9:7040"),
   "smaller-side-of-a-split": (c) => ["b", "c", "a2", "b2", "c2"].map((name) => c.lose(name, "timedOut")),
@@ -136,8 +136,5 @@ const lasting =
   }
 
 export const valkeyEdits = Object.fromEntries(
-  Object.entries(changes).map(([name, change]) => [
-    name,
-    ["valkey/healthy-with-all-rights", lasting(change)] as const
-  ])
+  Object.entries(changes).map(([name, change]) => [name, ["valkey/healthy-with-all-rights", lasting(change)] as const])
 )

@@ -63,9 +63,7 @@ it.for([
   ["https://a:1,https://[::1]:2", ["https://a:1", "https://[::1]:2"]],
   ["nats://u:1,b@a:1,nats://u:1,b@b:2", ["nats://u:1,b@a:1", "nats://u:1,b@b:2"]],
   ["tls://u:p@a:1,b:2", ["tls://u:p@a:1", "tls://u:p@b:2"]]
-] as const)("the list %s has the addresses %j", ([text, addresses]) =>
-  expect(splitAddresses(text)).toEqual(addresses)
-)
+] as const)("the list %s has the addresses %j", ([text, addresses]) => expect(splitAddresses(text)).toEqual(addresses))
 
 it.for([
   [{ USER: "root:a:b" }, { username: "root", password: "a:b" }],

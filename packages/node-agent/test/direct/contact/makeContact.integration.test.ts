@@ -117,9 +117,7 @@ it.live.each([
       const address = yield* listen((socket) =>
         socket.once("data", (request) =>
           socket.end(
-            String(request).startsWith(`GET ${path} `)
-              ? `HTTP/1.0 200 OK\r\n${rest}`
-              : "HTTP/1.0 404 Not Found\r\n\r\n"
+            String(request).startsWith(`GET ${path} `) ? `HTTP/1.0 200 OK\r\n${rest}` : "HTTP/1.0 404 Not Found\r\n\r\n"
           )
         )
       )

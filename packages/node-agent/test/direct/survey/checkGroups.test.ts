@@ -3,10 +3,7 @@ import { assert, it } from "vitest"
 import { checkGroups } from "../../../src/direct/survey/checkGroups.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 
-const healthy = readingOf(
-  membersOn("a", "b", "c"),
-  groupOf("db", { n1: "current", n2: "current", n3: "current" })
-)
+const healthy = readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" }))
 
 it.for([
   ["TimedOut", ["engine.unreadable"]],

@@ -11,8 +11,7 @@ import { stall } from "../../support/stall.ts"
 
 const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
 const options = { kind: { title: "db" }, url: "db://a" }
-const takeLook = (at, session) =>
-  Effect.map(takeLooks(at, session, options), (looks) => judgeLooks(looks, options))
+const takeLook = (at, session) => Effect.map(takeLooks(at, session, options), (looks) => judgeLooks(looks, options))
 
 it.effect.each([
   { states: ["current"], verdict: "ok" },
@@ -42,9 +41,7 @@ const withCopy = (n3: string) =>
 const behindWith = (name: string) =>
   readingOf(
     membersOn("a", "b", "c"),
-    ...["a", "b"].map((one) =>
-      groupOf(one, { n1: "current", n2: "current", n3: one === name ? "behind" : "current" })
-    )
+    ...["a", "b"].map((one) => groupOf(one, { n1: "current", n2: "current", n3: one === name ? "behind" : "current" }))
   )
 
 it.effect.each([
@@ -81,9 +78,7 @@ it.effect.each([
     const left = [...looks]
     const inspect = () =>
       Effect.suspend(() =>
-        left.length > 0
-          ? Effect.succeed(left.shift())
-          : Effect.fail({ reason: "unreachable", detail: "no answer" })
+        left.length > 0 ? Effect.succeed(left.shift()) : Effect.fail({ reason: "unreachable", detail: "no answer" })
       )
     const looking = yield* Effect.forkChild(
       takeLook({ ...contact, deadlineMillis, kind: { title: "db", address: {} }, url: "db://a" }, { inspect })

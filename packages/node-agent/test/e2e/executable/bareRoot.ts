@@ -1,4 +1,7 @@
-/** A read-only root with the single executable, a shell and their libraries: no Node, no home folder and no `/tmp`. Needs root. */
+/**
+ * A read-only root with the single executable, a shell and their libraries: no Node, no home folder and no `/tmp`.
+ * Needs root.
+ */
 import { execFileSync } from "node:child_process"
 import { cpSync, linkSync, mkdirSync, mkdtempSync, realpathSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"

@@ -108,18 +108,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
       Effect.promise(async () => {
         fs.linkSync(root.outside("/bin/coterie"), root.outside("/bin/upgraded"))
         const stubborn = ["sh", "-c", 'trap "" TERM; echo $$; exec sleep 100']
-        const words = [
-          "upgraded",
-          "lead",
-          "--store",
-          url,
-          "--lease",
-          "4s",
-          "--hand-over",
-          "1s",
-          "--",
-          ...stubborn
-        ]
+        const words = ["upgraded", "lead", "--store", url, "--lease", "4s", "--hand-over", "1s", "--", ...stubborn]
         const first = root.start(words)
         await shows(first.stdout, /\d/)
         const second = root.start(words)
@@ -137,10 +126,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
   )
 
   it("runs the demo", async () => {
-    assert.match(
-      await coterie(["dev", "--once", "--json", "--deadline-seconds", "100"], writable),
-      /^0 .*"ok": ?true/s
-    )
+    assert.match(await coterie(["dev", "--once", "--json", "--deadline-seconds", "100"], writable), /^0 .*"ok": ?true/s)
   })
 
   it.live("runs an agent whose page and SQL answer, and which plans in a thread", () =>
@@ -155,24 +141,14 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
 
           const plan = coterie(["rebalance", "--endpoint", agent.url])
           const query = "SELECT 'found ' || count(*) FROM slots"
-          const sql = root.start([
-            "coterie",
-            "sql",
-            "--endpoint",
-            agent.url,
-            "--timeout",
-            "100s",
-            "-c",
-            query
-          ])
+          const sql = root.start(["coterie", "sql", "--endpoint", agent.url, "--timeout", "100s", "-c", query])
           const engines = () => childrenOf(sql).map((pid) => fs.readFileSync(`/proc/${pid}/cmdline`, "utf8"))
           await shows(() => engines().join(), /^coterie engineProcess.js .*--permission/)
           const { stderr, stdout } = await sql.ended
           assert.include(stdout, "found 16384", stderr)
 
           const tasks = `/proc/${agent.child.pid}/task`
-          const threads = () =>
-            fs.readdirSync(tasks).map((id) => fs.readFileSync(join(tasks, id, "comm"), "utf8"))
+          const threads = () => fs.readdirSync(tasks).map((id) => fs.readFileSync(join(tasks, id, "comm"), "utf8"))
           assert.match(await plan, /^0 /)
           await shows(() => threads().join(""), /^WorkerThread$/m)
           assert.notMatch(agent.stderr(), /without a thread|Debugger/)
@@ -201,10 +177,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
       )
       return (await root.start(["coterie", ...args]).ended).code
     }
-    assert.deepStrictEqual(
-      [await check("--allow-fs-read=/data"), await check("--allow-fs-read=/bin")],
-      [0, 9]
-    )
+    assert.deepStrictEqual([await check("--allow-fs-read=/data"), await check("--allow-fs-read=/bin")], [0, 9])
   })
 
   it.live("trusts the system's authorities with NODE_USE_SYSTEM_CA", () =>
@@ -229,10 +202,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
 
   it("loads the code of every command", { timeout: 400_000 }, async () => {
     const { url } = await startAgent("n2")
-    const reference = fs.readFileSync(
-      join(import.meta.dirname, "../../../../../docs/reference/commands.md"),
-      "utf8"
-    )
+    const reference = fs.readFileSync(join(import.meta.dirname, "../../../../../docs/reference/commands.md"), "utf8")
     const usages = [...reference.matchAll(/^`coterie ([a-z -]+?) ([A-Z[].*?)`/gm)]
     assert.isAbove(usages.length, 50)
     const runAbove = new Set(["agent", "check", "dev", "init", "lead", "sql"])

@@ -68,6 +68,4 @@ export type FindObject = (kind: string, name: string) => KubeObject
 
 /** The entries of a ConfigMap or a Secret. */
 export const entriesOf = ({ data, kind }: KubeObject): ReadonlyMap<string, Buffer> =>
-  new Map(
-    Object.entries(data).map(([key, text]) => [key, Buffer.from(text, kind === "Secret" ? "base64" : "utf8")])
-  )
+  new Map(Object.entries(data).map(([key, text]) => [key, Buffer.from(text, kind === "Secret" ? "base64" : "utf8")]))

@@ -1,4 +1,7 @@
-/** A container as a process with its own network, host name, root folder and process ids. An image is a program of this machine. Needs root. */
+/**
+ * A container as a process with its own network, host name, root folder and process ids. An image is a program of this
+ * machine. Needs root.
+ */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs"
@@ -80,15 +83,17 @@ const variablesOf = ({ env }: Container, pod: Pod) => {
   }
   const fields: Record<string, string> = { "metadata.name": pod.name, "status.podIP": pod.machine.address }
   for (const { name, value = "", valueFrom: { fieldRef, secretKeyRef } = {} } of env) {
-    if (fieldRef !== undefined)
-      variables[name] = fields[fieldRef.fieldPath] ?? assert.fail(fieldRef.fieldPath)
+    if (fieldRef !== undefined) variables[name] = fields[fieldRef.fieldPath] ?? assert.fail(fieldRef.fieldPath)
     else if (secretKeyRef === undefined) variables[name] = expand(value, variables)
     else variables[name] = String(entriesOf(pod.find("secret", secretKeyRef.name)).get(secretKeyRef.key))
   }
   return variables
 }
 
-/** Makes the root folder, and returns a script that runs its arguments there. The folder belongs to root, so the container can write only to its volumes. */
+/**
+ * Makes the root folder, and returns a script that runs its arguments there. The folder belongs to root, so the
+ * container can write only to its volumes.
+ */
 const enterRoot = ({ name, volumeMounts }: Container, pod: Pod): string => {
   const root = join(pod.folder, name)
   const write = (path: string, text: string) => {
@@ -106,8 +111,7 @@ const enterRoot = ({ name, volumeMounts }: Container, pod: Pod): string => {
     "/app/bin/rqlited": locate("rqlite")
   }
   const folders = new Map([["/app/dist", dirname(program)]])
-  for (const path of ["/usr", "/lib", "/lib64", "/dev"].filter((one) => existsSync(one)))
-    folders.set(path, path)
+  for (const path of ["/usr", "/lib", "/lib64", "/dev"].filter((one) => existsSync(one))) folders.set(path, path)
   for (const mount of volumeMounts) folders.set(mount.mountPath, pod.volumes.get(mount.name) ?? "")
   for (const path of Object.keys(files)) write(path, "")
   for (const path of [...folders.keys(), "/proc"]) mkdirSync(join(root, path), { recursive: true })
@@ -116,9 +120,7 @@ const enterRoot = ({ name, volumeMounts }: Container, pod: Pod): string => {
     "read pid rest </proc/self/stat; echo $pid >&3",
     `hostname '${pod.name}'`,
     // Only this process sees these mounts, and they end with it.
-    ...[...Object.entries(files), ...folders].map(
-      ([path, source]) => `mount --bind '${source}' '${root}${path}'`
-    ),
+    ...[...Object.entries(files), ...folders].map(([path, source]) => `mount --bind '${source}' '${root}${path}'`),
     `mount -t proc proc '${root}/proc'`,
     `exec chroot '${root}' "$@" 3>&-`
   ].join("\n")

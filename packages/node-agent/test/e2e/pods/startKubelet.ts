@@ -44,10 +44,7 @@ export const startKubelet = async (server: Kubernetes, node: Machine, atEnd: Lif
   const names = new Map<string, ReadonlyArray<string>>()
   const publish = (address: string, all: ReadonlyArray<string>) => {
     names.set(address, all)
-    writeFileSync(
-      hostsFile,
-      [...names].flatMap(([at, list]) => list.map((name) => `${at} ${name}\n`)).join("")
-    )
+    writeFileSync(hostsFile, [...names].flatMap(([at, list]) => list.map((name) => `${at} ${name}\n`)).join(""))
   }
 
   return async ({ kind, machine, name, namespace, workload }: PodOrder, atPodsEnd: Lifetime) => {
@@ -98,10 +95,8 @@ export const startKubelet = async (server: Kubernetes, node: Machine, atEnd: Lif
 
 /** A dry run does not notice a port name that no container has. */
 const portOf = (containers: ReadonlyArray<Container>, port: number | string): number =>
-  containers
-    .flatMap(({ ports }) => ports)
-    .find(({ containerPort, name }) => name === port || containerPort === port)?.containerPort ??
-  assert.fail(`no container has the port ${port}`)
+  containers.flatMap(({ ports }) => ports).find(({ containerPort, name }) => name === port || containerPort === port)
+    ?.containerPort ?? assert.fail(`no container has the port ${port}`)
 
 const probesOf = (container: Container) =>
   [container.startupProbe, container.livenessProbe, container.readinessProbe]
@@ -112,9 +107,7 @@ const servicesOf = (owner: KubeObject, items: ReadonlyArray<KubeObject>) =>
   items.filter(
     ({ kind, spec }) =>
       kind === "Service" &&
-      Object.entries(spec.selector).every(
-        ([key, value]) => owner.spec.template.metadata.labels[key] === value
-      )
+      Object.entries(spec.selector).every(([key, value]) => owner.spec.template.metadata.labels[key] === value)
   )
 
 /** The names that a Service gives a pod that is not ready yet. */
@@ -124,9 +117,7 @@ const namesIn = (
   pod: { name: string; namespace: string }
 ) => {
   if (spec.clusterIP !== "None" || spec.publishNotReadyAddresses !== true) return []
-  return [name, `${name}.${pod.namespace}.svc`].concat(
-    name === owner.spec.serviceName ? [`${pod.name}.${name}`] : []
-  )
+  return [name, `${name}.${pod.namespace}.svc`].concat(name === owner.spec.serviceName ? [`${pod.name}.${name}`] : [])
 }
 
 /** The folder of each volume. Claims lie beside the pod's folder, and outlive it. */
@@ -140,15 +131,12 @@ const makeVolumes = (
     persistentVolumeClaim: { claimName: `${metadata.name}-${name}` }
   }))
   const make = ({ configMap, name: volume, persistentVolumeClaim: claim, secret }: Volume) => {
-    const path =
-      claim === undefined ? join(folder, "volumes", volume) : join(folder, "../claims", claim.claimName)
-    const source =
-      (configMap && find("configmap", configMap.name)) ?? (secret && find("secret", secret.secretName))
+    const path = claim === undefined ? join(folder, "volumes", volume) : join(folder, "../claims", claim.claimName)
+    const source = (configMap && find("configmap", configMap.name)) ?? (secret && find("secret", secret.secretName))
     mkdirSync(path, { recursive: true })
     chownSync(path, 0, securityContext.fsGroup)
     chmodSync(path, source === undefined ? 0o775 : 0o755)
-    for (const [key, bytes] of source === undefined ? [] : entriesOf(source))
-      writeFileSync(join(path, key), bytes)
+    for (const [key, bytes] of source === undefined ? [] : entriesOf(source)) writeFileSync(join(path, key), bytes)
     return [volume, path] as const
   }
   return new Map([...volumes, ...claims].map(make))
@@ -176,13 +164,9 @@ const forwardApi = async (server: Kubernetes, node: Machine, socketFile: string,
       .listen(443, () => console.log("listening"))
     process.stdin.resume().on("end", process.exit)`
   const [command = "", ...words] = node.within
-  const child = spawn(
-    command,
-    [...words, process.execPath, "--input-type=commonjs", "--eval", source, socketFile],
-    {
-      stdio: ["pipe", "pipe", "inherit"]
-    }
-  )
+  const child = spawn(command, [...words, process.execPath, "--input-type=commonjs", "--eval", source, socketFile], {
+    stdio: ["pipe", "pipe", "inherit"]
+  })
   atEnd(async () => {
     child.kill("SIGKILL")
     relay.close()

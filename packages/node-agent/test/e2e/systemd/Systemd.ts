@@ -32,7 +32,10 @@ interface Booted {
   readonly powerOff: () => Promise<unknown>
 }
 
-/** Boots with these files below `etc`, `opt` and `units`; `install` adds more to that folder, and `bin` for `/usr/local/bin`. Ends with the test or the file. */
+/**
+ * Boots with these files below `etc`, `opt` and `units`; `install` adds more to that folder, and `bin` for
+ * `/usr/local/bin`. Ends with the test or the file.
+ */
 export const bootSystemd = async (
   files: Readonly<Record<string, string>>,
   install: (root: string) => void,
@@ -71,8 +74,7 @@ export const bootSystemd = async (
   })
 
   const init = await eventually(
-    async () =>
-      readFileSync(join(group, "init.scope/cgroup.procs"), "utf8").split("\n").find(isSystemd) ?? "",
+    async () => readFileSync(join(group, "init.scope/cgroup.procs"), "utf8").split("\n").find(isSystemd) ?? "",
     (pid) => pid !== ""
   )
   const env = { PATH: "/usr/local/bin:/usr/bin:/bin", NO_COLOR: "1" }

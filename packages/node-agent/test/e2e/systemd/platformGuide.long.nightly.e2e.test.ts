@@ -1,4 +1,7 @@
-/** Types the commands of the platform's guide into a workstation's shell. Each machine has namespaces and a systemd of its own. */
+/**
+ * Types the commands of the platform's guide into a workstation's shell. Each machine has namespaces and a systemd of
+ * its own.
+ */
 import { requireCapability, requireEngine } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
@@ -61,9 +64,7 @@ it.skipIf(gates.some(({ available }) => !available))(
       const { text } = sections.find((section) => section.title === title)
       for (const number of losses[title] ?? []) await machines[number - 1].powerOff()
       const before = title === moves ? await endpoints() : undefined
-      for (const [, commands, shown = ""] of text.matchAll(
-        /^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms
-      )) {
+      for (const [, commands, shown = ""] of text.matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)) {
         const works = (output) => !output.includes("FAILED: ") && missing(shown, output).length === 0
         const output = await eventually(
           () => type(commands),

@@ -47,8 +47,7 @@ it.skipIf(!canBoot)(
     const executable = await builtExecutable()
     const { shell } = await bootSystemd(files, (root) => {
       cpSync(executable, join(root, "bin/coterie"))
-      for (const name of ["etcd", "etcdctl"])
-        cpSync(locate(name), join(root, "bin", name), { dereference: true })
+      for (const name of ["etcd", "etcdctl"]) cpSync(locate(name), join(root, "bin", name), { dereference: true })
     })
     const must = async (line) => {
       const { code, output } = await shell(line)
@@ -58,9 +57,7 @@ it.skipIf(!canBoot)(
     const soon = (line) => eventually(() => must(line), Boolean)
     const replicaPids = () => must("grep -lxE 'etcd|coterie-forward' /proc/[0-9]*/comm | cut -d/ -f3")
 
-    await must(
-      "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
-    )
+    await must("cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys")
     await must("systemctl start n1 n2 n3")
     await soon("coterie group create acme --detach")
     await must("coterie group create acme")

@@ -58,8 +58,7 @@ const startPlatform = async (engine) => {
   }
   const says = (commands, pattern) =>
     pollUntil(
-      async () =>
-        pattern.test(await type(`${commands}\n`)) ? undefined : `${commands} does not say ${pattern}`,
+      async () => (pattern.test(await type(`${commands}\n`)) ? undefined : `${commands} does not say ${pattern}`),
       { timeoutMillis: 120_000 }
     )
   const [init, start] = blocksOf("Start the agents")
@@ -84,10 +83,7 @@ const startPlatform = async (engine) => {
 const expire = async ({ read, write }, file) => {
   const ca = { certificate: new X509Certificate(read("ca.pem")), key: createPrivateKey(read("ca.key")) }
   const old = new X509Certificate(read(file))
-  write(
-    file,
-    await sign(ca, holderOf(old), old.publicKey, { notBefore: new Date(0), notAfter: new Date(1000) })
-  )
+  write(file, await sign(ca, holderOf(old), old.publicKey, { notBefore: new Date(0), notAfter: new Date(1000) }))
 }
 
 const replaceCa = async ({ accepted, run, says, type }) => {
@@ -106,10 +102,7 @@ const replaceCa = async ({ accepted, run, says, type }) => {
 const changeUsers = async ({ accepted, run, says, type }) => {
   await run("echo [] > auth.json && scp auth.json root@10.0.0.3:/etc/coterie")
   await says("coterie status", /has changed.*acme on n3/)
-  assert.match(
-    await type("coterie restart n1 n3"),
-    /^coterie: cannot restart acme on n3: .* lock the agents out/
-  )
+  assert.match(await type("coterie restart n1 n3"), /^coterie: cannot restart acme on n3: .* lock the agents out/)
   await accepted(3, "alice:secret")
   await run(...blocksOf("Change rqlite's users"))
   await accepted(3, "bob:secret")

@@ -29,8 +29,7 @@ const bootMachine = (machine, programs) =>
     (root) => {
       mkdirSync(join(root, "etc/systemd"))
       symlinkSync("/run/test/units", join(root, "etc/systemd/system"))
-      for (const [name, path] of Object.entries(programs))
-        cpSync(path, join(root, "bin", name), { dereference: true })
+      for (const [name, path] of Object.entries(programs)) cpSync(path, join(root, "bin", name), { dereference: true })
     },
     machine
   )
@@ -78,9 +77,7 @@ export const openSite = async (engine, count) => {
   const executable = await builtExecutable()
   const programs = {
     coterie: executable,
-    ...(engine === "etcd"
-      ? { etcd: locateOther("etcd"), etcdutl: locate("etcdutl") }
-      : { rqlited: locate("rqlite") })
+    ...(engine === "etcd" ? { etcd: locateOther("etcd"), etcdutl: locate("etcdutl") } : { rqlited: locate("rqlite") })
   }
   const places = connectMachines(count + 1, lifetimeNow(), "10.0.0")
   const machines = await Promise.all(

@@ -1,4 +1,7 @@
-/** Types the commands of the guide to tenants, under the units that `init` writes. A quiet tenant writes throughout, while the other misbehaves. */
+/**
+ * Types the commands of the guide to tenants, under the units that `init` writes. A quiet tenant writes throughout,
+ * while the other misbehaves.
+ */
 import { requireCapability, requireEngine } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 
@@ -8,9 +11,7 @@ import { openSite, sectionsOf } from "./site.ts"
 const suite = "the guide to tenants"
 const gates = [
   requireCapability("network-namespaces", suite),
-  ...["systemd", "etcd", "etcdctl", "etcdutl", "rqlite", "bubblewrap"].map((engine) =>
-    requireEngine(engine, suite)
-  )
+  ...["systemd", "etcd", "etcdctl", "etcdutl", "rqlite", "bubblewrap"].map((engine) => requireEngine(engine, suite))
 ]
 
 /** The commands of a section, each with the output that the page shows, without those for the other engine. */
@@ -55,10 +56,7 @@ const engines = {
 it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
   "the guide to tenants works as typed on %s, and no write of a quiet tenant fails",
   async (engine) => {
-    const [{ type }, { fill, isFull, mischief, write, written }] = [
-      await openSite(engine, 3),
-      engines[engine]
-    ]
+    const [{ type }, { fill, isFull, mischief, write, written }] = [await openSite(engine, 3), engines[engine]]
     const run = async (commands, shown = "") => {
       const works = (output) => !output.includes("FAILED: ") && output.includes(shown)
       const output = await eventually(
@@ -95,10 +93,7 @@ it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
     await eventually(() => opens("acme/app", "acme"), Boolean)
 
     await follow("Replace a tenant's CA")
-    assert.deepStrictEqual(
-      [await opens("acme-next/app", "acme"), await opens("acme/app", "acme")],
-      [true, false]
-    )
+    assert.deepStrictEqual([await opens("acme-next/app", "acme"), await opens("acme/app", "acme")], [true, false])
     for (const command of mischief) await run(command)
     await run("coterie group backup quiet")
     await follow("Remove a tenant")

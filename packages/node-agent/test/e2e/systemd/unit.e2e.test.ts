@@ -15,9 +15,7 @@ const unitFile = join(import.meta.dirname, "../../../../../deploy/systemd/coteri
 const unit = readFileSync(unitFile, "utf8")
 const haveSystemd = requireEngine("systemd", suite).available
 const canBoot =
-  haveSystemd &&
-  requireEngine("etcd", suite).available &&
-  requireCapability("network-namespaces", suite).available
+  haveSystemd && requireEngine("etcd", suite).available && requireCapability("network-namespaces", suite).available
 
 const endpoint = "--endpoint 127.0.0.1:7470"
 const configuration = `
@@ -90,14 +88,11 @@ describe.skipIf(!canBoot)("the unit under a real systemd", () => {
     await must("echo 'locality: { mode: act }' >> /etc/coterie/coterie.yaml && systemctl reload coterie")
     await shows(`coterie groups ${endpoint} --json`, /"mode": ?"act"/)
   }
-  const logOfThisRun = async () =>
-    `journalctl -o cat _SYSTEMD_INVOCATION_ID=${await property("InvocationID")}`
+  const logOfThisRun = async () => `journalctl -o cat _SYSTEMD_INVOCATION_ID=${await property("InvocationID")}`
 
   beforeAll(async () => {
     shell = (await bootSystemd(files, install(await builtExecutable()))).shell
-    await must(
-      "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
-    )
+    await must("cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys")
   }, 240_000)
   beforeEach(async () => {
     await must("cp /etc/coterie/original.yaml /etc/coterie/coterie.yaml && systemctl start etcd coterie")
@@ -106,10 +101,7 @@ describe.skipIf(!canBoot)("the unit under a real systemd", () => {
 
   it("runs the agent without privileges, and lets it write only its state", async () => {
     const pid = await property("MainPID")
-    assert.match(
-      await must(`cat /proc/${pid}/status`),
-      /Uid:\t900\b.*CapBnd:\t0+\n.*NoNewPrivs:\t1\nSeccomp:\t2/s
-    )
+    assert.match(await must(`cat /proc/${pid}/status`), /Uid:\t900\b.*CapBnd:\t0+\n.*NoNewPrivs:\t1\nSeccomp:\t2/s)
     await shows("ls /var/lib/coterie/unit/n1", /promise\.json/)
     const { output } = await shell(`nsenter --target ${pid} --mount touch /etc/coterie/swim.keys`)
     assert.include(output, "Read-only file system")

@@ -11,10 +11,7 @@ const greeting = (fields) =>
 
 it.each([
   [{}, undefined],
-  [
-    { lnoc: true, leafnode_urls: ["a:7422"], connect_urls: ["a:4222"] },
-    "is the route port of NATS; try a:4222"
-  ],
+  [{ lnoc: true, leafnode_urls: ["a:7422"], connect_urls: ["a:4222"] }, "is the route port of NATS; try a:4222"],
   [{ gateway: "east" }, "is the gateway port of NATS; give its port for clients, usually 4222"],
   [{ info_on_connect: true }, "is the leaf node port of NATS; give its port for clients, usually 4222"]
 ])("a port that greets with %j is %s", (fields, unfit) => {
@@ -31,28 +28,19 @@ const explained = (response: string) =>
     const server = yield* Effect.acquireRelease(
       Effect.sync(() =>
         createServer((socket) =>
-          socket
-            .on("error", () => {})
-            .on("data", () => socket[response.includes(" 101 ") ? "write" : "end"](response))
+          socket.on("error", () => {}).on("data", () => socket[response.includes(" 101 ") ? "write" : "end"](response))
         )
       ),
       (open) => Effect.sync(() => open.close())
     )
     yield* Effect.callback((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
     const address = `127.0.0.1:${(server.address() as { port: number }).port}`
-    return (yield* explainOtherPort({ url: `nats://${address}` }, Duration.minutes(1)))?.replace(
-      address,
-      "it"
-    )
+    return (yield* explainOtherPort({ url: `nats://${address}` }, Duration.minutes(1)))?.replace(address, "it")
   })
 
 it.live("the monitoring port and the WebSocket port are named, and another HTTP server is not", () =>
   Effect.gen(function* () {
-    const varz = JSON.stringify(
-      { server_id: "A", port: 4333, max_payload: 1, cluster: { port: 6222 } },
-      null,
-      2
-    )
+    const varz = JSON.stringify({ server_id: "A", port: 4333, max_payload: 1, cluster: { port: 6222 } }, null, 2)
     assert.strictEqual(
       yield* explained(`HTTP/1.1 200 OK\r\n\r\n${varz}`),
       "it is the monitoring port of NATS; try 127.0.0.1:4333"

@@ -82,9 +82,7 @@ it("a healthy cluster takes its table and three more lines, however many groups 
     replicas,
     gain: { verdict: "betterLeader", leader: `n${2 + (index % 2)}`, savesMs: index }
   }))
-  const lines = printed({ ...healthy, groups: streams(500), unchecked: [limit] }, { groups: gaining }).split(
-    "\n"
-  )
+  const lines = printed({ ...healthy, groups: streams(500), unchecked: [limit] }, { groups: gaining }).split("\n")
   assert.lengthOf(lines, 4 + 3)
   assert.match(lines[3], /^n1 +yes +500 of 500 +500 current/)
   assert.match(lines[6], /^group S499: with n3 as the leader.*499 more groups would gain too$/)
@@ -96,10 +94,7 @@ it("of many groups, the table shows those in trouble, the leaderless first", () 
   Object.assign(many[99], { leader: undefined, isFailingOver: true })
   const text = printed({ ...healthy, groups: many })
   assert.match(text, /^e at u: degraded, with an outage; it is about to fail over by itself: .*S99/)
-  assert.match(
-    text,
-    /COPIES\nstream S99 +failing over .*\nstream S10 +n1 +n1 current, n2 current, n3 cut off\n/
-  )
+  assert.match(text, /COPIES\nstream S99 +failing over .*\nstream S10 +n1 +n1 current, n2 current, n3 cut off\n/)
   assert.include(text, "and 16 more groups in trouble")
   assert.notInclude(text, "stream S0 ")
   assert.include(printed({ ...healthy, groups: many }, { isVerbose: true }), "stream S0 ")
@@ -213,8 +208,5 @@ it("a note that only part of a cluster was read leaves the verdict open, unless 
   const reading = { ...healthy, findings }
   assert.strictEqual(checked(reading).report.status, "unknown")
   assert.strictEqual(checked(reading, { muted: ["e.noTime"] }).report.status, "ok")
-  assert.strictEqual(
-    checked({ ...reading, members: healthy.members.slice(0, 1), groups: [] }).report.status,
-    "ok"
-  )
+  assert.strictEqual(checked({ ...reading, members: healthy.members.slice(0, 1), groups: [] }).report.status, "ok")
 })

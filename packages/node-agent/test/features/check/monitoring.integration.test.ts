@@ -8,10 +8,7 @@ import { nagiosReport, prometheusLines } from "../../../src/features/check/monit
 import { checked } from "../../support/checkReports.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 
-const healthy = readingOf(
-  membersOn("a", "b", "c"),
-  groupOf("db", { n1: "current", n2: "current", n3: "current" })
-)
+const healthy = readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" }))
 const finding = (level: string, subject = "a") => ({
   code: "db.full",
   level,
@@ -31,16 +28,13 @@ it.for([
   ["WARNING", 1, { ...healthy, findings: [finding("problem")] }],
   ["CRITICAL", 2, { ...healthy, findings: [finding("problem"), finding("outage", "b")] }],
   ["UNKNOWN", 3, unseen]
-] as const)(
-  "Nagios gets %s with exit code %i, and one bar before the performance data",
-  ([state, code, reading]) => {
-    const { report, view } = checked(reading)
-    const result = nagiosReport(report, view)
-    expect(result.code).toBe(code)
-    expect(result.lines[0]).toMatch(new RegExp(`^COTERIE ${state} - [^|\\n]+ \\|( \\w+=[\\d;]+)+$`))
-    expect(result.lines.slice(1).join("")).not.toContain("|")
-  }
-)
+] as const)("Nagios gets %s with exit code %i, and one bar before the performance data", ([state, code, reading]) => {
+  const { report, view } = checked(reading)
+  const result = nagiosReport(report, view)
+  expect(result.code).toBe(code)
+  expect(result.lines[0]).toMatch(new RegExp(`^COTERIE ${state} - [^|\\n]+ \\|( \\w+=[\\d;]+)+$`))
+  expect(result.lines.slice(1).join("")).not.toContain("|")
+})
 
 it("Nagios gets a single problem once, on the first line", () => {
   const { report, view } = checked({
@@ -61,9 +55,7 @@ it.skipIf(!requireEngine("prometheus", "check's metrics").available)("promtool a
   const odd = changed({ name: 'a "b" \\ ü\nc', storage: { usedBytes: 1, limitBytes: 2 ** 40 } })
   const findings = [finding("problem"), finding("problem", "b"), { ...finding("note"), code: "db.old" }]
   const { report } = checked({ ...odd, findings }, { muted: ["db.old"] })
-  expect(prometheusLines("t", report)).toContain(
-    'coterie_check_findings{target="t",code="db.full",level="problem"} 2'
-  )
+  expect(prometheusLines("t", report)).toContain('coterie_check_findings{target="t",code="db.full",level="problem"} 2')
   for (const lines of [prometheusLines("[::1]:1", report), prometheusLines("t", undefined)])
     expect(
       spawnSync(locateCompanion("prometheus", "promtool") ?? "", ["check", "metrics"], {

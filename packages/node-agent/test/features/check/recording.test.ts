@@ -30,8 +30,7 @@ const recording = {
 const text = JSON.stringify(recording, null, 2)
 
 const run = (effect) => Effect.runPromise(Effect.provide(effect, NodeFileSystem.layer))
-const codesIn = async () =>
-  (await run(checkFile(file, kinds, []))).judgement.diagnosis.findings.map(({ code }) => code)
+const codesIn = async () => (await run(checkFile(file, kinds, []))).judgement.diagnosis.findings.map(({ code }) => code)
 
 it("keeps the answers, which are judged anew", async () => {
   await run(saveRecording(file, recording, kinds.judged))

@@ -17,10 +17,7 @@ describe("coterie decommission", () => {
   it.live("is off unless the configuration allows it, and refuses wrong words before it asks", () =>
     withAgent((_, url) =>
       Effect.gen(function* () {
-        assert.match(
-          yield* coterie(url, "decommission n1"),
-          /^5: .*set decommission.enabled: true on every agent/
-        )
+        assert.match(yield* coterie(url, "decommission n1"), /^5: .*set decommission.enabled: true on every agent/)
         assert.match(yield* coterie(url, "decommission --dead"), /^2: these flags need a NODE/)
         assert.match(yield* coterie(url, "replace n1"), /^2: --with NEW/)
         assert.match(yield* coterie(url, "replace n1 --with a,b=c"), /^2: .*letters, digits and \._-/)
@@ -37,9 +34,7 @@ describe("coterie decommission", () => {
         const [n1, n2] = [yield* start("n1"), yield* start("n2")]
         yield* (yield* n2.runRooms()).ready
         const check = n1.run("decommission n2 --dry-run")
-        yield* eventually(check, (said) =>
-          said.includes("5: blocked: no other process can run the shards of rooms")
-        )
+        yield* eventually(check, (said) => said.includes("5: blocked: no other process can run the shards of rooms"))
         assert.match(
           yield* n2.run("decommission n1"),
           /only 0 of the agents' 1 voters would be left; start another agent first/
@@ -91,10 +86,7 @@ describe("coterie decommission", () => {
       const check = "decommission n2 --dry-run"
       assert.notInclude(yield* n1.until(check, /take n2 out of the agents' voters/), "restart")
       yield* startBare("n3")
-      assert.notInclude(
-        yield* n1.until(check, /take n2 out of membership.peers/),
-        "out of the agents' voters"
-      )
+      assert.notInclude(yield* n1.until(check, /take n2 out of membership.peers/), "out of the agents' voters")
     }).pipe(quietly, withoutStalls)
   )
 
@@ -137,8 +129,5 @@ describe("coterie decommission", () => {
 
 it("a start command keeps an engine's odd names as text in a shell", () => {
   const start = { name: "n4", command: ["etcd", "--initial-cluster=it's $(x)=http://a:1"], notes: [] }
-  assert.strictEqual(
-    describeStart({ start })[1],
-    String.raw`  etcd '--initial-cluster=it'\''s $(x)=http://a:1'`
-  )
+  assert.strictEqual(describeStart({ start })[1], String.raw`  etcd '--initial-cluster=it'\''s $(x)=http://a:1'`)
 })

@@ -50,15 +50,10 @@ describe.concurrent("an agent that dies", () => {
       const [dead = assert.fail(), other = assert.fail()] = followers
       cutOff(dead.id)
       yield* openCircuit(leader, dead.id)
-      assert.match(
-        yield* leader.run(`decommission ${dead.id} --dead --dry-run`),
-        /^0: [^]*warning: .*only 2 voters/
-      )
+      assert.match(yield* leader.run(`decommission ${dead.id} --dead --dry-run`), /^0: [^]*warning: .*only 2 voters/)
       assert.match(
         yield* leader.run(`decommission ${other.id}`),
-        new RegExp(
-          `^5: .*\nblocked: .* only 1 of the agents' 3 voters would be left; start ${dead.id} [^\n]*$`
-        )
+        new RegExp(`^5: .*\nblocked: .* only 1 of the agents' 3 voters would be left; start ${dead.id} [^\n]*$`)
       )
 
       yield* leader.until("status", new RegExp(`agent ${dead.id} is dead \\[agent.down]\n  start it`))
@@ -95,35 +90,33 @@ describe.concurrent("an agent that dies", () => {
 describe.concurrent("a replacement", () => {
   const replace = "replace n2 --with n9 --host n9"
 
-  it.live(
-    "can be cancelled before each of its steps: a learner goes, a voter stays, and the drain ends",
-    () =>
-      Effect.gen(function* () {
-        const { engine, start } = yield* makeFleet(["n1"], ["n2", "n3", "n4"])
-        const [n1, n2] = [yield* start("n1"), yield* start("n2")]
-        const before = { ...engine.state }
-        for (const [putsOff, waitsFor, left] of [
-          ["Admit", /"add n9 as a learner"/, "n2 n3 n4"],
-          ["", /start n9 now/, "n2 n3 n4"],
-          ["Promote n9", /"promote n9"/, "n2 n3 n4"],
-          ["TransferLeadership n9", /"hand leadership to n9"/, "n2 n3 n4 n9"],
-          ["Remove n2", /"remove n2"/, "n2 n3 n4 n9"]
-        ] as const) {
-          Object.assign(engine.state, before, { putsOff })
-          yield* n1.until(`${replace} --detach`, /^0: [^]*replacing n2/)
-          if (putsOff.includes(" ")) {
-            yield* n1.until("decommission", /start n9 now/)
-            engine.setRunning("n9", true)
-          }
-          yield* n1.until("decommission", waitsFor)
-          assert.include(yield* n1.run("drain"), "drained: n2")
-          const said = yield* n2.run("replace n2 --cancel")
-          assert.match(said, /^0: [^]*replacing n2 with n9 is cancelled/)
-          assert.notInclude(said, "start n9 now")
-          assert.strictEqual(engine.listed(), left, putsOff)
-          assert.notInclude(yield* n1.run("drain"), "drained: n2")
+  it.live("can be cancelled before each of its steps: a learner goes, a voter stays, and the drain ends", () =>
+    Effect.gen(function* () {
+      const { engine, start } = yield* makeFleet(["n1"], ["n2", "n3", "n4"])
+      const [n1, n2] = [yield* start("n1"), yield* start("n2")]
+      const before = { ...engine.state }
+      for (const [putsOff, waitsFor, left] of [
+        ["Admit", /"add n9 as a learner"/, "n2 n3 n4"],
+        ["", /start n9 now/, "n2 n3 n4"],
+        ["Promote n9", /"promote n9"/, "n2 n3 n4"],
+        ["TransferLeadership n9", /"hand leadership to n9"/, "n2 n3 n4 n9"],
+        ["Remove n2", /"remove n2"/, "n2 n3 n4 n9"]
+      ] as const) {
+        Object.assign(engine.state, before, { putsOff })
+        yield* n1.until(`${replace} --detach`, /^0: [^]*replacing n2/)
+        if (putsOff.includes(" ")) {
+          yield* n1.until("decommission", /start n9 now/)
+          engine.setRunning("n9", true)
         }
-      }).pipe(quietly)
+        yield* n1.until("decommission", waitsFor)
+        assert.include(yield* n1.run("drain"), "drained: n2")
+        const said = yield* n2.run("replace n2 --cancel")
+        assert.match(said, /^0: [^]*replacing n2 with n9 is cancelled/)
+        assert.notInclude(said, "start n9 now")
+        assert.strictEqual(engine.listed(), left, putsOff)
+        assert.notInclude(yield* n1.run("drain"), "drained: n2")
+      }
+    }).pipe(quietly)
   )
 
   it.live("leaves the old node drained only while its agent runs", () =>
@@ -165,10 +158,7 @@ describe.concurrent("a replacement", () => {
       const { engine, start } = yield* makeFleet(["n1"], ["n1", "m2"])
       const [n1] = [yield* start("n1"), yield* start("n2", { member: "m2" })]
       Object.assign(engine.state.members[1] ?? {}, { id: "m3", name: "m3" })
-      yield* n1.until(
-        "decommission n2 --dry-run",
-        /^5: .*n2 reaches no member of the cluster, and may belong to m3/
-      )
+      yield* n1.until("decommission n2 --dry-run", /^5: .*n2 reaches no member of the cluster, and may belong to m3/)
     }).pipe(quietly)
   )
 

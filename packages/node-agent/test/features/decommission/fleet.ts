@@ -98,7 +98,6 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
       }).pipe(Layer.provide(network.layer(addressOf(id))), Layer.build, together),
     reconnect: () => network.heal(),
     /** To the others, that is a machine that has lost its power. */
-    cutOff: (id: string) =>
-      network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf))
+    cutOff: (id: string) => network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf))
   }
 })

@@ -17,8 +17,7 @@ const engines: Readonly<Record<string, readonly [RequestListener | undefined, Re
   "answers garbage": [(_, response) => response.end("<html>hello</html>"), /unexpected response/],
   "answers something endless": [
     (_, response) => {
-      const pour = () =>
-        void (response.write("x".repeat(65_536)) ? setImmediate(pour) : response.once("drain", pour))
+      const pour = () => void (response.write("x".repeat(65_536)) ? setImmediate(pour) : response.once("drain", pour))
       response.on("error", () => undefined)
       pour()
     },
@@ -49,10 +48,7 @@ const startBeside = Effect.fnUntraced(function* (port: number) {
   })
   const lines: Array<string> = []
   const logger = Logger.layer([Logger.map(Logger.formatJson, (line) => void lines.push(line))])
-  const { url } = Context.get(
-    yield* Layer.build(Layer.provide(Agent.layerWith({ config }), logger)),
-    ApiServer
-  )
+  const { url } = Context.get(yield* Layer.build(Layer.provide(Agent.layerWith({ config }), logger)), ApiServer)
   const get = (path: string) =>
     Effect.promise(async () => {
       const response = await fetch(url + path)
@@ -87,8 +83,7 @@ describe("an agent beside an engine that", () => {
         )
         yield* eventually(
           get("/v1/decisions"),
-          ({ decisions: [first] }) =>
-            first?.action._tag === "Stay" && first.action.reason._tag === "engineError"
+          ({ decisions: [first] }) => first?.action._tag === "Stay" && first.action.reason._tag === "engineError"
         )
         assert.strictEqual((yield* get("/health/live")).code, 200)
       }).pipe(withVirtualTime)

@@ -52,9 +52,7 @@ const startStore = Effect.fnUntraced(function* (
   const run = (node: string, ...args: ReadonlyArray<string>) =>
     runCommand([...args, "--endpoint", Context.get(at(node), ApiServer).url])
   for (const node of ["n1", "n2", "n3", "n4"])
-    yield* eventually(run(node, "store"), ({ out }) =>
-      voters.every((id) => new RegExp(`${id} .*n\\d`).test(out))
-    )
+    yield* eventually(run(node, "store"), ({ out }) => voters.every((id) => new RegExp(`${id} .*n\\d`).test(out)))
   return { at, run, world: Context.get(world, InMemoryGroups) }
 })
 
@@ -109,9 +107,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
   it.effect("so does coterie why group", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ keys: [newSwimKey()] })
-      const { out } = yield* eventually(run("n4", "why", "group", "orders"), ({ exit }) =>
-        Exit.isSuccess(exit)
-      )
+      const { out } = yield* eventually(run("n4", "why", "group", "orders"), ({ exit }) => Exit.isSuccess(exit))
       assert.match(out, /^leader +db1\n[^]*^source +n1$/m, "as the agent beside the leader sees it")
     }).pipe(quiet, withVirtualTime)
   )

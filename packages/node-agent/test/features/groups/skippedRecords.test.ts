@@ -33,9 +33,7 @@ it.live("the status names the discovery files that were skipped, of each engine,
     assert.deepInclude(yield* eventually(status, (now) => /degraded.*discovery/.test(JSON.stringify(now))), {
       status: "degraded",
       problems: [
-        ...["a", "b", "c"].map(
-          (name) => `discovery skips ${one}/${name}/cluster-state.json: it is not valid JSON`
-        ),
+        ...["a", "b", "c"].map((name) => `discovery skips ${one}/${name}/cluster-state.json: it is not valid JSON`),
         "discovery skips 1 more file"
       ],
       notes: [`discovery skips ${other}/off/cluster-state.json: its HTTP port of rqlite is 0`]

@@ -33,10 +33,7 @@ describe("right after a fault", () => {
       const groups = (yield* run(["groups"])).out
       assert.match(groups, /^db +none .* no quorum$/m)
       assert.include(groups, problem)
-      assert.include(
-        (yield* run(["why", "group", "db"])).out,
-        "no leader: no quorum, n1 and n2 do not answer"
-      )
+      assert.include((yield* run(["why", "group", "db"])).out, "no leader: no quorum, n1 and n2 do not answer")
     })
   )
 

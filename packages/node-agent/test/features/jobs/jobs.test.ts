@@ -176,9 +176,7 @@ it("tells a record that cannot be read from no record", async () => {
   for (const name of ["junk", "torn"]) {
     expect((await jobs(store, name)).out).toContain("unknown: its record in the store cannot be read")
     expect(await jobs(store, name, "--format=nagios")).toMatchObject({ code: 1 })
-    expect((await jobs(store, name, "--format=prometheus")).out).toContain(
-      `coterie_jobs_up{name="${name}"} 0`
-    )
+    expect((await jobs(store, name, "--format=prometheus")).out).toContain(`coterie_jobs_up{name="${name}"} 0`)
   }
 })
 

@@ -59,9 +59,7 @@ describe("the keyring of an agent", () => {
           })
           yield* send("/v1/keyring/remove", post({ keyId: old?.keyId }))
           const after = (yield* send("/v1/keyring")).body as KeyringReport
-          assert.deepStrictEqual(after.rings, [
-            { node: "n1", state: "alive", keys: [{ keyId, primary: true }] }
-          ])
+          assert.deepStrictEqual(after.rings, [{ node: "n1", state: "alive", keys: [{ keyId, primary: true }] }])
           const told = JSON.stringify([before, installed.body, after])
           assert.notInclude(told, newKey)
           assert.notInclude(told, key)
@@ -98,9 +96,7 @@ describe("the keyring of an agent", () => {
           const drain = yield* Effect.promise(() => postAs("agent.example", `${url}/health/drain`, {}))
           assert.match(drain, /^202 /)
           const body = { key: newSwimKey() }
-          const install = yield* Effect.promise(() =>
-            postAs("agent.example", `${url}/v1/keyring/install`, body)
-          )
+          const install = yield* Effect.promise(() => postAs("agent.example", `${url}/v1/keyring/install`, body))
           assert.match(install, /^403 .*urn:coterie:mutation-refused/)
           assert.include(install, '\\"agent.example\\" is not a name of this machine; use 127.0.0.1"')
           const { rings } = (yield* send("/v1/keyring")).body as KeyringReport

@@ -1,4 +1,7 @@
-/** The rotation of docs/reference/kubernetes.md, with agents that are replaced as pods are: one by one, each with only the keys in the Secret. */
+/**
+ * The rotation of docs/reference/kubernetes.md, with agents that are replaced as pods are: one by one, each with only
+ * the keys in the Secret.
+ */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -26,52 +29,47 @@ const rounds = [...manual.matchAll(/round((?: \w+\.key)+)/g)].map(([, files]) =>
 const isMixed = (lines: ReadonlyArray<string>) =>
   lines.some((line) => /different keys \(\w{8} on pod-\d; \w{8} on pod-\d\)/.test(line))
 
-it.live(
-  "the manual's rounds keep the agents together and end with the new key, and status shows mixed keys",
-  () =>
-    Effect.gen(function* () {
-      const network = yield* makeSwimMemoryNetwork
-      const stateFolder = yield* temporaryFolder
-      const all = yield* Effect.acquireRelease(Scope.make("parallel"), (scope) =>
-        Scope.close(scope, Exit.void)
-      )
-      const startPod = Effect.fnUntraced(function* (number: number, secret: ReadonlyArray<string>) {
-        const config = yield* configFrom({
-          cluster: "test",
-          node: { id: `pod-${number}`, stateFolder },
-          api: { ops: "127.0.0.1:0" },
-          peer: { listen: "127.0.0.1:0" },
-          membership: { mode: "swim", seeds: [`127.0.0.1:${Math.max(1, number - 1)}`], keys: secret },
-          election: { strategy: "none" }
-        })
-        const scope = yield* Scope.fork(all)
-        const swimTransport = network.layer(`127.0.0.1:${number}`)
-        const agent = yield* Layer.buildWithScope(layerWithBlocks({ config, swimTransport }), scope)
-        const { url } = Context.get(agent, ApiServer)
-        return {
-          rings: Context.get(agent, AgentBlocks).keyring.list,
-          problems: Effect.promise(
-            async () =>
-              ((await (await fetch(`${url}/v1/status`)).json()) as { problems: Array<string> }).problems
-          ),
-          stop: Scope.close(scope, Exit.void)
-        }
+it.live("the manual's rounds keep the agents together and end with the new key, and status shows mixed keys", () =>
+  Effect.gen(function* () {
+    const network = yield* makeSwimMemoryNetwork
+    const stateFolder = yield* temporaryFolder
+    const all = yield* Effect.acquireRelease(Scope.make("parallel"), (scope) => Scope.close(scope, Exit.void))
+    const startPod = Effect.fnUntraced(function* (number: number, secret: ReadonlyArray<string>) {
+      const config = yield* configFrom({
+        cluster: "test",
+        node: { id: `pod-${number}`, stateFolder },
+        api: { ops: "127.0.0.1:0" },
+        peer: { listen: "127.0.0.1:0" },
+        membership: { mode: "swim", seeds: [`127.0.0.1:${Math.max(1, number - 1)}`], keys: secret },
+        election: { strategy: "none" }
       })
-
-      let pod = yield* startPod(1, [keys["old.key"]])
-      const oldId = (yield* pod.rings)[0].keys[0].keyId
-      const mixed: Array<boolean> = []
-      for (const [index, secret] of rounds.entries()) {
-        const next = yield* startPod(index + 2, secret)
-        for (const { rings } of [pod, next])
-          yield* eventually(rings, (found) => found.filter((ring) => ring.keys !== undefined).length === 2)
-        mixed.push(isMixed(yield* next.problems))
-        yield* pod.stop
-        pod = next
+      const scope = yield* Scope.fork(all)
+      const swimTransport = network.layer(`127.0.0.1:${number}`)
+      const agent = yield* Layer.buildWithScope(layerWithBlocks({ config, swimTransport }), scope)
+      const { url } = Context.get(agent, ApiServer)
+      return {
+        rings: Context.get(agent, AgentBlocks).keyring.list,
+        problems: Effect.promise(
+          async () => ((await (await fetch(`${url}/v1/status`)).json()) as { problems: Array<string> }).problems
+        ),
+        stop: Scope.close(scope, Exit.void)
       }
-      assert.deepStrictEqual(mixed, [false, true, false])
-      const held = (yield* pod.rings).flatMap((ring) => ring.keys ?? [])
-      assert.lengthOf(held, 1)
-      assert.notStrictEqual(held[0].keyId, oldId)
-    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
+    })
+
+    let pod = yield* startPod(1, [keys["old.key"]])
+    const oldId = (yield* pod.rings)[0].keys[0].keyId
+    const mixed: Array<boolean> = []
+    for (const [index, secret] of rounds.entries()) {
+      const next = yield* startPod(index + 2, secret)
+      for (const { rings } of [pod, next])
+        yield* eventually(rings, (found) => found.filter((ring) => ring.keys !== undefined).length === 2)
+      mixed.push(isMixed(yield* next.problems))
+      yield* pod.stop
+      pod = next
+    }
+    assert.deepStrictEqual(mixed, [false, true, false])
+    const held = (yield* pod.rings).flatMap((ring) => ring.keys ?? [])
+    assert.lengthOf(held, 1)
+    assert.notStrictEqual(held[0].keyId, oldId)
+  }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 )

@@ -6,7 +6,10 @@ import { assert, describe, expect, it, onTestFinished } from "vitest"
 
 import { descendantsOf, markVariable, send } from "../../../src/features/lead/descendants.ts"
 
-/** Starts a shell line as the watchdog does, and waits until it has printed the id of a process. Descriptor 3 is for its input. */
+/**
+ * Starts a shell line as the watchdog does, and waits until it has printed the id of a process. Descriptor 3 is for its
+ * input.
+ */
 const start = async (line: string) => {
   const mark = randomUUID()
   const env = { PATH: process.env["PATH"], [markVariable]: mark }
@@ -47,9 +50,7 @@ describe.runIf(process.platform === "linux")("a daemon that is just starting", (
   })
 
   it("gets the signal that it has missed", async () => {
-    const { closed, descendants, exited } = await start(
-      `trap 'setsid -f sleep 60; exit' TERM; echo $$; read line <&3`
-    )
+    const { closed, descendants, exited } = await start(`trap 'setsid -f sleep 60; exit' TERM; echo $$; read line <&3`)
     descendants.signal("SIGTERM")
     await exited
     await expect.poll(descendants.areGone, { timeout: 4000 }).toBe(true)

@@ -25,20 +25,13 @@ it.effect.each([
 it.effect.each([
   ["a lost race, where a release leaves no trace", false, [Effect.undefined], "skips"],
   ["a refused claim, where the next read shows why", true, [Effect.undefined], "runs"],
-  [
-    "a race against its own claim, whose answer was lost",
-    false,
-    [Effect.fail("timed out"), Effect.undefined],
-    "runs"
-  ]
+  ["a race against its own claim, whose answer was lost", false, [Effect.fail("timed out"), Effect.undefined], "runs"]
 ] as const)("--skip-if-held after %s", ([, keepsReleased, answers, expected]) =>
   Effect.gen(function* () {
     const { held, wrap } = yield* watchForHolder
     const left = [...answers]
     const store = wrap({ keepsReleased, takeOver: () => left.shift() } as never)
-    const claims = Effect.forEach(answers, () =>
-      Effect.ignore(store.takeOver("job", { holder: "own" } as never))
-    )
+    const claims = Effect.forEach(answers, () => Effect.ignore(store.takeOver("job", { holder: "own" } as never)))
     assert.strictEqual(yield* Effect.raceFirst(Effect.as(claims, "runs"), Effect.as(held, "skips")), expected)
   })
 )

@@ -49,17 +49,11 @@ const makeFleet = Effect.gen(function* () {
     return {
       id,
       leads: Context.get(agent, AgentBlocks).election?.isLeader ?? Effect.succeed(false),
-      term: Effect.map(
-        Context.get(agent, AgentBlocks).election?.leadership ?? Effect.never,
-        ({ term }) => term
-      ),
+      term: Effect.map(Context.get(agent, AgentBlocks).election?.leadership ?? Effect.never, ({ term }) => term),
       health: Context.get(agent, Health),
       stop: Scope.close(scope, Exit.void),
       run: (line: string) =>
-        Effect.map(
-          runCommand([...line.split(" "), "--endpoint", Context.get(agent, ApiServer).url]),
-          ({ out }) => out
-        )
+        Effect.map(runCommand([...line.split(" "), "--endpoint", Context.get(agent, ApiServer).url]), ({ out }) => out)
     }
   })
   return { start, byLease: { strategy: "lease", store: `sqlite:${join(folder, "lease.db")}` } as const }
@@ -73,8 +67,7 @@ const leaderAmong = (agents: ReadonlyArray<Started>) =>
       Effect.filter(agents, ({ leads }) => leads),
       (leaders) => leaders.length > 0
     ),
-    ([leader, ...others]) =>
-      others.length === 0 && leader !== undefined ? leader : assert.fail("two leaders")
+    ([leader, ...others]) => (others.length === 0 && leader !== undefined ? leader : assert.fail("two leaders"))
   )
 
 const quietly = Effect.provideService(References.MinimumLogLevel, "None")
@@ -83,71 +76,58 @@ const refusal = (election: Election) =>
   Effect.map(Effect.flip(configOf("n1", "state", election)), ({ message }) => message)
 
 describe("election.strategy: lease", () => {
-  it.effect(
-    "takes over the voters' decisions as the manual says, and then nodes come and go without an edit",
-    () =>
-      Effect.gen(function* () {
-        const { byLease, start } = yield* makeFleet
-        const voters = ["n1", "n2", "n3"]
-        const before = yield* Effect.forEach(voters, (id) => start(id, { voters }), { concurrency: 3 })
-        const led = yield* leaderAmong(before)
-        const [drained = "", other = ""] = voters.filter((id) => id !== led.id)
-        yield* eventually(led.run(`drain ${drained}`), (said) => said.includes("is drained"))
-        yield* led.run("pause --for 1h")
-        const formerTerm = yield* led.term
-        yield* Effect.forEach(before, ({ id, stop }) => (id === led.id ? Effect.void : stop), {
-          concurrency: 3
-        })
-        yield* led.stop
+  it.effect("takes over the voters' decisions as the manual says, and then nodes come and go without an edit", () =>
+    Effect.gen(function* () {
+      const { byLease, start } = yield* makeFleet
+      const voters = ["n1", "n2", "n3"]
+      const before = yield* Effect.forEach(voters, (id) => start(id, { voters }), { concurrency: 3 })
+      const led = yield* leaderAmong(before)
+      const [drained = "", other = ""] = voters.filter((id) => id !== led.id)
+      yield* eventually(led.run(`drain ${drained}`), (said) => said.includes("is drained"))
+      yield* led.run("pause --for 1h")
+      const formerTerm = yield* led.term
+      yield* Effect.forEach(before, ({ id, stop }) => (id === led.id ? Effect.void : stop), {
+        concurrency: 3
+      })
+      yield* led.stop
 
-        const first = yield* start(led.id, byLease)
-        assert.match(
-          yield* first.run("drain"),
-          new RegExp(`^drained: ${drained}\nautomatic moves are paused until`)
-        )
-        assert.isAbove(yield* first.term, formerTerm)
-        const rest = yield* Effect.forEach([drained, other, "n4"], (id) => start(id, byLease), {
-          concurrency: 3
-        })
-        yield* eventually(first.run("members"), (said) => said.match(/alive/g)?.length === 4)
-        assert.strictEqual(yield* leaderAmong([first, ...rest]), first)
+      const first = yield* start(led.id, byLease)
+      assert.match(yield* first.run("drain"), new RegExp(`^drained: ${drained}\nautomatic moves are paused until`))
+      assert.isAbove(yield* first.term, formerTerm)
+      const rest = yield* Effect.forEach([drained, other, "n4"], (id) => start(id, byLease), {
+        concurrency: 3
+      })
+      yield* eventually(first.run("members"), (said) => said.match(/alive/g)?.length === 4)
+      assert.strictEqual(yield* leaderAmong([first, ...rest]), first)
 
-        assert.include(yield* first.run(`decommission ${first.id}`), `${first.id} is decommissioned`)
-        yield* first.health.stopRequested ?? Effect.void
-        yield* first.stop
-        const next = yield* leaderAmong(rest)
-        assert.include(yield* next.run("drain"), `drained: ${[drained, first.id].toSorted().join(", ")}`)
-      }).pipe(quietly, withVirtualTime)
+      assert.include(yield* first.run(`decommission ${first.id}`), `${first.id} is decommissioned`)
+      yield* first.health.stopRequested ?? Effect.void
+      yield* first.stop
+      const next = yield* leaderAmong(rest)
+      assert.include(yield* next.run("drain"), `drained: ${[drained, first.id].toSorted().join(", ")}`)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.effect(
-    "says in the status when the store is down, and does not start with one that can never work",
-    () =>
-      Effect.gen(function* () {
-        const { start } = yield* makeFleet
-        const [port] = yield* Effect.promise(() => freePorts(1))
-        const agent = yield* start("n1", { strategy: "lease", store: `etcd:http://127.0.0.1:${port}` })
-        yield* eventually(agent.run("status"), (said) => said.includes("their lease store does not answer"))
-        const failure = yield* Effect.flip(
-          start("n2", { strategy: "lease", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
-        )
-        assert.match(failure.message, /election\.store/)
-        assert.notInclude(failure.message, "secret")
-      }).pipe(quietly, withVirtualTime)
+  it.effect("says in the status when the store is down, and does not start with one that can never work", () =>
+    Effect.gen(function* () {
+      const { start } = yield* makeFleet
+      const [port] = yield* Effect.promise(() => freePorts(1))
+      const agent = yield* start("n1", { strategy: "lease", store: `etcd:http://127.0.0.1:${port}` })
+      yield* eventually(agent.run("status"), (said) => said.includes("their lease store does not answer"))
+      const failure = yield* Effect.flip(
+        start("n2", { strategy: "lease", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
+      )
+      assert.match(failure.message, /election\.store/)
+      assert.notInclude(failure.message, "secret")
+    }).pipe(quietly, withVirtualTime)
   )
 
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>
     Effect.gen(function* () {
       const store = "sqlite:lease.db"
       assert.include(yield* refusal({ strategy: "lease" }), 'is required by strategy "store"')
-      assert.include(
-        yield* refusal({ strategy: "lease", store: "10.0.0.1:2379" }),
-        "must begin with etcd:http"
-      )
-      assert.include(
-        yield* refusal({ strategy: "lease", store, voters: ["n1"] }),
-        'is not used by strategy "store"'
-      )
+      assert.include(yield* refusal({ strategy: "lease", store: "10.0.0.1:2379" }), "must begin with etcd:http")
+      assert.include(yield* refusal({ strategy: "lease", store, voters: ["n1"] }), 'is not used by strategy "store"')
       assert.include(yield* refusal({ voters: ["n1"], store }), 'is not used by strategy "voters"')
     })
   )

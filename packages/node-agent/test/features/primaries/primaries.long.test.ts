@@ -37,9 +37,7 @@ const start = Effect.fnUntraced(
     const inspect = ({ readsData }) =>
       Effect.sync(() => ({
         members: copies.map(({ member }) => ({ name: member })),
-        groups: [
-          { kind: "group", name, rule: "promotion", leader: engine.leader, term: engine.term, copies }
-        ],
+        groups: [{ kind: "group", name, rule: "promotion", leader: engine.leader, term: engine.term, copies }],
         findings: readsData ? engine.faults : [],
         unchecked: []
       }))
@@ -59,12 +57,7 @@ const start = Effect.fnUntraced(
           handOver: { choosesSuccessor: true, run }
         })
     })
-    const agent = makeAgent([
-      drain,
-      groups,
-      defineFeature({ name: "mine", engines: { ranked } }),
-      ...features
-    ])
+    const agent = makeAgent([drain, groups, defineFeature({ name: "mine", engines: { ranked } }), ...features])
     const config = yield* agent.configFrom({
       cluster: "test",
       node: { id: "n1", stateFolder: yield* temporaryFolder },
@@ -77,9 +70,7 @@ const start = Effect.fnUntraced(
     const { history, primaries: port } = Context.get(services, Groups)
     const findings = Context.get(services, Status).sources.pipe(
       Effect.flatMap((sources) => Effect.forEach(sources, ({ read }) => read)),
-      Effect.map((all) =>
-        all.flatMap((one) => one.findings).filter(({ code }) => code.startsWith("primaries."))
-      )
+      Effect.map((all) => all.flatMap((one) => one.findings).filter(({ code }) => code.startsWith("primaries.")))
     )
     const workloadsOn = (node) => Context.get(services, Workloads).on(node, { drained: [node], pins: [] })
     const storeRestart = (restart) =>
@@ -123,29 +114,24 @@ describe("the placement of primaries by rank", () => {
       }).pipe(withVirtualTime)
     )
 
-  it.effect(
-    "only advises by default, and hands over on request to the replica that the engine would choose",
-    () =>
-      Effect.gen(function* () {
-        const { engine, findings, promote, stepDown } = yield* start([primaries], "advise")
-        yield* Effect.sleep("12 seconds")
-        assert.deepInclude((yield* findings)[0], {
-          code: "primaries.misplaced",
-          command: "coterie leader main --transfer b"
-        })
-        assert.include(
-          (yield* Effect.flip(promote({ group: "main", to: "c" }, operator))).detail,
-          "would promote b"
-        )
-        assert.deepStrictEqual((yield* stepDown({ node: "a", dryRun: true }, operator)).moved, [
-          { group: "main", from: "a", to: "b" }
-        ])
-        assert.strictEqual(engine.attempts, 0)
-        assert.deepInclude(yield* promote({ group: "main", to: "b" }, operator), {
-          outcome: "moved",
-          term: 2
-        })
-      }).pipe(withVirtualTime)
+  it.effect("only advises by default, and hands over on request to the replica that the engine would choose", () =>
+    Effect.gen(function* () {
+      const { engine, findings, promote, stepDown } = yield* start([primaries], "advise")
+      yield* Effect.sleep("12 seconds")
+      assert.deepInclude((yield* findings)[0], {
+        code: "primaries.misplaced",
+        command: "coterie leader main --transfer b"
+      })
+      assert.include((yield* Effect.flip(promote({ group: "main", to: "c" }, operator))).detail, "would promote b")
+      assert.deepStrictEqual((yield* stepDown({ node: "a", dryRun: true }, operator)).moved, [
+        { group: "main", from: "a", to: "b" }
+      ])
+      assert.strictEqual(engine.attempts, 0)
+      assert.deepInclude(yield* promote({ group: "main", to: "b" }, operator), {
+        outcome: "moved",
+        term: 2
+      })
+    }).pipe(withVirtualTime)
   )
 
   it.effect("a drain waits for the node's primary, and not for slots, which this engine does not have", () =>
@@ -255,19 +241,12 @@ describe("a server in its turn", () => {
   )
 })
 
-it.effect(
-  "no failover begins while the engine could choose a replica that only check shows to be unfit",
-  () =>
-    Effect.gen(function* () {
-      const { engine, stepDown } = yield* start([primaries], "act")
-      engine.faults = [
-        { code: "x.user", level: "problem", members: ["c"], summary: "no user", impairs: "copy" }
-      ]
-      yield* Effect.sleep("12 seconds")
-      assert.include(
-        (yield* Effect.flip(stepDown({ node: "a" }, operator))).detail,
-        "c cannot stand in: no user"
-      )
-      assert.strictEqual(engine.attempts, 0)
-    }).pipe(withVirtualTime)
+it.effect("no failover begins while the engine could choose a replica that only check shows to be unfit", () =>
+  Effect.gen(function* () {
+    const { engine, stepDown } = yield* start([primaries], "act")
+    engine.faults = [{ code: "x.user", level: "problem", members: ["c"], summary: "no user", impairs: "copy" }]
+    yield* Effect.sleep("12 seconds")
+    assert.include((yield* Effect.flip(stepDown({ node: "a" }, operator))).detail, "c cannot stand in: no user")
+    assert.strictEqual(engine.attempts, 0)
+  }).pipe(withVirtualTime)
 )

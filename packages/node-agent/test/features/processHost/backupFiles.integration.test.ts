@@ -54,27 +54,24 @@ it.skipIf(!engine.available)(
   }
 )
 
-it.skipIf(!engine.available)(
-  `${engine.name} refuses keys above the quota, and counts no history`,
-  async () => {
-    const large = await machine(engine, { flags })
-    const databaseWith = async (name, keys) => {
-      const old = await large.found(name)
-      for (const key of [...keys, "gone"])
-        await call(old, "kv/put", { key: btoa(key.padStart(200)), value: "A".repeat(200_000) })
-      await call(old, "kv/deleterange", { key: btoa("gone".padStart(200)) })
-      await large.host.stop(old)
-      const path = large.pathOf(old, "data/member/snap/db")
-      assert.strictEqual(await countKeys(path), new Set(keys).size)
-      return backupOf(readFileSync(path))
-    }
-    const full = await databaseWith("full", "abcdefghij".split(""))
-    const rewritten = await databaseWith("rewritten", "ababababab".split(""))
-    const small = await machine(engine, { flags: [...flags, "--quota-backend-bytes=1000000"] })
-    assert.match(await failureOf(small.found("full", full)), /needs .* raise --quota-backend-bytes/)
-    const restored = await small.found("rewritten", rewritten)
-    await call(restored, "kv/put", { key: btoa("c") })
-    await small.host.stop(restored)
-    assert.strictEqual(await countKeys(small.pathOf(restored, "data/member/snap/db")), 3)
+it.skipIf(!engine.available)(`${engine.name} refuses keys above the quota, and counts no history`, async () => {
+  const large = await machine(engine, { flags })
+  const databaseWith = async (name, keys) => {
+    const old = await large.found(name)
+    for (const key of [...keys, "gone"])
+      await call(old, "kv/put", { key: btoa(key.padStart(200)), value: "A".repeat(200_000) })
+    await call(old, "kv/deleterange", { key: btoa("gone".padStart(200)) })
+    await large.host.stop(old)
+    const path = large.pathOf(old, "data/member/snap/db")
+    assert.strictEqual(await countKeys(path), new Set(keys).size)
+    return backupOf(readFileSync(path))
   }
-)
+  const full = await databaseWith("full", "abcdefghij".split(""))
+  const rewritten = await databaseWith("rewritten", "ababababab".split(""))
+  const small = await machine(engine, { flags: [...flags, "--quota-backend-bytes=1000000"] })
+  assert.match(await failureOf(small.found("full", full)), /needs .* raise --quota-backend-bytes/)
+  const restored = await small.found("rewritten", rewritten)
+  await call(restored, "kv/put", { key: btoa("c") })
+  await small.host.stop(restored)
+  assert.strictEqual(await countKeys(small.pathOf(restored, "data/member/snap/db")), 3)
+})

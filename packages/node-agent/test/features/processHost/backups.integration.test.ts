@@ -1,15 +1,6 @@
 /** The host's backups of real replicas. */
 import { execFileSync } from "node:child_process"
-import {
-  existsSync,
-  globSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync
-} from "node:fs"
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
@@ -40,51 +31,41 @@ const withBackups = async (engine, keys = {}) => {
 }
 
 for (const engine of [...etcdVersions, rqlite])
-  it.skipIf(!engine.available)(
-    `a backup of ${engine.name} is private, and restores by its name`,
-    async () => {
-      const { directory, node, replica, take } = await withBackups(engine)
-      const { name, sizeBytes } = await take()
-      assert.match(name, /^acme_id-a_n1_\d{8}T\d{6}\.\d{3}Z\.db$/)
-      assert.include(statSync(`${directory}/${name}`), { mode: 0o100600, size: sizeBytes })
-      assert.match((await node.host.backups.describe(name)).join(), /and 1 (key|table)$/)
-      const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
-      assert.deepStrictEqual(await engine.keys(restored), ["a"])
-      assert.match(await failureOf(Array.fromAsync(node.host.backups.read(`./${name}`))), /n1 has no backup/)
-      await node.host.stop(replica)
-      await failureOf(take())
-      assert.deepStrictEqual(readdirSync(directory), [name])
-    }
-  )
+  it.skipIf(!engine.available)(`a backup of ${engine.name} is private, and restores by its name`, async () => {
+    const { directory, node, replica, take } = await withBackups(engine)
+    const { name, sizeBytes } = await take()
+    assert.match(name, /^acme_id-a_n1_\d{8}T\d{6}\.\d{3}Z\.db$/)
+    assert.include(statSync(`${directory}/${name}`), { mode: 0o100600, size: sizeBytes })
+    assert.match((await node.host.backups.describe(name)).join(), /and 1 (key|table)$/)
+    const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
+    assert.deepStrictEqual(await engine.keys(restored), ["a"])
+    assert.match(await failureOf(Array.fromAsync(node.host.backups.read(`./${name}`))), /n1 has no backup/)
+    await node.host.stop(replica)
+    await failureOf(take())
+    assert.deepStrictEqual(readdirSync(directory), [name])
+  })
 
-it.skipIf(!etcd.available)(
-  "retries the command across restarts, and deletes only its own expired files",
-  async () => {
-    const remote = `${String(await forTest(temporaryFolder))}/with space`
-    const command = ["cp", "{file}", `${remote}/{group} {name}`]
-    const { directory, node, take } = await withBackups(etcd, { keep: "1s", command })
-    const [first, last] = [await take(), await take()]
-    await until(
-      "a problem",
-      async () => (await node.host.backups.status()).copyProblem === "cp exited with 1"
-    )
-    await node.halt()
-    const foreign = "acme_id-a_n1_20200101T000000.000Z.db"
-    for (const name of [foreign, ".test@n1.partial"]) writeFileSync(`${directory}/${name}`, "x")
-    mkdirSync(remote)
-    await node.boot()
-    const { list, prune } = node.host.backups
-    await until("the copies", async () => (await list()).filter(({ isCopied }) => isCopied).length === 2)
-    assert.sameMembers(readdirSync(remote), [`acme ${first.name}`, `acme ${last.name}`])
+it.skipIf(!etcd.available)("retries the command across restarts, and deletes only its own expired files", async () => {
+  const remote = `${String(await forTest(temporaryFolder))}/with space`
+  const command = ["cp", "{file}", `${remote}/{group} {name}`]
+  const { directory, node, take } = await withBackups(etcd, { keep: "1s", command })
+  const [first, last] = [await take(), await take()]
+  await until("a problem", async () => (await node.host.backups.status()).copyProblem === "cp exited with 1")
+  await node.halt()
+  const foreign = "acme_id-a_n1_20200101T000000.000Z.db"
+  for (const name of [foreign, ".test@n1.partial"]) writeFileSync(`${directory}/${name}`, "x")
+  mkdirSync(remote)
+  await node.boot()
+  const { list, prune } = node.host.backups
+  await until("the copies", async () => (await list()).filter(({ isCopied }) => isCopied).length === 2)
+  assert.sameMembers(readdirSync(remote), [`acme ${first.name}`, `acme ${last.name}`])
 
-    const left = (known) =>
-      prune({ endedIds: [], superseded: [], ...known }).then(() => readdirSync(directory))
-    await until("the expiry", () => Date.now() > last.expiresAt)
-    assert.sameMembers(await left({ superseded: [foreign] }), [foreign, last.name])
-    assert.sameMembers(await left({ endedIds: ["id-a"] }), [foreign, last.name])
-    await until("the deletion", async () => (await left()).join() === foreign)
-  }
-)
+  const left = (known) => prune({ endedIds: [], superseded: [], ...known }).then(() => readdirSync(directory))
+  await until("the expiry", () => Date.now() > last.expiresAt)
+  assert.sameMembers(await left({ superseded: [foreign] }), [foreign, last.name])
+  assert.sameMembers(await left({ endedIds: ["id-a"] }), [foreign, last.name])
+  await until("the deletion", async () => (await left()).join() === foreign)
+})
 
 const isRoot = requireCapability("root", "backups on a small disk").available
 
@@ -153,39 +134,33 @@ it.skipIf(!etcd.available || !isRoot)("remembers a share after its last backup h
   assert.include(await failureOf(take()), "is no longer mounted")
 })
 
-it.skipIf(!rqlite.available)(
-  "refuses the stale file that rqlite sends just after a change of members",
-  async () => {
-    const { node, replica, take } = await withBackups(rqlite)
-    const learner = await node.host.prepare("acme", "b")
-    await node.host.start(learner, { role: "learner", command: ["rqlited", `-join=${replica.peerAddress}`] })
-    await until("the join", async () => (await rqlite.members(replica)).length === 2)
-    assert.match(await failureOf(take()), /no current backup/)
-    await fetch(`${replica.url}/db/query?level=strong&q=SELECT+1`)
-    await take()
-  }
-)
+it.skipIf(!rqlite.available)("refuses the stale file that rqlite sends just after a change of members", async () => {
+  const { node, replica, take } = await withBackups(rqlite)
+  const learner = await node.host.prepare("acme", "b")
+  await node.host.start(learner, { role: "learner", command: ["rqlited", `-join=${replica.peerAddress}`] })
+  await until("the join", async () => (await rqlite.members(replica)).length === 2)
+  assert.match(await failureOf(take()), /no current backup/)
+  await fetch(`${replica.url}/db/query?level=strong&q=SELECT+1`)
+  await take()
+})
 
-it.skipIf(!rqlite.available)(
-  "a backup beside a long query needs no checkpoint, and has the latest write",
-  async () => {
-    const { node, replica, take } = await withBackups(rqlite)
-    const query =
-      "WITH RECURSIVE c(i) AS (SELECT count(*) FROM sqlite_schema UNION ALL SELECT i FROM c) SELECT count(*) FROM c"
-    void fetch(`${replica.url}/db/query?db_timeout=60s&q=${encodeURIComponent(query)}`).catch(() => {})
-    const store = async () => (await (await fetch(`${replica.url}/status`)).json()).store
-    await until("the query", async () => (await store()).sqlite3.conn_pool_stats.ro.in_use > 0)
-    await rqlite.write(replica, "b")
-    const { name } = await take()
-    assert.strictEqual(Number((await store()).raft.last_snapshot_index), 0)
-    process.kill(node.pidOf(replica), "SIGKILL")
-    const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
-    assert.deepStrictEqual(await rqlite.keys(restored), ["a", "b"])
-    const exits = async () => (await node.host.list()).find((one) => one.name === replica.name).exits
-    await until("its exit", async () => (await exits()).count === 1)
-    assert.strictEqual((await exits()).last, "SIGKILL")
-  }
-)
+it.skipIf(!rqlite.available)("a backup beside a long query needs no checkpoint, and has the latest write", async () => {
+  const { node, replica, take } = await withBackups(rqlite)
+  const query =
+    "WITH RECURSIVE c(i) AS (SELECT count(*) FROM sqlite_schema UNION ALL SELECT i FROM c) SELECT count(*) FROM c"
+  void fetch(`${replica.url}/db/query?db_timeout=60s&q=${encodeURIComponent(query)}`).catch(() => {})
+  const store = async () => (await (await fetch(`${replica.url}/status`)).json()).store
+  await until("the query", async () => (await store()).sqlite3.conn_pool_stats.ro.in_use > 0)
+  await rqlite.write(replica, "b")
+  const { name } = await take()
+  assert.strictEqual(Number((await store()).raft.last_snapshot_index), 0)
+  process.kill(node.pidOf(replica), "SIGKILL")
+  const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
+  assert.deepStrictEqual(await rqlite.keys(restored), ["a", "b"])
+  const exits = async () => (await node.host.list()).find((one) => one.name === replica.name).exits
+  await until("its exit", async () => (await exits()).count === 1)
+  assert.strictEqual((await exits()).last, "SIGKILL")
+})
 
 for (const engine of etcdVersions)
   it.skipIf(!engine.available)(`the check of a backup of ${engine.name} finds zeroed pages`, async () => {

@@ -47,10 +47,7 @@ const machines = Effect.fnUntraced(function* (mode: "heartbeat" | "swim") {
       backend: { kind: "etcd" },
       replicas: { host: { directory: `${folder}/${number}` }, profiles: { default: { program } } }
     })
-    const layer = platform.layer(
-      config,
-      mode === "swim" ? { swimTransport: network.layer(addressOf(number)) } : {}
-    )
+    const layer = platform.layer(config, mode === "swim" ? { swimTransport: network.layer(addressOf(number)) } : {})
     const [services, scope] = yield* together(Effect.all([Layer.build(layer), Effect.scope]))
     const host = Context.get(services, ReplicaHost)
     const findings = Effect.flatMap(Context.get(services, Status).sources, (all) =>

@@ -68,111 +68,105 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
   assert.isAbove((await node.host.founder.lastEntry(second)).index, 0)
 })
 
-it.skipIf(!rqlite.available)(
-  "changed users or CAs outdate a replica, and must not lock the agent out",
-  async () => {
-    const [node, first, second] = [await machine(rqlite), await makeCa(), await makeCa()]
-    const [ca, cert, key, auth, trusted] = ["ca", "cert", "key", "auth", "trusted"].map(
-      (name) => `${node.folder}/${name}`
-    )
-    const [user, pair] = [{ username: "agent", password: "secret" }, await first.issue("n1")]
-    const users = (change) => JSON.stringify([{ ...user, perms: ["all"], ...change }])
-    const files = { [ca]: first.ca, [cert]: pair.cert, [key]: pair.key, [auth]: users(), [trusted]: first.ca }
-    for (const file of [ca, cert, key, auth]) writeFileSync(file, files[file])
-    const settings = {
-      flags: [
-        `-auth=${auth}`,
-        `-http-ca-cert=${trusted}`,
-        `-http-cert=${cert}`,
-        `-http-key=${key}`,
-        "-http-verify-client"
-      ],
-      backend: { ...user, tls: { ca, cert, key } }
-    }
-    await node.boot(settings)
-    assert.include(await failureOf(node.found("missing")), trusted)
-    writeFileSync(trusted, first.ca)
-    const replica = await node.found("a")
-    const isOutdated = async () => (await node.stateOf(replica)).isOutdated
+it.skipIf(!rqlite.available)("changed users or CAs outdate a replica, and must not lock the agent out", async () => {
+  const [node, first, second] = [await machine(rqlite), await makeCa(), await makeCa()]
+  const [ca, cert, key, auth, trusted] = ["ca", "cert", "key", "auth", "trusted"].map(
+    (name) => `${node.folder}/${name}`
+  )
+  const [user, pair] = [{ username: "agent", password: "secret" }, await first.issue("n1")]
+  const users = (change) => JSON.stringify([{ ...user, perms: ["all"], ...change }])
+  const files = { [ca]: first.ca, [cert]: pair.cert, [key]: pair.key, [auth]: users(), [trusted]: first.ca }
+  for (const file of [ca, cert, key, auth]) writeFileSync(file, files[file])
+  const settings = {
+    flags: [
+      `-auth=${auth}`,
+      `-http-ca-cert=${trusted}`,
+      `-http-cert=${cert}`,
+      `-http-key=${key}`,
+      "-http-verify-client"
+    ],
+    backend: { ...user, tls: { ca, cert, key } }
+  }
+  await node.boot(settings)
+  assert.include(await failureOf(node.found("missing")), trusted)
+  writeFileSync(trusted, first.ca)
+  const replica = await node.found("a")
+  const isOutdated = async () => (await node.stateOf(replica)).isOutdated
 
-    // An earlier release has stored no hash.
-    await node.halt()
-    const record = () => JSON.parse(readFileSync(node.pathOf(replica, "replica.json"), "utf8"))
-    writeFileSync(node.pathOf(replica, "replica.json"), JSON.stringify({ ...record(), filesHash: undefined }))
-    await node.boot(settings)
+  // An earlier release has stored no hash.
+  await node.halt()
+  const record = () => JSON.parse(readFileSync(node.pathOf(replica, "replica.json"), "utf8"))
+  writeFileSync(node.pathOf(replica, "replica.json"), JSON.stringify({ ...record(), filesHash: undefined }))
+  await node.boot(settings)
+  assert.isFalse(await isOutdated())
+  await until("the hash", () => record().filesHash !== undefined)
+
+  for (const [file, text, problem] of [
+    [trusted, second.ca, /lacks the CA of the certificate of agent n1/],
+    [trusted, "", /holds no certificate/],
+    [trusted, second.ca + first.ca, /^none$/],
+    [auth, users({ password: "other" }), /add a second user/],
+    [auth, users({ username: "other" }), /lacks the user agent/],
+    [auth, users({ perms: ["status", "ready"] }), /no replica could join/],
+    [auth, users().slice(0, -9), /not a JSON list/],
+    [auth, users().replace("username", "Username"), /^none$/]
+  ]) {
+    writeFileSync(file, text)
+    assert.isTrue(await isOutdated())
+    assert.match((await node.host.restartProblem(replica)) ?? "none", problem)
+    writeFileSync(file, files[file])
     assert.isFalse(await isOutdated())
-    await until("the hash", () => record().filesHash !== undefined)
+  }
+  writeFileSync(trusted, second.ca + first.ca)
+  await node.host.restart(replica)
+  assert.isFalse(await isOutdated())
+})
 
-    for (const [file, text, problem] of [
-      [trusted, second.ca, /lacks the CA of the certificate of agent n1/],
-      [trusted, "", /holds no certificate/],
-      [trusted, second.ca + first.ca, /^none$/],
-      [auth, users({ password: "other" }), /add a second user/],
-      [auth, users({ username: "other" }), /lacks the user agent/],
-      [auth, users({ perms: ["status", "ready"] }), /no replica could join/],
-      [auth, users().slice(0, -9), /not a JSON list/],
-      [auth, users().replace("username", "Username"), /^none$/]
+it.skipIf(!rqlite.available)("a certificate with an old time gets loaded, or its replica is outdated", async () => {
+  const [node, issuer] = [await machine(rqlite), await makeCa()]
+  const [ca, cert, key] = ["ca", "cert", "key"].map((name) => `${node.folder}/${name}`)
+  const install = async (days) => {
+    const [pair, time] = [await issuer.issue("n1"), Date.now() / 1000 + days * 86_400]
+    for (const [file, text] of [
+      [cert, pair.cert],
+      [key, pair.key]
     ]) {
       writeFileSync(file, text)
-      assert.isTrue(await isOutdated())
-      assert.match((await node.host.restartProblem(replica)) ?? "none", problem)
-      writeFileSync(file, files[file])
-      assert.isFalse(await isOutdated())
+      utimesSync(file, time, time)
     }
-    writeFileSync(trusted, second.ca + first.ca)
-    await node.host.restart(replica)
-    assert.isFalse(await isOutdated())
+    return new X509Certificate(pair.cert).fingerprint256
   }
-)
-
-it.skipIf(!rqlite.available)(
-  "a certificate with an old time gets loaded, or its replica is outdated",
-  async () => {
-    const [node, issuer] = [await machine(rqlite), await makeCa()]
-    const [ca, cert, key] = ["ca", "cert", "key"].map((name) => `${node.folder}/${name}`)
-    const install = async (days) => {
-      const [pair, time] = [await issuer.issue("n1"), Date.now() / 1000 + days * 86_400]
-      for (const [file, text] of [
-        [cert, pair.cert],
-        [key, pair.key]
-      ]) {
-        writeFileSync(file, text)
-        utimesSync(file, time, time)
-      }
-      return new X509Certificate(pair.cert).fingerprint256
-    }
-    writeFileSync(ca, issuer.ca)
-    await install(-1)
-    const flags = ["http", "node"].flatMap((side) => [`-${side}-cert=${cert}`, `-${side}-key=${key}`])
-    await node.boot({ flags, backend: { tls: { ca } } })
-    const replica = await node.found("a")
-    const isOutdated = async () => (await node.stateOf(replica)).isOutdated
-    const served = () =>
-      Promise.all(
-        [replica.url, replica.peerAddress].map(async (address) => {
-          const socket = connect({
-            host: "127.0.0.1",
-            port: Number(address.split(":").at(-1)),
-            ca: issuer.ca
-          })
-          await once(socket, "secureConnect")
-          const { fingerprint256 } = socket.getPeerCertificate()
-          socket.destroy()
-          return fingerprint256
+  writeFileSync(ca, issuer.ca)
+  await install(-1)
+  const flags = ["http", "node"].flatMap((side) => [`-${side}-cert=${cert}`, `-${side}-key=${key}`])
+  await node.boot({ flags, backend: { tls: { ca } } })
+  const replica = await node.found("a")
+  const isOutdated = async () => (await node.stateOf(replica)).isOutdated
+  const served = () =>
+    Promise.all(
+      [replica.url, replica.peerAddress].map(async (address) => {
+        const socket = connect({
+          host: "127.0.0.1",
+          port: Number(address.split(":").at(-1)),
+          ca: issuer.ca
         })
-      )
+        await once(socket, "secureConnect")
+        const { fingerprint256 } = socket.getPeerCertificate()
+        socket.destroy()
+        return fingerprint256
+      })
+    )
 
-    const older = await install(-2)
-    assert.isFalse(await isOutdated())
-    assert.deepStrictEqual(await served(), [older, older])
+  const older = await install(-2)
+  assert.isFalse(await isOutdated())
+  assert.deepStrictEqual(await served(), [older, older])
 
-    // After a file from the future, touching does not help.
-    await install(1)
-    await served()
-    const current = await install(0)
-    await until("an outdated replica", isOutdated)
-    await node.host.restart(replica)
-    await until("its certificate", async () => String(await served()) === String([current, current]))
-    assert.isFalse(await isOutdated())
-  }
-)
+  // After a file from the future, touching does not help.
+  await install(1)
+  await served()
+  const current = await install(0)
+  await until("an outdated replica", isOutdated)
+  await node.host.restart(replica)
+  await until("its certificate", async () => String(await served()) === String([current, current]))
+  assert.isFalse(await isOutdated())
+})

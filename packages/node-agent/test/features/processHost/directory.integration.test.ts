@@ -30,11 +30,7 @@ describe.skipIf(!etcd.available)("the data directory", () => {
     mkdirSync(node.directory)
     await node.boot()
     assert.deepInclude(await node.stateOf(replica), { isRunning: false, isBroken: true })
-    for (const call of [
-      () => node.host.disk(),
-      () => node.host.prepare("zeta", "b"),
-      () => node.host.destroy(replica)
-    ])
+    for (const call of [() => node.host.disk(), () => node.host.prepare("zeta", "b"), () => node.host.destroy(replica)])
       assert.match(await failureOf(call()), /mount its disk, or run coterie accept-disk n1/)
     assert.isEmpty(readdirSync(node.directory))
     renameSync(other, node.directory)

@@ -30,9 +30,7 @@ const onSmallDisk = async () => {
 describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk of 20 MiB", () => {
   it("refuses a backup that it could not restore", async () => {
     const { node } = await onSmallDisk()
-    const failure = await failureOf(
-      node.found("a", backupOf(...Array.from({ length: 12 }, () => mebibytes(1))))
-    )
+    const failure = await failureOf(node.found("a", backupOf(...Array.from({ length: 12 }, () => mebibytes(1)))))
     assert.match(failure, /needs 2 times its size, and the disk has room for 19/)
     const { freeBytes, totalBytes } = await node.host.disk()
     assert.strictEqual(totalBytes, 20 * 2 ** 20)
@@ -53,8 +51,7 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
   it("stops and destroys replicas while it is full, and deletes only the replaced one early", async () => {
     const { directory, node } = await onSmallDisk()
     const replicas = [await node.host.prepare("acme", "deleted"), await node.host.prepare("acme", "moved")]
-    for (const { name } of replicas)
-      mkdirSync(`${directory}/acme@${name}/data/member/wal`, { recursive: true })
+    for (const { name } of replicas) mkdirSync(`${directory}/acme@${name}/data/member/wal`, { recursive: true })
     assert.throws(() => writeFileSync(`${directory}/other`, mebibytes(21)), /ENOSPC/)
     for (const replica of replicas) {
       await node.host.stop(replica)
@@ -82,9 +79,7 @@ describe.skipIf(!rqlite.available || !requireCapability("root", "a full disk").a
       await rqlite.write(replica, "one")
       const pid = node.pidOf(replica)
       fill(directory)
-      await until("it waits", async () =>
-        /starts again once .* are free/.test((await node.stateOf(replica)).problem)
-      )
+      await until("it waits", async () => /starts again once .* are free/.test((await node.stateOf(replica)).problem))
       assert.isFalse(isAlive(pid))
       // The reserve is for the agent's own state, and lets no replica start.
       await until("the reserve", async () => (await node.host.disk()).freeBytes > 3 * 2 ** 20)
@@ -117,10 +112,7 @@ describe.skipIf(!rqlite.available || !requireCapability("root", "a full disk").a
       for (let tries = 0; tries < 600 && snapshots().join() === before; tries++) wait()
       fill(directory)
       await until("the evidence", async () => (await node.host.diskFaults()).damaged.length > 0)
-      assert.match(
-        (await node.host.diskFaults()).damaged[0].reason,
-        /^its snapshot \d+-\d+-\d+ may lack writes/
-      )
+      assert.match((await node.host.diskFaults()).damaged[0].reason, /^its snapshot \d+-\d+-\d+ may lack writes/)
     })
   }
 )

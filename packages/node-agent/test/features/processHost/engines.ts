@@ -24,8 +24,7 @@ const etcdOf = (version) => ({
     const all = { key: btoa("\0"), range_end: btoa("\0"), serializable: true }
     return ((await post(`${url}/v3/kv/range`, all, access)).kvs ?? []).map(({ key }) => atob(key))
   },
-  members: async ({ url }) =>
-    (await post(`${url}/v3/cluster/member/list`, {})).members.map(({ name }) => name),
+  members: async ({ url }) => (await post(`${url}/v3/cluster/member/list`, {})).members.map(({ name }) => name),
   backup: async ({ url }) => {
     const lines = await (await fetch(`${url}/v3/maintenance/snapshot`, { method: "POST", body: "{}" })).text()
     const blobs = lines
@@ -37,8 +36,7 @@ const etcdOf = (version) => ({
   /** What the coordinator does to add a voter. */
   join: async (host, first, replica, access) => {
     const peerUrl = ({ peerAddress }) => `${new URL(first.url).protocol}//${peerAddress}`
-    const member = (action, body) =>
-      soon(() => post(`${first.url}/v3/cluster/member/${action}`, body, access))
+    const member = (action, body) => soon(() => post(`${first.url}/v3/cluster/member/${action}`, body, access))
     const added = await member("add", { peerURLs: [peerUrl(replica)], isLearner: true })
     const peers = [first, replica].map((one) => `${one.name}=${peerUrl(one)}`)
     await host.start(replica, { role: "learner", command: ["etcd", `--initial-cluster=${peers.join(",")}`] })
@@ -66,9 +64,7 @@ export const rqlite = {
     return soon(() => post(`${url}/db/execute`, statements, access))
   },
   keys: async ({ url }, access) =>
-    (
-      await post(`${url}/db/query?level=none`, ["SELECT k FROM t ORDER BY k"], access)
-    ).results[0].values.flat(),
+    (await post(`${url}/db/query?level=none`, ["SELECT k FROM t ORDER BY k"], access)).results[0].values.flat(),
   members: async ({ url }) => Object.keys(await (await fetch(`${url}/nodes?nonvoters`)).json()),
   backup: async ({ url }) => Buffer.from(await (await fetch(`${url}/db/backup`)).arrayBuffer()),
   join: (host, first, replica) =>
@@ -76,7 +72,4 @@ export const rqlite = {
 }
 
 export const holds = (engine, replica, keys, access) =>
-  until(
-    `${replica.name} has ${keys}`,
-    async () => String(await engine.keys(replica, access)) === String(keys)
-  )
+  until(`${replica.name} has ${keys}`, async () => String(await engine.keys(replica, access)) === String(keys))

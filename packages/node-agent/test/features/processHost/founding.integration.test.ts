@@ -31,18 +31,11 @@ for (const engine of [...etcdVersions, rqlite])
 
       const refusal = (name, ...chunks) => failureOf(node.found(name, backupOf(...chunks)))
       assert.match(await refusal("empty"), /^the file is empty; give a whole backup/)
-      assert.match(
-        await refusal("other", randomBytes(8192)),
-        /^the file is not a backup of \w+; give the whole/
-      )
-      assert.match(
-        await refusal("short", backup.subarray(0, -4096)),
-        /^the backup is cut off.*; give the whole/
-      )
+      assert.match(await refusal("other", randomBytes(8192)), /^the file is not a backup of \w+; give the whole/)
+      assert.match(await refusal("short", backup.subarray(0, -4096)), /^the backup is cut off.*; give the whole/)
       const zeroed = Buffer.from(backup).fill(0, backup.length / 2)
       assert.match(await refusal("zeroed", zeroed), /^the backup is .*damaged/)
-      for (const name of ["empty", "other", "short", "zeroed"])
-        await node.host.destroy({ group: "acme", name })
+      for (const name of ["empty", "other", "short", "zeroed"]) await node.host.destroy({ group: "acme", name })
       assert.deepStrictEqual(readdirSync(`${node.directory}/removed`), [])
 
       const restored = await node.found("restored", backupOf(backup.subarray(0, 9), backup.subarray(9)))
@@ -74,10 +67,7 @@ for (const engine of [...etcdVersions, rqlite])
       assert.deepStrictEqual(await engine.keys(afterKill), ["a", "b"])
 
       await node.host.start(first, { role: "voter", command: [] })
-      await until(
-        "its log is read",
-        async () => (await node.host.founder.lastEntry(first)).index > before.index
-      )
+      await until("its log is read", async () => (await node.host.founder.lastEntry(first)).index > before.index)
       const alone = await node.found("alone", { _tag: "survivor", replica: first })
       assert.deepStrictEqual(await engine.keys(alone), ["a", "b"])
       assert.isFalse((await node.stateOf(first)).isRunning)
@@ -105,15 +95,10 @@ describe.skipIf(!etcd.available)("a founding that does not succeed", () => {
   it("ends when the upload breaks, or when the replica is stopped", async () => {
     const node = await machine(etcd)
     const broken = new ReadableStream({ pull: (stream) => stream.error(new Error("connection reset")) })
-    assert.match(
-      await failureOf(node.found("a", { _tag: "backup", bytes: broken })),
-      /backup: connection reset/
-    )
+    assert.match(await failureOf(node.found("a", { _tag: "backup", bytes: broken })), /backup: connection reset/)
 
     const replica = await node.host.prepare("acme", "b", spec)
-    const hanging = failureOf(
-      node.host.founder.found(replica, { _tag: "backup", bytes: new ReadableStream() })
-    )
+    const hanging = failureOf(node.host.founder.found(replica, { _tag: "backup", bytes: new ReadableStream() }))
     await until("it waits for bytes", () => existsSync(node.pathOf(replica, "founding/backup")))
     await node.host.stop(replica)
     assert.match(await hanging, /b was stopped/)
@@ -143,10 +128,7 @@ describe.skipIf(!etcd.available)("a founding that does not succeed", () => {
     const middle = log.indexOf("bbbb") + 2000
 
     writeFileSync(file, log.with(middle, 1))
-    assert.match(
-      await failureOf(node.found("x", { _tag: "survivor", replica: first })),
-      /\.wal is damaged at/
-    )
+    assert.match(await failureOf(node.found("x", { _tag: "survivor", replica: first })), /\.wal is damaged at/)
     writeFileSync(file, log.fill(0, middle))
     assert.deepStrictEqual(await node.host.founder.lastEntry(first), { ...last, index: last.index - 1 })
   })

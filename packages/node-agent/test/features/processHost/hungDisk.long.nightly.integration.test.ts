@@ -31,9 +31,7 @@ it.skipIf(!rqlite.available || !requireCapability("root", "the host's disk").ava
     execFileSync("fsfreeze", ["--freeze", directory])
     assert.match(await failureOf(node.host.disk()), /has not completed a write for 30 s/)
     for (const { url } of replicas)
-      await until(`${url} is down`, () =>
-        failureOf(fetch(`${url}/readyz`, { signal: AbortSignal.timeout(1000) }))
-      )
+      await until(`${url} is down`, () => failureOf(fetch(`${url}/readyz`, { signal: AbortSignal.timeout(1000) })))
     assert.lengthOf(await node.host.list(), 4)
     thaw()
     await holds(rqlite, replicas[0], ["a"])

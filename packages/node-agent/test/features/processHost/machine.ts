@@ -14,12 +14,7 @@ import { processHost } from "../../../src/features/processHost/feature.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** The tests stand in for the feature `replicas`. */
-export const platform = makeAgent([
-  drain,
-  groups,
-  processHost,
-  defineFeature({ name: "test", findsGroups: true })
-])
+export const platform = makeAgent([drain, groups, processHost, defineFeature({ name: "test", findsGroups: true })])
 
 export const until = (what, holds) =>
   pollUntil(async () => ((await holds()) ? undefined : what), { timeoutMillis: 60_000 })

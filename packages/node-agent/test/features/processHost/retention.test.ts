@@ -12,12 +12,7 @@ it.each([
     ["at 1", "at 95"],
     ["at 1"]
   ],
-  [
-    "the time counts from the id's end",
-    [file(1, { endedAt: 95 }), file(2, { id: "b", endedAt: 80 })],
-    [],
-    ["at 2"]
-  ],
+  ["the time counts from the id's end", [file(1, { endedAt: 95 }), file(2, { id: "b", endedAt: 80 })], [], ["at 2"]],
   ["a suspect file replaces none", [file(1), file(95, { isSuspect: true })], [], []],
   ["a file that was once in the future replaces none", [file(1), file(95, { isMisdated: true })], [], []],
   ["an id's only file stays, even if it is suspect", [file(1, { isSuspect: true })], [], []],

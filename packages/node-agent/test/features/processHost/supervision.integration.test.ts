@@ -98,10 +98,7 @@ describe.skipIf(!etcd.available)("with etcd", () => {
     const command = ["/bin/other", "--log-level=debug", `--initial-cluster=a=http://${replica.peerAddress}`]
     await node.host.start(replica, { role: "learner", command })
     await until("it is broken", async () => (await node.stateOf(replica)).isBroken)
-    assert.match(
-      (await node.stateOf(replica)).problem,
-      /log says: flag provided but not defined: -no-such-flag$/
-    )
+    assert.match((await node.stateOf(replica)).problem, /log says: flag provided but not defined: -no-such-flag$/)
     const log = node.pathOf(replica, "log")
     assert.lengthOf(readFileSync(log, "utf8").match(/not defined: -no-such-flag/g), 5)
 

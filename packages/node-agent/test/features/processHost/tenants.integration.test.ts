@@ -31,10 +31,7 @@ describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
       assert.include(await sql(own, "execute", `VACUUM INTO '${directory}/copy'`), "error")
     assert.isFalse(existsSync(`${node.folder}/copy`))
 
-    const [restored, pid] = [
-      await node.found("restored", backupOf(await rqlite.backup(own))),
-      node.pidOf(own)
-    ]
+    const [restored, pid] = [await node.found("restored", backupOf(await rqlite.backup(own))), node.pidOf(own)]
     await holds(rqlite, restored, ["mine"])
     await node.boot({ confine: true })
     await node.host.stop(own)
@@ -45,10 +42,7 @@ describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
   it("gets a certificate that is replaced by a rename", async () => {
     const [first, second] = [(await forTest(selfSigned)).files, (await forTest(selfSigned)).files]
     const bundle = `${first.certificate}.both`
-    writeFileSync(
-      bundle,
-      [first, second].map(({ certificate }) => readFileSync(certificate, "utf8")).join("")
-    )
+    writeFileSync(bundle, [first, second].map(({ certificate }) => readFileSync(certificate, "utf8")).join(""))
     const flags = [`-http-cert=${first.certificate}`, `-http-key=${first.key}`]
     const node = await machine(rqlite, { confine: true, flags, backend: { tls: { ca: bundle } } })
     const replica = await node.found("a")
@@ -64,9 +58,7 @@ it.skipIf(!etcd.available || !canConfine)("confined etcd is restored and recover
   const first = await node.found("a")
   await etcd.write(first, "a")
   const restored = await node.found("b", backupOf(await etcd.backup(first)))
-  assert.deepStrictEqual(await etcd.keys(await node.found("c", { _tag: "survivor", replica: restored })), [
-    "a"
-  ])
+  assert.deepStrictEqual(await etcd.keys(await node.found("c", { _tag: "survivor", replica: restored })), ["a"])
 })
 
 it.skipIf(!rqlite.available)(
@@ -94,12 +86,7 @@ it.skipIf(!rqlite.available)(
     const replica = await node.found("a")
     await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
     await rqlite.write(replica, "a")
-    await sql(
-      replica,
-      "execute",
-      "ATTACH 'side.db' AS side",
-      "CREATE TABLE side.big AS SELECT zeroblob(45000000)"
-    )
+    await sql(replica, "execute", "ATTACH 'side.db' AS side", "CREATE TABLE side.big AS SELECT zeroblob(45000000)")
     await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
     assert.isBelow((await node.stateOf(replica)).databaseBytes, 2 ** 20)
   }

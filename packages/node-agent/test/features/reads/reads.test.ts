@@ -81,10 +81,7 @@ describe("the probes", () => {
       )
       for (const [path, expected] of [
         ["/replica?max_staleness=1m&group=orders", /^200 .*"stalenessMs":\d/],
-        [
-          "/replica?max_staleness=1m&group=users",
-          /^503 .*has not caught up yet; the engine refused the credentials/
-        ],
+        ["/replica?max_staleness=1m&group=users", /^503 .*has not caught up yet; the engine refused the credentials/],
         ["/near?rtt=20ms&group=orders", /^200 .*"rttMs":0/],
         ["/near?rtt=20ms&group=users", /^503 .*the leader is \d+ ms away/],
         ["/near?rtt=1s&group=users", /^200 .*"leader":"r2"/],
@@ -104,16 +101,12 @@ describe("the probes", () => {
   )
 
   it("need no more than the role probe", () => {
-    for (const route of ["/replica", "/near"])
-      assert.strictEqual(neededRole({ method: "GET", route }), "probe")
+    for (const route of ["/replica", "/near"]) assert.strictEqual(neededRole({ method: "GET", route }), "probe")
   })
 })
 
 describe("the status", () => {
-  const track = Effect.fnUntraced(function* (
-    listed: () => ReadonlyArray<string>,
-    chosen?: ReadonlyArray<string>
-  ) {
+  const track = Effect.fnUntraced(function* (listed: () => ReadonlyArray<string>, chosen?: ReadonlyArray<string>) {
     const engine = Context.get(yield* Layer.build(withPositions), ConsensusGroups)
     const { reads: options } = yield* makeAgent([drain, groups, reads]).configFrom({
       cluster: "test",
@@ -124,29 +117,24 @@ describe("the status", () => {
     return yield* trackGroups({ ...engine, list: Effect.sync(listed) }, options)
   })
 
-  it.effect(
-    "names a replica that stays unconfirmed, with the cause, and a configured group that is missing",
-    () =>
-      Effect.gen(function* () {
-        const tracked = yield* track(() => ["orders", "users", "other"], ["orders", "users", "typo"])
-        assert.lengthOf(sentencesOf(readsFindings(tracked, 500)).problems, 1)
-        yield* TestClock.adjust("12 seconds")
-        assert.deepStrictEqual([...tracked.groups.keys()], ["orders", "users"])
-        assert.deepStrictEqual(sentencesOf(readsFindings(tracked, 500)).problems, [
-          "the local replica of users is not confirmed to be current: the engine refused the credentials: no query",
-          "reads.groups names typo, which the engine does not have; coterie groups lists the groups"
-        ])
-      })
+  it.effect("names a replica that stays unconfirmed, with the cause, and a configured group that is missing", () =>
+    Effect.gen(function* () {
+      const tracked = yield* track(() => ["orders", "users", "other"], ["orders", "users", "typo"])
+      assert.lengthOf(sentencesOf(readsFindings(tracked, 500)).problems, 1)
+      yield* TestClock.adjust("12 seconds")
+      assert.deepStrictEqual([...tracked.groups.keys()], ["orders", "users"])
+      assert.deepStrictEqual(sentencesOf(readsFindings(tracked, 500)).problems, [
+        "the local replica of users is not confirmed to be current: the engine refused the credentials: no query",
+        "reads.groups names typo, which the engine does not have; coterie groups lists the groups"
+      ])
+    })
   )
 
   it.effect("names the groups beyond the limit, which are tracked once others have gone", () =>
     Effect.gen(function* () {
       const names = Array.from({ length: 65 }, (_, index) => `g${index}`)
       const tracked = yield* track(() => names)
-      assert.match(
-        sentencesOf(readsFindings(tracked, 500)).notes[0] ?? "",
-        /64 groups at most, so not of g64/
-      )
+      assert.match(sentencesOf(readsFindings(tracked, 500)).notes[0] ?? "", /64 groups at most, so not of g64/)
       names.shift()
       yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual([...tracked.groups.keys()], names)

@@ -55,10 +55,7 @@ const makeStore = (first: string, dimension = "queries") => {
     yield* store.mayArrive.await
     if (store.fault !== "no effect") store.owners[move.shard] = move.target
   })
-  const ports = Layer.merge(
-    Layer.succeed(Placement, { read }),
-    Layer.succeed(MigrationDispatcher, { dispatch })
-  )
+  const ports = Layer.merge(Layer.succeed(Placement, { read }), Layer.succeed(MigrationDispatcher, { dispatch }))
   return { store, mine: defineFeature({ name: "mine", layer: () => ports }) }
 }
 
@@ -217,9 +214,7 @@ describe("the rebalancer over a user's placement", () => {
       yield* eventually(agent.status, (out) => /cannot read the placement: .*the catalog is down/.test(out))
       assert.include(yield* agent.status, "shards.cannotPlan")
       store.fault = "move"
-      yield* eventually(agent.status, (out) =>
-        /shard \d did not move from a to .*: the disk is full/.test(out)
-      )
+      yield* eventually(agent.status, (out) => /shard \d did not move from a to .*: the disk is full/.test(out))
       assert.include(yield* agent.status, "shards.moveFailed")
       store.fault = undefined
       yield* eventually(agent.status, (out) => out.includes("no shard should move") && !out.includes("disk"))
@@ -274,11 +269,7 @@ describe("the rebalancer over a user's placement", () => {
       const together = yield* stopTogether
       const startAt = (id, listen) =>
         together(
-          start(
-            [drain, mine, rebalancer],
-            { mode, interval: "1h" },
-            { node: { id }, peer: { listen }, membership }
-          )
+          start([drain, mine, rebalancer], { mode, interval: "1h" }, { node: { id }, peer: { listen }, membership })
         )
       const first = yield* startAt("n1", seed)
       yield* eventually(first.status, (out) => out.includes("no shard should move"))
@@ -297,11 +288,7 @@ describe("the rebalancer over a user's placement", () => {
       const together = yield* stopTogether
       const agents = yield* Effect.forEach(peers, ({ address, id }) =>
         together(
-          start(
-            [drain, mine, rebalancer],
-            {},
-            { node: { id }, peer: { listen: new URL(address).host }, membership }
-          )
+          start([drain, mine, rebalancer], {}, { node: { id }, peer: { listen: new URL(address).host }, membership })
         )
       )
       const leading = yield* eventually(
@@ -311,9 +298,7 @@ describe("the rebalancer over a user's placement", () => {
       const follower = agents[leading.indexOf(false)]
       yield* eventually(follower.status, (out) => out.includes("4 shards should move"))
       yield* eventually(follower.run("rebalance", "apply"), () => store.counts() === "2,2,2")
-      yield* eventually(follower.run("drain", "a", "--wait"), ({ exit }) =>
-        String(exit).includes("mode is advise")
-      )
+      yield* eventually(follower.run("drain", "a", "--wait"), ({ exit }) => String(exit).includes("mode is advise"))
       yield* Effect.forEach(agents, ({ reload }) => reload({ mode: "act" }))
       yield* until(() => store.counts() === "0,3,3")
       assert.lengthOf(store.moves, 6)

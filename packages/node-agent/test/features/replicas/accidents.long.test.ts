@@ -13,10 +13,7 @@ it.effect("an emptied member gets no clients, is replaced, and keeps its data un
     assert.deepInclude(probe, { status: 503, leader: "n3", leaderUrl: "http://n3.t1:1" })
 
     yield* says("status", /n2 lists only the voter n2, but the group has the voters n1, n2 and n3/)
-    yield* says(
-      "why replicas t1",
-      /coterie group recover t1 --from n2; otherwise run coterie group discard t1 n2/
-    )
+    yield* says("why replicas t1", /coterie group recover t1 --from n2; otherwise run coterie group discard t1 n2/)
     yield* says("events", /t1: n2 -> n4 is done/, "n1")
     yield* says("replicas", /t1 +ok .*n2 \(stray, kept\)/)
     assert.notMatch(steps().join(), /(stop|destroy) n2(,|$)/)
@@ -74,20 +71,14 @@ it.effect("a survivor becomes the group only by recover, and the lost replicas a
     const { cutOff, reaches, reconnect, request, run, says, splitOff, start, state, steps } = fleet
     for (const node of ["n2", "n3"]) cutOff(node)
     state.down.add("n2").add("n3")
-    assert.match(
-      yield* run("group recover t1 --from n1 --yes", "n1"),
-      /^5: .*first recover it with the engine's/
-    )
+    assert.match(yield* run("group recover t1 --from n1 --yes", "n1"), /^5: .*first recover it with the engine's/)
     assert.match(yield* run("group discard t1 n3 --yes", "n1"), /^5: group t1 cannot be read/)
     splitOff("t1", ["n1"])()
     yield* says("status", /coterie group recover t1 --from n1/, "n1")
     assert.deepStrictEqual(steps(), [])
 
     const { id } = (yield* request("/v1/replicas")).groups[0]
-    assert.match(
-      yield* run("group recover t1 --from n1 --yes", "n1"),
-      /^0: [^]*every write that only n2 and n3 have/
-    )
+    assert.match(yield* run("group recover t1 --from n1 --yes", "n1"), /^0: [^]*every write that only n2 and n3 have/)
     const retry = yield* request("/v1/groups/t1/recover", { body: { from: "n1", id } })
     assert.strictEqual(retry.status, 409)
     yield* start("n5")
@@ -194,29 +185,20 @@ it.effect("a replica that is no member keeps its data if nothing proves its remo
   }).pipe(quickly)
 )
 
-it.effect(
-  "discard rebuilds a leader on its own node, but not while the other voters are no sound majority",
-  () =>
-    Effect.gen(function* () {
-      const { create, layout, run, says, start, state, steps } = yield* makeFleet("learner")
-      create("t1", ["n3", "n1", "n2"])
-      state.damaged = ["n1"]
-      yield* start(...three)
-      yield* says("status", /1 group on 3 nodes/)
-      assert.match(
-        yield* run("group discard t1 n3 --yes"),
-        /^5: only 1 of the 3 voters of group t1 would be sound/
-      )
-      state.damaged = []
-      assert.match(yield* run("group discard t1 n3 --yes"), /^0: the voter n3 leaves/)
-      yield* until(Effect.sync(steps), (all) => all.includes("t1: destroy n3"))
-      assert.deepStrictEqual(steps().slice(0, 3), [
-        "t1: prepare n3'",
-        "t1: TransferLeadership n1",
-        "t1: Remove n3"
-      ])
-      assert.deepStrictEqual(layout(), { t1: "n1 n2 n3" })
-    }).pipe(quickly)
+it.effect("discard rebuilds a leader on its own node, but not while the other voters are no sound majority", () =>
+  Effect.gen(function* () {
+    const { create, layout, run, says, start, state, steps } = yield* makeFleet("learner")
+    create("t1", ["n3", "n1", "n2"])
+    state.damaged = ["n1"]
+    yield* start(...three)
+    yield* says("status", /1 group on 3 nodes/)
+    assert.match(yield* run("group discard t1 n3 --yes"), /^5: only 1 of the 3 voters of group t1 would be sound/)
+    state.damaged = []
+    assert.match(yield* run("group discard t1 n3 --yes"), /^0: the voter n3 leaves/)
+    yield* until(Effect.sync(steps), (all) => all.includes("t1: destroy n3"))
+    assert.deepStrictEqual(steps().slice(0, 3), ["t1: prepare n3'", "t1: TransferLeadership n1", "t1: Remove n3"])
+    assert.deepStrictEqual(layout(), { t1: "n1 n2 n3" })
+  }).pipe(quickly)
 )
 
 it.effect("a damaged learner gets no vote, and another node takes the replica", () =>
@@ -243,9 +225,7 @@ it.effect("no replica starts at an address that another group still lists", () =
     state.wanted.set("t1", 4)
     state.faults.n4 = {
       list: async () =>
-        replicas
-          .filter(({ node }) => node === "n4")
-          .map((one) => Object.assign(one, { peerAddress: "n4.lost:2" }))
+        replicas.filter(({ node }) => node === "n4").map((one) => Object.assign(one, { peerAddress: "n4.lost:2" }))
     }
     yield* start(...three, "n4")
     yield* says("status", /prepare\(\) returned an address that group lost still lists/)

@@ -13,26 +13,24 @@ const platformOn = Effect.fnUntraced(function* (...running: Array<string>) {
   return fleet
 })
 
-it.effect(
-  "a voter is not decommissioned silently, and the command that the refusal names passes its vote on",
-  () =>
-    Effect.gen(function* () {
-      const { cutOff, run, says, start, stop } = yield* platformOn(...three, "n4")
-      yield* says("decommission n3 --allow-fewer --dry-run", /^0: /)
-      assert.match(
-        yield* run("decommission n3"),
-        /^5: [^]*only 2 voters.*coterie replace n3 --with n4, or add --allow-fewer/
-      )
-      assert.match(yield* run("replace n3 --with n2"), /^5: [^]*only 2 voters/)
-      assert.match(yield* run("replace n3 --with n4"), /^0: [^]*n4 has replaced n3$/)
+it.effect("a voter is not decommissioned silently, and the command that the refusal names passes its vote on", () =>
+  Effect.gen(function* () {
+    const { cutOff, run, says, start, stop } = yield* platformOn(...three, "n4")
+    yield* says("decommission n3 --allow-fewer --dry-run", /^0: /)
+    assert.match(
+      yield* run("decommission n3"),
+      /^5: [^]*only 2 voters.*coterie replace n3 --with n4, or add --allow-fewer/
+    )
+    assert.match(yield* run("replace n3 --with n2"), /^5: [^]*only 2 voters/)
+    assert.match(yield* run("replace n3 --with n4"), /^0: [^]*n4 has replaced n3$/)
 
-      yield* stop("n4")
-      yield* start("n4")
-      yield* Effect.sleep("20 seconds")
-      yield* stop("n3")
-      cutOff("n1")
-      yield* says("replicas", /n1 +dead/)
-    }).pipe(quickly)
+    yield* stop("n4")
+    yield* start("n4")
+    yield* Effect.sleep("20 seconds")
+    yield* stop("n3")
+    cutOff("n1")
+    yield* says("replicas", /n1 +dead/)
+  }).pipe(quickly)
 )
 
 it.effect("replace takes the vote of a dead voter that only the list of agents knows", () =>

@@ -17,10 +17,7 @@ const problemOf = (agent: Pick<typeof platform, "configFrom">, config: object) =
 it.effect("an engine needs no url only where the feature finds the groups", () =>
   Effect.gen(function* () {
     yield* platform.configFrom({ cluster: "test", backend: { kind: "etcd" } })
-    assert.match(
-      yield* problemOf(makeAgent([drain, groups]), { backend: { kind: "etcd" } }),
-      /needs url or groups/
-    )
+    assert.match(yield* problemOf(makeAgent([drain, groups]), { backend: { kind: "etcd" } }), /needs url or groups/)
     assert.match(yield* problemOf(platform, {}), /backend.kind.*is required/)
   })
 )

@@ -83,14 +83,9 @@ const selected = (
     )
   const voters = ids.map((id) => ({ name: id, node: id }))
   const cluster = {
-    nodes: new Map(
-      ids.map((id, index) => [id, { id, isDrained: false, storage: storageAt(index), ...node }])
-    ),
+    nodes: new Map(ids.map((id, index) => [id, { id, isDrained: false, storage: storageAt(index), ...node }])),
     groups: new Map(
-      Object.keys(states).map((name) => [
-        name,
-        { group: name, leader: "a", voters, isSettled: true, ...group }
-      ])
+      Object.keys(states).map((name) => [name, { group: name, leader: "a", voters, isSettled: true, ...group }])
     )
   }
   return selectReclaims(

@@ -1,4 +1,7 @@
-/** Agents with the feature `replicas` in this process, on a platform in memory. By default `n1` alone votes among the agents, so it coordinates. */
+/**
+ * Agents with the feature `replicas` in this process, on a platform in memory. By default `n1` alone votes among the
+ * agents, so it coordinates.
+ */
 import { rmSync } from "node:fs"
 
 import { PeerCalls } from "@coterie/membership"
@@ -31,10 +34,7 @@ export const quickly = <A, E>(test: Effect.Effect<A, E, Scope.Scope>) =>
   withVirtualTime(test).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
 /** Polls for two minutes of virtual time, and then fails with the last value. */
-export const until = Effect.fnUntraced(function* <A>(
-  look: Effect.Effect<A>,
-  satisfies: (value: A) => boolean
-) {
+export const until = Effect.fnUntraced(function* <A>(look: Effect.Effect<A>, satisfies: (value: A) => boolean) {
   const schedule = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "2 minutes" })
   let last = yield* look
   const again = Effect.map(look, (value) => satisfies((last = value)))
@@ -58,12 +58,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     string,
     { services: Context.Context<ApiServer | Overrides | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
-  const start = Effect.fnUntraced(function* (
-    id: string,
-    node = {},
-    features = [],
-    { membership, ...sections } = {}
-  ) {
+  const start = Effect.fnUntraced(function* (id: string, node = {}, features = [], { membership, ...sections } = {}) {
     const program = makeAgent([
       drain,
       groups,
@@ -153,10 +148,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     }),
     /** Stores a restart that has drained the node, and has not yet given it its turn. */
     drainForRestart: (id: string) =>
-      Effect.andThen(
-        send("POST", { nodes: [id] }),
-        send("PUT", { progress: { done: [], left: [id], drain: id } })
-      ),
+      Effect.andThen(send("POST", { nodes: [id] }), send("PUT", { progress: { done: [], left: [id], drain: id } })),
     /** Stores an intent at the leader, as another release might have. */
     storeIntent: (name: string, intent: unknown) =>
       Context.get(agents.get("n1").services, Overrides).decisions.changeIntent(name, () => intent),
@@ -169,8 +161,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     reaches: (layout: object) =>
       until(Effect.sync(platform.layout), (now) => JSON.stringify(now) === JSON.stringify(layout)),
     /** To the others, its agent is dead. Its replicas run on unless `state.down` has the node. */
-    cutOff: (id: string) =>
-      network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf)),
+    cutOff: (id: string) => network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf)),
     /** Makes every round trip of a node this long. */
     moveAway: (id: string, millis: number) => network.delay(millis / 2, addressOf(id)),
     reconnect: () => network.heal()

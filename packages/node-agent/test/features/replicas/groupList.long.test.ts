@@ -8,18 +8,16 @@ import { oneGroup, quickly, three, until } from "./fleet.ts"
 import { emptyPlatform, urls, withAcme, withoutHealth } from "./listedFleet.ts"
 
 describe("create", () => {
-  it.effect.each(["learner", "voter"] as const)(
-    "returns a whole group, which any agent finds (%s)",
-    (joinsAs) =>
-      Effect.gen(function* () {
-        const { layout, run, state } = yield* withAcme(joinsAs)
-        assert.deepStrictEqual(layout(), { acme: "n1 n2 n3" })
-        for (const at of three) assert.lengthOf(urls(yield* run("group endpoints acme", at)), 3)
-        const steps = state.log.length
-        assert.match(yield* run("group create acme", "n3"), /^0: group acme exists already/)
-        assert.match(yield* run("group create acme --replicas 4"), /exists, with 3 replicas/)
-        assert.lengthOf(state.log, steps)
-      }).pipe(quickly)
+  it.effect.each(["learner", "voter"] as const)("returns a whole group, which any agent finds (%s)", (joinsAs) =>
+    Effect.gen(function* () {
+      const { layout, run, state } = yield* withAcme(joinsAs)
+      assert.deepStrictEqual(layout(), { acme: "n1 n2 n3" })
+      for (const at of three) assert.lengthOf(urls(yield* run("group endpoints acme", at)), 3)
+      const steps = state.log.length
+      assert.match(yield* run("group create acme", "n3"), /^0: group acme exists already/)
+      assert.match(yield* run("group create acme --replicas 4"), /exists, with 3 replicas/)
+      assert.lengthOf(state.log, steps)
+    }).pipe(quickly)
   )
 
   it.effect("refuses a bad name, count or profile, and too few nodes, and changes nothing", () =>
@@ -29,10 +27,8 @@ describe("create", () => {
         "group create Acme_1": /lower-case letters/,
         "group create acme --replicas 2": /3 to 15 replicas, not 2/,
         "group create acme --replicas 5": /5 replicas need 5 nodes/,
-        "group create acme --profile huge":
-          /no node can run the profile huge; the nodes have big and default/,
-        "group create acme --profile big":
-          /only n1 can take one; n2 and n3: the profile or its program is missing/,
+        "group create acme --profile huge": /no node can run the profile huge; the nodes have big and default/,
+        "group create acme --profile big": /only n1 can take one; n2 and n3: the profile or its program is missing/,
         "group set acme --replicas 3": /there is no group acme/,
         "group delete acme --yes": /there is no group acme/,
         "group endpoints acme": /there is no group acme/
@@ -99,10 +95,7 @@ describe("create", () => {
       const { has, run, state, stateFolder } = yield* emptyPlatform("voter", three)
       const file = `${stateFolder}/acme.db`
       writeFileSync(file, "a letter")
-      assert.match(
-        yield* run(`group create acme --from ${file}`),
-        /nothing was restored: the file is no backup/
-      )
+      assert.match(yield* run(`group create acme --from ${file}`), /nothing was restored: the file is no backup/)
       yield* has(0)
       assert.match(yield* run("group show acme"), /there is no group acme/)
       writeFileSync(file, "backup".padEnd(3_000_000, "."))
@@ -142,10 +135,7 @@ it.effect("clients find their group without a coordinator, and a lost list loses
     assert.lengthOf(urls(yield* run("group endpoints acme")), 2)
     loseList("n1")
     yield* start("n1")
-    assert.strictEqual(
-      withoutHealth(yield* says("group show acme", /ready, with 3 of 3/)),
-      withoutHealth(before)
-    )
+    assert.strictEqual(withoutHealth(yield* says("group show acme", /ready, with 3 of 3/)), withoutHealth(before))
     assert.lengthOf(state.log, steps)
   }).pipe(quickly)
 )
@@ -205,8 +195,7 @@ it.effect("recover serves from a copy of the survivor, and keeps the old replica
     assert.match(yield* run("group recover acme --from n1 --yes", "n1"), /nothing to recover/)
 
     yield* powerOn("n2", "n3")
-    for (const at of three)
-      assert.isEmpty(urls(yield* run("group endpoints acme", at)).filter((url) => old.has(url)))
+    for (const at of three) assert.isEmpty(urls(yield* run("group endpoints acme", at)).filter((url) => old.has(url)))
     yield* says("group show acme", /ready, with 3 of 3 voters\n/)
     assert.deepStrictEqual(
       replicas.filter(({ url }) => old.has(url)).map(({ isRunning }) => isRunning),

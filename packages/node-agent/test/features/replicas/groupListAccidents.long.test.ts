@@ -29,14 +29,8 @@ describe("after a recovery", () => {
       yield* start("n4")
       yield* run("drain n1")
       yield* waitFor(() => replicas.filter(({ node }) => node === "n1").length === 1)
-      assert.include(
-        yield* run("group recover acme --from n1 --yes"),
-        `5: group acme has gone on without ${old}`
-      )
-      assert.include(
-        yield* run(`group recover acme --from ${old} --again --yes`),
-        `continues from a copy of ${old}`
-      )
+      assert.include(yield* run("group recover acme --from n1 --yes"), `5: group acme has gone on without ${old}`)
+      assert.include(yield* run(`group recover acme --from ${old} --again --yes`), `continues from a copy of ${old}`)
     }).pipe(quickly)
   )
 

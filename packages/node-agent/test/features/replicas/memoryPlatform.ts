@@ -1,4 +1,7 @@
-/** Replicated groups and their hosts, in memory. The engine admits learners as etcd does, or lets members join as rqlite does. */
+/**
+ * Replicated groups and their hosts, in memory. The engine admits learners as etcd does, or lets members join as rqlite
+ * does.
+ */
 import {
   ConsensusError,
   ConsensusGroups,
@@ -52,7 +55,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     differsIn: [] as string[],
     /** If set before the agents start, the hosts say that they supply the settings. */
     suppliesSettings: false,
-    /** If set before the agents start, the hosts can found groups. By node, their profiles; any other node has `default`. */
+    /**
+     * If set before the agents start, the hosts can found groups. By node, their profiles; any other node has
+     * `default`.
+     */
     profiles: undefined as Record<string, string[]> | undefined,
     /** Whether the hosts of agents that start from now on have `founder.resume`. */
     canResume: true,
@@ -74,8 +80,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     /** The groups for which an inspection accepted no earlier result. */
     inspectedAtOnce: new Set<string>()
   }
-  const find = (group: string, name: string) =>
-    replicas.find((one) => one.group === group && one.name === name)
+  const find = (group: string, name: string) => replicas.find((one) => one.group === group && one.name === name)
   const clusterOf = (replica) => clusters.get(replica) ?? groups.get(replica.group)
   const runs = (group: string, name: string, cluster?: object) => {
     const replica = find(group, name)
@@ -84,16 +89,12 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   }
   /** The group as the replica on this node sees it. */
   const seenFrom = (node: string, name: string) => {
-    const self = replicas.findLast(
-      (one) => one.node === node && one.group === name && runs(name, one.name)
-    )?.name
+    const self = replicas.findLast((one) => one.node === node && one.group === name && runs(name, one.name))?.name
     if (self === undefined) return undefined
     const group = clusterOf(find(name, self))
     const running = group.voters.filter((voter) => runs(name, voter, group))
-    const isLed =
-      running.length * 2 > group.voters.length && [...group.voters, ...group.learners].includes(self)
-    if (isLed && !running.includes(group.leader))
-      Object.assign(group, { leader: running[0], term: group.term + 1 })
+    const isLed = running.length * 2 > group.voters.length && [...group.voters, ...group.learners].includes(self)
+    if (isLed && !running.includes(group.leader)) Object.assign(group, { leader: running[0], term: group.term + 1 })
     return { group, self, leader: isLed ? group.leader : undefined }
   }
   const send = (name: string, group, change: MemberChange) => {
@@ -109,8 +110,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   }
   const read = (node: string, name: string) => {
     state.readings += 1
-    if (state.readFailure)
-      return Effect.fail(new MembersUnreadable({ group: name, reason: state.readFailure }))
+    if (state.readFailure) return Effect.fail(new MembersUnreadable({ group: name, reason: state.readFailure }))
     const { group, leader, self } = seenFrom(node, name) ?? {}
     if (leader === undefined) return Effect.fail(new MembersUnreadable({ group: name, reason: noLeader }))
     const members = [...group.voters, ...group.learners].map((id) => ({
@@ -128,8 +128,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       send: (change) => Effect.sync(() => send(name, group, change)),
       startCommand: (_, role) => ({ command: ["engine", role], notes: [] }),
       isOpen: () => Effect.succeed(state.isOpen),
-      replicaCommand:
-        state.launch && ((_, role) => Effect.succeed({ command: ["engine", role], ...state.launch }))
+      replicaCommand: state.launch && ((_, role) => Effect.succeed({ command: ["engine", role], ...state.launch }))
     })
   }
   const status = (node: string, name: string) => {
@@ -177,7 +176,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     state.log.push(`${group}: ${verb} ${name}`)
     return find(group, name)
   }
-  /** These replicas form a cluster of their own, as after the loss of their data or a recovery by hand. Returns a function that lets it grow. */
+  /**
+   * These replicas form a cluster of their own, as after the loss of their data or a recovery by hand. Returns a
+   * function that lets it grow.
+   */
   const splitOff = (group: string, names: string[]) => {
     const cluster = { leader: names[0], term: 1, voters: [...names], learners: [] }
     for (const one of replicas) if (one.group === group) clusters.set(one, clusterOf(one))
@@ -214,8 +216,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   const hostOf = (node: string): ReplicaHost["Service"] => {
     const sound = {
       wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
-      list: async () =>
-        replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
+      list: async () => replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
       disk: async () => undefined,
       diskFaults: async () => ({ isHung: false, timesFull: 0 }),
       cpu: async () => state.cpu,
@@ -240,10 +241,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       stop: async (replica) => void (act("stop", replica).isRunning = false),
       destroy: async (replica) => void replicas.splice(replicas.indexOf(act("destroy", replica)), 1)
     }
-    const method = (name: string) => [
-      name,
-      (...given) => ({ ...sound, ...state.faults[node] })[name](...given)
-    ]
+    const method = (name: string) => [name, (...given) => ({ ...sound, ...state.faults[node] })[name](...given)]
     const methods = Object.fromEntries(Object.keys(sound).map(method))
     const founder = state.profiles && {
       found: methods.found,
@@ -313,9 +311,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       Object.fromEntries(
         [...groups].map(([group, { voters }]) => {
           const others = replicas.filter((one) => one.group === group && !voters.includes(one.name))
-          const nodes = voters
-            .map((name) => name.split(".")[0])
-            .toSorted((one, other) => one.localeCompare(other))
+          const nodes = voters.map((name) => name.split(".")[0]).toSorted((one, other) => one.localeCompare(other))
           return [group, [...nodes, ...others.map(({ node }) => `(${node})`)].join(" ")]
         })
       ),

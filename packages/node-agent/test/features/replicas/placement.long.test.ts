@@ -14,9 +14,7 @@ it.effect("distant nodes take replicas, and every group keeps two near voters", 
     for (const group of ["t1", "t2", "t3", "t4", "t5", "t6", "t7"]) create(group, near)
     for (const node of ["n4", "n5"]) moveAway(node, 150)
     yield* startWith([locality], ...near, "n4", "n5")
-    yield* until(Effect.sync(layout), (groups) =>
-      Object.values(groups).every((on) => /^n[123] n[123] n[45]$/.test(on))
-    )
+    yield* until(Effect.sync(layout), (groups) => Object.values(groups).every((on) => /^n[123] n[123] n[45]$/.test(on)))
     yield* says("status", /7 groups on 5 nodes; nothing is moving/)
   }).pipe(quickly)
 )
@@ -40,19 +38,13 @@ it.effect("a small disk gets only the groups that fit, and sheds one when it is 
     }
     const copies = () => steps().filter((step) => step.includes("prepare")).length
     const comesToRestWith = Effect.fnUntraced(function* (count: number) {
-      yield* until(
-        Effect.sync(layout),
-        (all) => on("n4").length === count && !Object.values(all).join().includes("(")
-      )
+      yield* until(Effect.sync(layout), (all) => on("n4").length === count && !Object.values(all).join().includes("("))
       yield* Effect.sleep("20 seconds")
       assert.lengthOf(on("n4"), count)
     })
     yield* start(...near, "n4")
     yield* comesToRestWith(2)
-    yield* says(
-      "why replicas big1",
-      /n4 is passed over: the replica needs 20.0 GiB, but the disk is 80% full/
-    )
+    yield* says("why replicas big1", /n4 is passed over: the replica needs 20.0 GiB, but the disk is 80% full/)
     const [{ group: growing }] = on("n4")
     sizes[growing] = 5.25
     yield* comesToRestWith(2)

@@ -15,8 +15,7 @@ const platform = Effect.fnUntraced(function* (nodes: string[], upgraded = nodes,
   Object.assign(fleet.state, { profiles: {}, forwarders })
   yield* fleet.start(...nodes)
   yield* fleet.says("status", new RegExp(`on ${nodes.length} nodes`))
-  const listening = (port) =>
-    four.filter((id) => forwarders[id]?.ports.some((one) => one.port === port && one.isOpen))
+  const listening = (port) => four.filter((id) => forwarders[id]?.ports.some((one) => one.port === port && one.isOpen))
   const listens = (port, expected) =>
     until(
       Effect.sync(() => listening(port).join()),
@@ -45,40 +44,35 @@ it.effect("the port follows the voters, closes before a removal, and survives a 
     yield* fleet.stop("n1")
     yield* Effect.sleep("20 seconds")
     yield* listens(30_003, ["n1", "n2", "n4"])
-    assert.strictEqual(
-      yield* run("group address acme"),
-      `0: ${four.map((id) => `http://${id}:30003`).join()}`
-    )
+    assert.strictEqual(yield* run("group address acme"), `0: ${four.map((id) => `http://${id}:30003`).join()}`)
   }).pipe(quickly)
 )
 
-it.effect(
-  "an image from when a recovered replica was the only voter gets no clients, even without a coordinator",
-  () =>
-    Effect.gen(function* () {
-      const fleet = yield* platform(three)
-      const { forwarders, listens, replicas, request, run, says, start, state, stop } = fleet
-      yield* run("group create acme")
-      for (const replica of replicas) replica.isRunning = replica.node === "n3"
-      state.isCopying = true
-      yield* says("group recover acme --from n3 --yes", /^0/)
-      yield* listens(30_003, ["n3"])
-      const restore = imageOf(`${fleet.stateFolder}/test/n3`)
-      state.isCopying = false
-      yield* listens(30_003, three)
-      yield* Effect.forEach(["n1", "n3"], stop)
-      restore()
-      const { name } = replicas.findLast(({ node }) => node === "n3")
-      fleet.splitOff("acme", [name])
-      forwarders.n3.ports = []
-      yield* start("n3")
-      yield* Effect.sleep("5 seconds")
-      assert.isEmpty(forwarders.n3.ports)
-      assert.notInclude(yield* run("group endpoints acme"), "n3")
-      assert.deepInclude(yield* request("/leader?group=acme", { at: "n3" }), { isLeader: false })
-      yield* start("n1")
-      yield* says("status", new RegExp(`${name} lists only the voter`))
-    }).pipe(quickly)
+it.effect("an image from when a recovered replica was the only voter gets no clients, even without a coordinator", () =>
+  Effect.gen(function* () {
+    const fleet = yield* platform(three)
+    const { forwarders, listens, replicas, request, run, says, start, state, stop } = fleet
+    yield* run("group create acme")
+    for (const replica of replicas) replica.isRunning = replica.node === "n3"
+    state.isCopying = true
+    yield* says("group recover acme --from n3 --yes", /^0/)
+    yield* listens(30_003, ["n3"])
+    const restore = imageOf(`${fleet.stateFolder}/test/n3`)
+    state.isCopying = false
+    yield* listens(30_003, three)
+    yield* Effect.forEach(["n1", "n3"], stop)
+    restore()
+    const { name } = replicas.findLast(({ node }) => node === "n3")
+    fleet.splitOff("acme", [name])
+    forwarders.n3.ports = []
+    yield* start("n3")
+    yield* Effect.sleep("5 seconds")
+    assert.isEmpty(forwarders.n3.ports)
+    assert.notInclude(yield* run("group endpoints acme"), "n3")
+    assert.deepInclude(yield* request("/leader?group=acme", { at: "n3" }), { isLeader: false })
+    yield* start("n1")
+    yield* says("status", new RegExp(`${name} lists only the voter`))
+  }).pipe(quickly)
 )
 
 it.effect("no two groups get the same port, and a freed one is used last", () =>
@@ -151,24 +145,19 @@ it.effect("the port of a hung voter is closed until it responds, but only while 
   }).pipe(quickly)
 )
 
-it.effect(
-  "a group gets neither an agent's port, nor one at which a silent node may serve another group",
-  () =>
-    Effect.gen(function* () {
-      const { run, says, startAs, stop } = yield* platform(three)
-      for (const name of ["a", "b"]) yield* run(`group create ${name}`)
-      yield* run("pause")
-      yield* stop("n3")
-      yield* run("group set a --port 40000 --detach")
-      assert.include(
-        yield* run("group set b --port 30003 --detach"),
-        "n3 does not respond, and may still serve group a"
-      )
-      const [port] = yield* Effect.promise(() => freePorts(1))
-      yield* startAs("n3", {}, [], { api: { ops: `127.0.0.1:${port}` } })
-      yield* says("group set b --port 30003", /^0/)
-      assert.include(yield* run(`group set b --port ${port}`), "belongs to the agent on n3")
-    }).pipe(quickly)
+it.effect("a group gets neither an agent's port, nor one at which a silent node may serve another group", () =>
+  Effect.gen(function* () {
+    const { run, says, startAs, stop } = yield* platform(three)
+    for (const name of ["a", "b"]) yield* run(`group create ${name}`)
+    yield* run("pause")
+    yield* stop("n3")
+    yield* run("group set a --port 40000 --detach")
+    assert.include(yield* run("group set b --port 30003 --detach"), "n3 does not respond, and may still serve group a")
+    const [port] = yield* Effect.promise(() => freePorts(1))
+    yield* startAs("n3", {}, [], { api: { ops: `127.0.0.1:${port}` } })
+    yield* says("group set b --port 30003", /^0/)
+    assert.include(yield* run(`group set b --port ${port}`), "belongs to the agent on n3")
+  }).pipe(quickly)
 )
 
 it.effect("an agent says which machine its list lacks", () =>

@@ -21,10 +21,7 @@ it.effect("a drain moves a leading replica through a learner, and ends when its 
       "t1: stop n3",
       "t1: destroy n3"
     ])
-    assert.match(
-      yield* run("events", "n1"),
-      /t1: n3 -> n4 began, because the node is drained[^]*t1: n3 -> n4 is done/
-    )
+    assert.match(yield* run("events", "n1"), /t1: n3 -> n4 began, because the node is drained[^]*t1: n3 -> n4 is done/)
     yield* says("history", /t1 +n4\.\w+ +n3 .*the old leader's replica is being removed/)
     yield* says("leader t1 --json", /"leaderNode": ?"n4",\s*"leaderUrl": ?"http:\/\/n4-\w+\.t1:1"/)
 
@@ -54,38 +51,34 @@ it.effect("a move goes on after a step has thrown in the coordinator", () => {
   )
 })
 
-it.effect(
-  "a drain's dry run names the replicas, and asks for a transfer only if the leader's replica stays",
-  () =>
-    Effect.gen(function* () {
-      const { create, layout, run, says, startWith } = yield* makeFleet("learner")
-      create("t1", ["n3", "n1", "n2"])
-      yield* startWith([locality], ...three)
-      yield* says("drain n3 --dry-run", /group t1 and 1 replica would stay[^]*--transfer/)
-      yield* startWith([locality], "n4")
-      yield* says("drain n3 --dry-run", /would move group t1 and 1 replica$/)
-      assert.match(yield* run("drain n3 --wait"), /^0: /)
-      assert.deepStrictEqual(layout(), { t1: "n1 n2 n4" })
-    }).pipe(quickly)
+it.effect("a drain's dry run names the replicas, and asks for a transfer only if the leader's replica stays", () =>
+  Effect.gen(function* () {
+    const { create, layout, run, says, startWith } = yield* makeFleet("learner")
+    create("t1", ["n3", "n1", "n2"])
+    yield* startWith([locality], ...three)
+    yield* says("drain n3 --dry-run", /group t1 and 1 replica would stay[^]*--transfer/)
+    yield* startWith([locality], "n4")
+    yield* says("drain n3 --dry-run", /would move group t1 and 1 replica$/)
+    assert.match(yield* run("drain n3 --wait"), /^0: /)
+    assert.deepStrictEqual(layout(), { t1: "n1 n2 n4" })
+  }).pipe(quickly)
 )
 
-it.effect(
-  "where the engine cannot promote, the learner joins again as a voter; decommission needs no flag",
-  () =>
-    Effect.gen(function* () {
-      const { layout, run, steps } = yield* oneGroup("voter")
-      assert.match(yield* run("decommission n2", "n1"), /^0: /)
-      assert.deepStrictEqual(layout(), { t1: "n1 n3 n4" })
-      assert.deepStrictEqual(steps().slice(0, 6), [
-        "t1: prepare n4'",
-        "t1: start learner n4'",
-        "t1: stop n4'",
-        "t1: Remove n4'",
-        "t1: start voter n4'",
-        "t1: Remove n2"
-      ])
-      assert.match(yield* run("decommission n3 --dry-run", "n1"), /too few other nodes can take them/)
-    }).pipe(quickly)
+it.effect("where the engine cannot promote, the learner joins again as a voter; decommission needs no flag", () =>
+  Effect.gen(function* () {
+    const { layout, run, steps } = yield* oneGroup("voter")
+    assert.match(yield* run("decommission n2", "n1"), /^0: /)
+    assert.deepStrictEqual(layout(), { t1: "n1 n3 n4" })
+    assert.deepStrictEqual(steps().slice(0, 6), [
+      "t1: prepare n4'",
+      "t1: start learner n4'",
+      "t1: stop n4'",
+      "t1: Remove n4'",
+      "t1: start voter n4'",
+      "t1: Remove n2"
+    ])
+    assert.match(yield* run("decommission n3 --dry-run", "n1"), /too few other nodes can take them/)
+  }).pipe(quickly)
 )
 
 it.effect("balancing waits for the CPU, and then makes the fewest moves", () =>
@@ -116,30 +109,28 @@ it.effect("balancing waits for the CPU, and then makes the fewest moves", () =>
   }).pipe(quickly)
 )
 
-it.effect(
-  "a dead agent or a reboot replaces nothing; a dead node is replaced, and cleaned up when it returns",
-  () =>
-    Effect.gen(function* () {
-      const { cutOff, reaches, reconnect, run, says, state, steps } = yield* oneGroup("learner")
-      cutOff("n3")
-      yield* says("replicas", /n3 +dead/)
-      assert.notMatch(yield* run("groups --json"), /"leader":|leaderUrl/)
-      yield* Effect.sleep("25 seconds")
-      state.down.add("n3")
-      yield* says("status", /group t1 has fewer working voters than wanted/)
-      yield* Effect.sleep("12 seconds")
-      state.down.clear()
-      yield* Effect.sleep("15 seconds")
-      assert.deepStrictEqual(steps(), [])
+it.effect("a dead agent or a reboot replaces nothing; a dead node is replaced, and cleaned up when it returns", () =>
+  Effect.gen(function* () {
+    const { cutOff, reaches, reconnect, run, says, state, steps } = yield* oneGroup("learner")
+    cutOff("n3")
+    yield* says("replicas", /n3 +dead/)
+    assert.notMatch(yield* run("groups --json"), /"leader":|leaderUrl/)
+    yield* Effect.sleep("25 seconds")
+    state.down.add("n3")
+    yield* says("status", /group t1 has fewer working voters than wanted/)
+    yield* Effect.sleep("12 seconds")
+    state.down.clear()
+    yield* Effect.sleep("15 seconds")
+    assert.deepStrictEqual(steps(), [])
 
-      state.cpu = 1
-      state.down.add("n3")
-      yield* reaches({ t1: "n1 n2 n4 (n3)" })
-      assert.deepStrictEqual(steps().slice(0, 3), ["t1: prepare n4'", "t1: Remove n3", "t1: Admit n4'"])
-      state.down.clear()
-      reconnect()
-      yield* reaches({ t1: "n1 n2 n4" })
-    }).pipe(quickly)
+    state.cpu = 1
+    state.down.add("n3")
+    yield* reaches({ t1: "n1 n2 n4 (n3)" })
+    assert.deepStrictEqual(steps().slice(0, 3), ["t1: prepare n4'", "t1: Remove n3", "t1: Admit n4'"])
+    state.down.clear()
+    reconnect()
+    yield* reaches({ t1: "n1 n2 n4" })
+  }).pipe(quickly)
 )
 
 it.effect("a voter is replaced although its node died before any of the running agents started", () =>
@@ -222,44 +213,40 @@ it.effect("by default the agents only advise, here to spread a group over the zo
   Effect.gen(function* () {
     const { create, run, says, startIn, steps } = yield* makeFleet("learner", { mode: "advise" })
     create("t1", three)
-    yield* Effect.forEach(Object.entries({ n1: "a", n2: "a", n3: "b", n4: "c" }), ([id, zone]) =>
-      startIn(id, zone)
-    )
+    yield* Effect.forEach(Object.entries({ n1: "a", n2: "a", n3: "b", n4: "c" }), ([id, zone]) => startIn(id, zone))
     yield* says("rebalance", /replicas.mode: act[^]*t1 +n[12] +n4 +zone/)
     assert.match(yield* run("drain n3 --wait"), /^[^0].*the agents only advise/)
     assert.deepStrictEqual(steps(), [])
   }).pipe(quickly)
 )
 
-it.effect(
-  "a node in its turn is neither emptied nor replaced, and the restart waits for a running move",
-  () =>
-    Effect.gen(function* () {
-      const { cutOff, giveTurn, reaches, reconnect, run, says, state, steps } = yield* oneGroup("learner", {
-        replaceAfter: "5s"
-      })
-      yield* Effect.gen(function* () {
-        yield* Effect.asVoid(giveTurn("n3"))
-        yield* says("replicas", /n3 +restarting/)
-        cutOff("n3")
-        state.down.add("n3")
-        yield* Effect.sleep("25 seconds")
-        yield* says("why replicas t1", /n3 has been unreachable .* coterie restart --cancel/)
-        state.down.clear()
-        reconnect()
-        yield* says("why replicas t1", /3 respond/)
-      }).pipe(Effect.scoped)
-      assert.deepStrictEqual(steps(), [])
+it.effect("a node in its turn is neither emptied nor replaced, and the restart waits for a running move", () =>
+  Effect.gen(function* () {
+    const { cutOff, giveTurn, reaches, reconnect, run, says, state, steps } = yield* oneGroup("learner", {
+      replaceAfter: "5s"
+    })
+    yield* Effect.gen(function* () {
+      yield* Effect.asVoid(giveTurn("n3"))
+      yield* says("replicas", /n3 +restarting/)
+      cutOff("n3")
+      state.down.add("n3")
+      yield* Effect.sleep("25 seconds")
+      yield* says("why replicas t1", /n3 has been unreachable .* coterie restart --cancel/)
+      state.down.clear()
+      reconnect()
+      yield* says("why replicas t1", /3 respond/)
+    }).pipe(Effect.scoped)
+    assert.deepStrictEqual(steps(), [])
 
-      state.isCopying = true
-      yield* run("drain n2")
-      yield* says("status", /waiting for n4\.\w+ to catch up/)
-      const obstacle = yield* giveTurn("n1")
-      assert.strictEqual(yield* obstacle, "a replica is moving (t1: n2 -> n4)")
-      state.isCopying = false
-      yield* reaches({ t1: "n1 n3 n4" })
-      assert.isUndefined(yield* obstacle)
-    }).pipe(quickly)
+    state.isCopying = true
+    yield* run("drain n2")
+    yield* says("status", /waiting for n4\.\w+ to catch up/)
+    const obstacle = yield* giveTurn("n1")
+    assert.strictEqual(yield* obstacle, "a replica is moving (t1: n2 -> n4)")
+    state.isCopying = false
+    yield* reaches({ t1: "n1 n3 n4" })
+    assert.isUndefined(yield* obstacle)
+  }).pipe(quickly)
 )
 
 it.effect("a host that hands out a member's address is avoided, and that member's data is kept", () =>
@@ -267,9 +254,7 @@ it.effect("a host that hands out a member's address is avoided, and that member'
     const { replicas, run, says, state, steps } = yield* oneGroup("learner")
     state.faults.n4 = {
       list: async () =>
-        replicas
-          .filter(({ node }) => node === "n4")
-          .map((one) => Object.assign(one, { peerAddress: "n2.t1:2" }))
+        replicas.filter(({ node }) => node === "n4").map((one) => Object.assign(one, { peerAddress: "n2.t1:2" }))
     }
     yield* run("drain n3")
     yield* says("status", /n4 gets no replicas for now: prepare\(\) returned the address of the member n2/)

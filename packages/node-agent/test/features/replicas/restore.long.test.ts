@@ -114,34 +114,29 @@ it.effect("says that a restore which has lost its coordinator will not take effe
       stop("n1")
     )
     yield* start("n1")
-    assert.match(
-      yield* until(restore("--dry-run"), (said) => said.includes("under way")),
-      /will not take effect/
-    )
+    assert.match(yield* until(restore("--dry-run"), (said) => said.includes("under way")), /will not take effect/)
     copy.resolve()
     yield* isAsBefore
   }).pipe(quickly)
 )
 
-it.effect.each(["n1", "n2"])(
-  "goes on as it was if %s dies during the copy, or once voters have stopped",
-  (node) =>
-    Effect.gen(function* () {
-      const { holdFounding, isAsBefore, old, restore, start, state, stop } = yield* restoring
-      const dieAt = Effect.fnUntraced(function* (hasReached: () => boolean, goOn: () => void) {
-        const command = yield* Effect.forkChild(restore())
-        yield* Effect.andThen(waitFor(hasReached), stop(node))
-        goOn()
-        assert.notMatch(yield* Fiber.join(command), /^0/)
-        yield* Effect.sleep("8 seconds")
-        yield* Effect.andThen(start(node), isAsBefore)
-      })
-      const copy = holdFounding("n2")
-      yield* dieAt(() => copy.hasBegun, copy.resolve)
-      const slowStop = Promise.withResolvers()
-      state.faults.n3 = { stop: () => slowStop.promise }
-      yield* dieAt(() => old.filter(({ isRunning }) => isRunning).length === 1, slowStop.resolve)
-    }).pipe(quickly)
+it.effect.each(["n1", "n2"])("goes on as it was if %s dies during the copy, or once voters have stopped", (node) =>
+  Effect.gen(function* () {
+    const { holdFounding, isAsBefore, old, restore, start, state, stop } = yield* restoring
+    const dieAt = Effect.fnUntraced(function* (hasReached: () => boolean, goOn: () => void) {
+      const command = yield* Effect.forkChild(restore())
+      yield* Effect.andThen(waitFor(hasReached), stop(node))
+      goOn()
+      assert.notMatch(yield* Fiber.join(command), /^0/)
+      yield* Effect.sleep("8 seconds")
+      yield* Effect.andThen(start(node), isAsBefore)
+    })
+    const copy = holdFounding("n2")
+    yield* dieAt(() => copy.hasBegun, copy.resolve)
+    const slowStop = Promise.withResolvers()
+    state.faults.n3 = { stop: () => slowStop.promise }
+    yield* dieAt(() => old.filter(({ isRunning }) => isRunning).length === 1, slowStop.resolve)
+  }).pipe(quickly)
 )
 
 it.effect("needs the operator's word for voters that it cannot reach, and no replica", () =>

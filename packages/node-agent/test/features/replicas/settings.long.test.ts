@@ -10,11 +10,7 @@ const flag = (argument: string, kind: string, isForVoters = false) => ({
   kind,
   isForVoters
 })
-const flags = [
-  flag("-fk", "basic"),
-  flag("-auto-backup=/secret.json", "vital"),
-  flag("-cdc=c", "vital", true)
-]
+const flags = [flag("-fk", "basic"), flag("-auto-backup=/secret.json", "vital"), flag("-cdc=c", "vital", true)]
 const moved = { t1: "n1 n2 n4" }
 
 /** `onStart` runs in place of the start of a replica on n4; it gets the command, the real start, and the replica. */

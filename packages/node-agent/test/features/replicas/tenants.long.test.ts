@@ -24,46 +24,38 @@ const platform = Effect.fnUntraced(function* (tenantHosts = [...three, "n4"]) {
   const allHaveIt = () =>
     running().length === 3 &&
     running().every(
-      ({ clientCaPem, tenancy }) =>
-        clientCaPem?.includes("CERTIFICATE") === true && tenancy.maxBytes === 2 ** 24
+      ({ clientCaPem, tenancy }) => clientCaPem?.includes("CERTIFICATE") === true && tenancy.maxBytes === 2 ** 24
     )
   return { ...fleet, allHaveIt, folder, running }
 })
 
-it.effect(
-  "the CA and the limit follow a group to a new node, and through a lost registry and a recovery",
-  () =>
-    Effect.gen(function* () {
-      const { allHaveIt, folder, loseList, request, run, running, says, start, state, stateFolder, stop } =
-        yield* platform()
-      assert.match(
-        yield* run(`group create acme --client-ca ${folder}/ca.pem --max-size 16MiB`),
-        /^0.*its own CA/s
-      )
-      assert.isTrue(allHaveIt())
+it.effect("the CA and the limit follow a group to a new node, and through a lost registry and a recovery", () =>
+  Effect.gen(function* () {
+    const { allHaveIt, folder, loseList, request, run, running, says, start, state, stateFolder, stop } =
+      yield* platform()
+    assert.match(yield* run(`group create acme --client-ca ${folder}/ca.pem --max-size 16MiB`), /^0.*its own CA/s)
+    assert.isTrue(allHaveIt())
 
-      yield* start("n4")
-      state.down.add("n3")
-      yield* stop("n3")
-      running().find(({ node }) => node === "n3").isRunning = false
-      yield* soon(() => allHaveIt() && running().some(({ node }) => node === "n4"))
-      yield* says("status", /nothing is moving/)
+    yield* start("n4")
+    state.down.add("n3")
+    yield* stop("n3")
+    running().find(({ node }) => node === "n3").isRunning = false
+    yield* soon(() => allHaveIt() && running().some(({ node }) => node === "n4"))
+    yield* says("status", /nothing is moving/)
 
-      yield* stop("n1")
-      loseList("n1")
-      rmSync(`${stateFolder}/test/n1/client-cas`, { recursive: true })
-      yield* start("n1")
-      yield* until(request("/v1/groups/acme"), ({ maxBytes }) => maxBytes === 2 ** 24)
+    yield* stop("n1")
+    loseList("n1")
+    rmSync(`${stateFolder}/test/n1/client-cas`, { recursive: true })
+    yield* start("n1")
+    yield* until(request("/v1/groups/acme"), ({ maxBytes }) => maxBytes === 2 ** 24)
 
-      for (const replica of running()) replica.isRunning = replica.node === "n1"
-      yield* says("group recover acme --from n1 --yes", /^0/)
-      yield* soon(allHaveIt)
+    for (const replica of running()) replica.isRunning = replica.node === "n1"
+    yield* says("group recover acme --from n1 --yes", /^0/)
+    yield* soon(allHaveIt)
 
-      assert.match(yield* run("group set acme --client-ca none --max-size none"), /^0/)
-      yield* soon(() =>
-        running().every(({ clientCaPem, tenancy }) => (clientCaPem ?? tenancy.maxBytes) === undefined)
-      )
-    }).pipe(quickly)
+    assert.match(yield* run("group set acme --client-ca none --max-size none"), /^0/)
+    yield* soon(() => running().every(({ clientCaPem, tenancy }) => (clientCaPem ?? tenancy.maxBytes) === undefined))
+  }).pipe(quickly)
 )
 
 it.effect("a key, a client's certificate, an open profile and a limit below the data are refused", () =>
@@ -95,25 +87,23 @@ it.effect("the settings are refused while one agent cannot enforce them", () =>
   }).pipe(quickly)
 )
 
-it.effect(
-  "one replica above the limit suspends its group, which keeps its seats until the limit is raised",
-  () =>
-    Effect.gen(function* () {
-      const { replicas, run, running, says, start, state, steps } = yield* platform()
-      yield* run("group create acme --max-size 16MiB")
-      state.log.length = 0
-      Object.assign(replicas[0], { isOverLimit: true, isRunning: false })
-      assert.notInclude(yield* says("status", /replicas\.suspended/), "replicas.unavailable")
-      yield* soon(() => running().length === 0)
-      yield* Effect.andThen(start("n4"), Effect.sleep("30 seconds"))
-      assert.match(yield* run("drain n3 --dry-run"), /acme is suspended/)
-      assert.isEmpty(steps())
+it.effect("one replica above the limit suspends its group, which keeps its seats until the limit is raised", () =>
+  Effect.gen(function* () {
+    const { replicas, run, running, says, start, state, steps } = yield* platform()
+    yield* run("group create acme --max-size 16MiB")
+    state.log.length = 0
+    Object.assign(replicas[0], { isOverLimit: true, isRunning: false })
+    assert.notInclude(yield* says("status", /replicas\.suspended/), "replicas.unavailable")
+    yield* soon(() => running().length === 0)
+    yield* Effect.andThen(start("n4"), Effect.sleep("30 seconds"))
+    assert.match(yield* run("drain n3 --dry-run"), /acme is suspended/)
+    assert.isEmpty(steps())
 
-      yield* run("group set acme --max-size 32MiB --detach")
-      yield* soon(() =>
-        replicas.every(({ tenancy }) => tenancy.maxBytes === 2 ** 25 && tenancy.isSuspended === undefined)
-      )
-    }).pipe(quickly)
+    yield* run("group set acme --max-size 32MiB --detach")
+    yield* soon(() =>
+      replicas.every(({ tenancy }) => tenancy.maxBytes === 2 ** 25 && tenancy.isSuspended === undefined)
+    )
+  }).pipe(quickly)
 )
 
 it.effect("a change of one setting keeps the other, whichever agent receives it", () =>

@@ -12,8 +12,7 @@ const twoGroups = Effect.gen(function* () {
   fleet.state.damaged = []
   yield* fleet.start(...three, "n4", "n5")
   yield* fleet.says("status", /2 groups on 5 nodes/)
-  const mayStop = (node: string, at: string, more = "") =>
-    fleet.request(`/v1/ok-to-stop?node=${node}${more}`, { at })
+  const mayStop = (node: string, at: string, more = "") => fleet.request(`/v1/ok-to-stop?node=${node}${more}`, { at })
   return { ...fleet, mayStop }
 })
 
@@ -40,10 +39,7 @@ it.effect("a group that no agent can read blocks the stop of its nodes, and noth
     const { groups } = yield* until(request("/v1/replicas"), (all) => all.groups[0].state === "unavailable")
     assert.notInclude(JSON.stringify(groups), "stray")
 
-    assert.match(
-      (yield* mayStop("n4", "n1")).reasons.join(),
-      /could not check group far, which no agent can read/
-    )
+    assert.match((yield* mayStop("n4", "n1")).reasons.join(), /could not check group far, which no agent can read/)
     assert.isTrue((yield* mayStop("n4", "n1", "&acceptUnchecked=true")).isOk)
     assert.isTrue((yield* mayStop("n1", "n4")).isOk)
   }).pipe(quickly)
@@ -74,12 +70,10 @@ it.effect("a node may not stop while it may hold a group that no report shows", 
     create("near", three)
     create("far", ["n3", "n4", "n5"])
     state.damaged = []
-    for (const node of ["n3", "n4", "n5"])
-      state.faults[node] = { list: () => Promise.reject(new Error("down")) }
+    for (const node of ["n3", "n4", "n5"]) state.faults[node] = { list: () => Promise.reject(new Error("down")) }
     yield* start(...three, "n4", "n5")
     yield* says("status", /on 5 nodes/)
-    const reasons = (query: string) =>
-      Effect.map(request(`/v1/ok-to-stop?${query}`), (answer) => answer.reasons.join())
+    const reasons = (query: string) => Effect.map(request(`/v1/ok-to-stop?${query}`), (answer) => answer.reasons.join())
     const hidden = /could not check whether a group has all its replicas on n3, n4 and n5/
     assert.match(yield* reasons("node=n4&node=n5"), hidden)
     assert.strictEqual(yield* reasons("node=n4&acceptUnchecked=true"), "")
@@ -130,8 +124,7 @@ it.effect("a drain counts a node's replicas in a dry run too, and those that its
     const { create, run, says, start, state } = yield* makeFleet("learner", { mode: "advise" })
     create("near", three)
     create("far", ["n3", "n4", "n5"])
-    for (const node of ["n3", "n4", "n5"])
-      state.faults[node] = { list: () => Promise.reject(new Error("down")) }
+    for (const node of ["n3", "n4", "n5"]) state.faults[node] = { list: () => Promise.reject(new Error("down")) }
     yield* start(...three, "n4", "n5")
     yield* says("status", /2 groups on 5 nodes[^]*n4 gets no replicas/)
     assert.match(yield* run("drain n4"), /still there: 1 replica/)

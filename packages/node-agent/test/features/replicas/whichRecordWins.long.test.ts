@@ -14,10 +14,7 @@ const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => 
 /** Two voters are stopped, and n2 is building a copy. */
 const recovering = Effect.gen(function* () {
   const fleet = yield* withAcme("voter")
-  const [before, lost] = [
-    yield* fleet.run("group show acme"),
-    fleet.replicas.filter(({ node }) => node !== "n2")
-  ]
+  const [before, lost] = [yield* fleet.run("group show acme"), fleet.replicas.filter(({ node }) => node !== "n2")]
   for (const replica of lost) replica.isRunning = false
   const copy = fleet.holdFounding("n2")
   const command = yield* Effect.forkChild(fleet.run("group recover acme --from n2 --yes", "n3"))
@@ -26,35 +23,31 @@ const recovering = Effect.gen(function* () {
   return { ...fleet, before, bringBack, copy, outcome: Fiber.join(command) }
 })
 
-it.effect.each([1, 30])(
-  "a group that regains its quorum after %i s of copying goes on as it was",
-  (seconds) =>
-    Effect.gen(function* () {
-      const { before, bringBack, copy, has, outcome, run, says } = yield* recovering
-      assert.match(yield* run("group recover acme --from n2 --yes"), /^5: .*is under way/)
-      yield* Effect.sleep(seconds * 1000)
-      bringBack()
-      copy.resolve()
-      assert.match(yield* outcome, /^5: the recovery has failed/)
-      assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(before))
-      yield* has(3)
-    }).pipe(quickly)
+it.effect.each([1, 30])("a group that regains its quorum after %i s of copying goes on as it was", (seconds) =>
+  Effect.gen(function* () {
+    const { before, bringBack, copy, has, outcome, run, says } = yield* recovering
+    assert.match(yield* run("group recover acme --from n2 --yes"), /^5: .*is under way/)
+    yield* Effect.sleep(seconds * 1000)
+    bringBack()
+    copy.resolve()
+    assert.match(yield* outcome, /^5: the recovery has failed/)
+    assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(before))
+    yield* has(3)
+  }).pipe(quickly)
 )
 
-it.effect(
-  "a copy whose coordinator has died serves nobody, and the next one lets the survivor run again",
-  () =>
-    Effect.gen(function* () {
-      const { copy, has, outcome, replicas, run, start, stop } = yield* recovering
-      yield* stop("n1")
-      copy.resolve()
-      assert.notMatch(yield* outcome, /^0/)
-      yield* Effect.sleep("5 seconds")
-      assert.isEmpty(urls(yield* run("group endpoints acme")))
-      yield* start("n1")
-      yield* has(3)
-      assert.isTrue(replicas.find(({ node }) => node === "n2").isRunning)
-    }).pipe(quickly)
+it.effect("a copy whose coordinator has died serves nobody, and the next one lets the survivor run again", () =>
+  Effect.gen(function* () {
+    const { copy, has, outcome, replicas, run, start, stop } = yield* recovering
+    yield* stop("n1")
+    copy.resolve()
+    assert.notMatch(yield* outcome, /^0/)
+    yield* Effect.sleep("5 seconds")
+    assert.isEmpty(urls(yield* run("group endpoints acme")))
+    yield* start("n1")
+    yield* has(3)
+    assert.isTrue(replicas.find(({ node }) => node === "n2").isRunning)
+  }).pipe(quickly)
 )
 
 it.effect("old images of most voters don't revive a deleted group, until an operator adopts a replica", () =>
@@ -137,11 +130,7 @@ it.effect("a copy that cannot be removed does not block a recovery from another 
 it.effect("a group goes on after an earlier release has stored two failed recoveries", () =>
   Effect.gen(function* () {
     const { replicas, run, says, start, stateFolder, stop } = yield* withAcme("voter")
-    const [before, { id }, notes] = [
-      yield* run("group show acme"),
-      replicas[0].spec,
-      `${stateFolder}/test/n1/notes`
-    ]
+    const [before, { id }, notes] = [yield* run("group show acme"), replicas[0].spec, `${stateFolder}/test/n1/notes`]
     yield* stop("n1")
     const page = readdirSync(notes)
       .map((name) => `${notes}/${name}`)

@@ -31,9 +31,7 @@ const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
 const startRooms = (options?: object) => Effect.flatMap(joinRooms(options), ({ ready }) => ready)
 
 const failBadKey = () =>
-  ShardLease.use((lease) =>
-    lease.answer(({ key }) => (key === "bad" ? Effect.die("broken") : Effect.succeed(null)))
-  )
+  ShardLease.use((lease) => lease.answer(({ key }) => (key === "bad" ? Effect.die("broken") : Effect.succeed(null))))
 
 const runAt =
   (url: string) =>

@@ -55,11 +55,7 @@ describe("events of members", () => {
         ["updated", "alive", serving, "restarted"],
         ["updated", "alive", { ...serving, rack: "7" }, "new metadata"]
       )
-      assert.deepStrictEqual(told.slice(2), [
-        "updated: restarted",
-        "n2 is no longer draining",
-        "updated: new metadata"
-      ])
+      assert.deepStrictEqual(told.slice(2), ["updated: restarted", "n2 is no longer draining", "updated: new metadata"])
     })
   )
 })

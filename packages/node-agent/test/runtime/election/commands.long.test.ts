@@ -57,9 +57,7 @@ const startAgents = Effect.gen(function* () {
       ),
     /** Waits until all agents name the same leader. */
     agreed: Effect.map(
-      eventually(leaderships, (all) =>
-        all.every(({ leader }) => leader !== undefined && leader === all[0].leader)
-      ),
+      eventually(leaderships, (all) => all.every(({ leader }) => leader !== undefined && leader === all[0].leader)),
       ([leadership]) => leadership
     ),
     cutOff: (id: string) =>
@@ -78,9 +76,7 @@ const ledByN1 =
       const agents = yield* startAgents
       assert.strictEqual((yield* agents.agreed).leader, "n1")
       // A majority elects the leader, so the third vote may come later.
-      yield* eventually(agents.coterie("n1", "why leader"), ({ out }) =>
-        /^n3 +granted +lessPreferred /m.test(out)
-      )
+      yield* eventually(agents.coterie("n1", "why leader"), ({ out }) => /^n3 +granted +lessPreferred /m.test(out))
       yield* test(agents)
     }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withVirtualTime)
 
@@ -89,12 +85,7 @@ describe("leadership of three agents", () => {
     "is explained by the leader wherever it is asked, and by others while the leader is silent",
     ledByN1(function* ({ coterie, cutOff }) {
       const { out } = yield* coterie("n2", "why leader")
-      for (const line of [
-        /^leader +n1$/m,
-        /^source +n1$/m,
-        /^lease +[\d.]+m?s left$/m,
-        /^n1 \* +granted +leads /m
-      ])
+      for (const line of [/^leader +n1$/m, /^source +n1$/m, /^lease +[\d.]+m?s left$/m, /^n1 \* +granted +leads /m])
         assert.match(out, line)
 
       const explain = Effect.map(coterie("n2", "why leader --json"), (ran) => JSON.parse(ran.out))

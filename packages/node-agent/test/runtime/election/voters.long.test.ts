@@ -52,10 +52,7 @@ describe("election.voters", () => {
           election: { ...quickly, voters: ["n2", "n3"] }
         })
         const heartbeatTransport = network.layer(`http://${id}`)
-        const blocks = Context.get(
-          yield* Layer.build(Agent.layerWith({ config, heartbeatTransport })),
-          AgentBlocks
-        )
+        const blocks = Context.get(yield* Layer.build(Agent.layerWith({ config, heartbeatTransport })), AgentBlocks)
         return blocks.election ?? (yield* Effect.die("no election"))
       })
       const follower = yield* start("n1")
@@ -85,22 +82,19 @@ describe("election.voters", () => {
 })
 
 describe("lists of voters", () => {
-  it.effect(
-    "made for heartbeats, without the node itself, leave all without a vote, and each says so",
-    () => {
-      const { count, layer } = makeWarnings()
-      return Effect.gen(function* () {
-        const start = yield* makeFleet
-        const { reachability } = yield* start("n1", ["n2"])
-        yield* start("n2", ["n1"])
-        assert.strictEqual(yield* count("election.no_vote"), 2)
-        yield* eventually(count("election.no_voters"), (warned) => warned === 2)
-        const asked = { name: "leader.explain", payload: null, timeout: "5 seconds" } as const
-        const unasked = yield* Effect.flip(reachability.calls.call("n2", asked))
-        assert.notStrictEqual(unasked.kind, "timeout", "they would ask each other for ever")
-      }).pipe(Effect.provide(layer), withVirtualTime)
-    }
-  )
+  it.effect("made for heartbeats, without the node itself, leave all without a vote, and each says so", () => {
+    const { count, layer } = makeWarnings()
+    return Effect.gen(function* () {
+      const start = yield* makeFleet
+      const { reachability } = yield* start("n1", ["n2"])
+      yield* start("n2", ["n1"])
+      assert.strictEqual(yield* count("election.no_vote"), 2)
+      yield* eventually(count("election.no_voters"), (warned) => warned === 2)
+      const asked = { name: "leader.explain", payload: null, timeout: "5 seconds" } as const
+      const unasked = yield* Effect.flip(reachability.calls.call("n2", asked))
+      assert.notStrictEqual(unasked.kind, "timeout", "they would ask each other for ever")
+    }).pipe(Effect.provide(layer), withVirtualTime)
+  })
 
   it.effect("without a common voter elect a leader each, and every node warns of the other once", () => {
     const { count, layer } = makeWarnings()

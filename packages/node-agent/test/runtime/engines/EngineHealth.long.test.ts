@@ -42,8 +42,7 @@ const reading = (
   unchecked: []
 })
 
-const pass = (seconds: number) =>
-  Effect.replicateEffect(TestClock.adjust("1 second"), seconds, { discard: true })
+const pass = (seconds: number) => Effect.replicateEffect(TestClock.adjust("1 second"), seconds, { discard: true })
 
 /** The agent `aN` runs beside `mN`, in a zone of its own; `a4` has no engine. */
 const startAgents = Effect.fnUntraced(
@@ -109,9 +108,7 @@ describe("agents that each reach only the engine node beside them", () => {
   it.effect("ask to start a member that is down, unless it is being decommissioned", () =>
     Effect.gen(function* () {
       let down = ""
-      const { agents, statuses, world } = yield* startAgents((member) =>
-        reading(member === down ? [] : [member])
-      )
+      const { agents, statuses, world } = yield* startAgents((member) => reading(member === down ? [] : [member]))
       down = "m3"
       yield* world.kill("m3")
       // This engine's members are fixed, so the remedy does not offer `replace`.
@@ -143,27 +140,25 @@ describe("agents that each reach only the engine node beside them", () => {
   })
 })
 
-it.effect(
-  "an agent that sees only part of the cluster is degraded, until other agents show it the rest",
-  () =>
-    Effect.gen(function* () {
-      let isForwarded = true
-      const { agents, statuses } = yield* startAgents((member) => {
-        const seen = reading(names)
-        const reached = isForwarded ? "m1" : member
-        const members = names.map((name) =>
-          name === reached ? { name } : { name, silence: refused, isOutOfReach: true, isReachedByPeers: true }
-        )
-        return { ...seen, members }
-      })
-      const [{ problems, status }] = yield* statuses
-      assert.strictEqual(status, "degraded")
-      assert.match(problems.join(), /cannot be reached from here/)
-      const [{ diagnosis }] = yield* Context.get(agents[0], EngineHealth).fresh
-      assert.strictEqual(diagnosis.verdict, "ok")
-      isForwarded = false
-      for (const report of yield* statuses) assert.deepStrictEqual(report.problems, [])
+it.effect("an agent that sees only part of the cluster is degraded, until other agents show it the rest", () =>
+  Effect.gen(function* () {
+    let isForwarded = true
+    const { agents, statuses } = yield* startAgents((member) => {
+      const seen = reading(names)
+      const reached = isForwarded ? "m1" : member
+      const members = names.map((name) =>
+        name === reached ? { name } : { name, silence: refused, isOutOfReach: true, isReachedByPeers: true }
+      )
+      return { ...seen, members }
     })
+    const [{ problems, status }] = yield* statuses
+    assert.strictEqual(status, "degraded")
+    assert.match(problems.join(), /cannot be reached from here/)
+    const [{ diagnosis }] = yield* Context.get(agents[0], EngineHealth).fresh
+    assert.strictEqual(diagnosis.verdict, "ok")
+    isForwarded = false
+    for (const report of yield* statuses) assert.deepStrictEqual(report.problems, [])
+  })
 )
 
 it.effect("agents at rest seldom read the members, and still record a state that does not pass", () =>
@@ -221,19 +216,17 @@ it.effect.each([
   })
 )
 
-it.effect.each([true, false])(
-  "ok-to-stop answers %s just after a member's state has changed to that",
-  (isUp) =>
-    Effect.gen(function* () {
-      let reached = isUp ? ["m1", "m2"] : names
-      const { agents } = yield* startAgents(() => reading(reached))
-      yield* Context.get(agents[0], EngineHealth).fresh
-      reached = isUp ? names : ["m1", "m2"]
-      const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
-        Effect.provideContext(agents[0]),
-        Effect.forkChild({ startImmediately: true })
-      )
-      yield* pass(3)
-      assert.strictEqual((yield* Fiber.join(asking)).isOk, isUp)
-    })
+it.effect.each([true, false])("ok-to-stop answers %s just after a member's state has changed to that", (isUp) =>
+  Effect.gen(function* () {
+    let reached = isUp ? ["m1", "m2"] : names
+    const { agents } = yield* startAgents(() => reading(reached))
+    yield* Context.get(agents[0], EngineHealth).fresh
+    reached = isUp ? names : ["m1", "m2"]
+    const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
+      Effect.provideContext(agents[0]),
+      Effect.forkChild({ startImmediately: true })
+    )
+    yield* pass(3)
+    assert.strictEqual((yield* Fiber.join(asking)).isOk, isUp)
+  })
 )

@@ -24,9 +24,7 @@ const etcd = { name: "meta", kind: "etcd", url: "http://127.0.0.1:1" } as const
 const nats = { name: "jobs", kind: "nats", url: "nats://127.0.0.1:1" } as const
 
 describe("the groups of the open engines", () => {
-  it.live("without an engine there are none", () =>
-    Effect.map(open({}), ({ groups }) => assert.isUndefined(groups))
-  )
+  it.live("without an engine there are none", () => Effect.map(open({}), ({ groups }) => assert.isUndefined(groups)))
 
   it.live("one engine keeps the ids of its groups, however it is written", () =>
     Effect.gen(function* () {
@@ -77,8 +75,6 @@ describe("the groups of the open engines", () => {
   }
   for (const [name, [backend, message]] of Object.entries(unusable))
     it.live(`${name}: the failure names the key`, () =>
-      Effect.map(Effect.flip(groupsOf({ backends: [backend] })), (error) =>
-        assert.include(error.message, message)
-      )
+      Effect.map(Effect.flip(groupsOf({ backends: [backend] })), (error) => assert.include(error.message, message))
     )
 })

@@ -16,7 +16,5 @@ it.live("a stall of this process does not count against a timeout", () =>
 )
 
 it.live("a request that gets no response still times out", () =>
-  Effect.map(onRunningTime(Effect.timeoutOption(Effect.never, 20)), (result) =>
-    assert.isTrue(Option.isNone(result))
-  )
+  Effect.map(onRunningTime(Effect.timeoutOption(Effect.never, 20)), (result) => assert.isTrue(Option.isNone(result)))
 )

@@ -14,10 +14,9 @@ describe("the log of events", () => {
       yield* log.record(leader("a"))
       yield* log.record(leader("b"))
       const [first] = yield* log.recent(all)
-      const following = yield* Effect.forkChild(
-        Stream.runCollect(Stream.take(log.follow(first?.id ?? 0), 2)),
-        { startImmediately: true }
-      )
+      const following = yield* Effect.forkChild(Stream.runCollect(Stream.take(log.follow(first?.id ?? 0), 2)), {
+        startImmediately: true
+      })
       yield* log.record(leader("c"))
       const told = yield* Fiber.join(following)
       assert.deepStrictEqual(

@@ -11,11 +11,7 @@ const leaderIs = (leader: string) =>
   Effect.flatMap(AgentBlocks, ({ events }) => events.record({ _tag: "leader", leader, term: 1 }))
 
 /** The text of a stream of events up to the one that names this leader. */
-const readUntil = async (
-  url: string,
-  leader: string,
-  headers: Record<string, string> = {}
-): Promise<string> => {
+const readUntil = async (url: string, leader: string, headers: Record<string, string> = {}): Promise<string> => {
   const response = await fetch(url, { headers })
   assert.strictEqual(response.headers.get("content-type"), "text/event-stream")
   let text = ""
@@ -74,9 +70,7 @@ describe("the stream of events", () => {
         yield* leaderIs("x")
         const events = yield* agent.events.followEvents({ query: { limit: 1 } })
         const seen = yield* events.pipe(
-          Stream.tap((event) =>
-            event._tag === "leader" && event.leader === "x" ? leaderIs("y") : Effect.void
-          ),
+          Stream.tap((event) => (event._tag === "leader" && event.leader === "x" ? leaderIs("y") : Effect.void)),
           Stream.take(2),
           Stream.runCollect
         )
@@ -94,17 +88,11 @@ describe("the stream of events", () => {
     withEvents((_, url) =>
       Effect.gen(function* () {
         const address = `${url}/v1/events`
-        const opened = yield* Effect.promise(() =>
-          Promise.all(Array.from({ length: 64 }, () => openReader(address)))
-        )
+        const opened = yield* Effect.promise(() => Promise.all(Array.from({ length: 64 }, () => openReader(address))))
         assert.isTrue(opened.every(({ status }) => status === 200))
-        yield* Effect.promise(() => openReader(address)).pipe(
-          Effect.repeat({ until: ({ status }) => status === 503 })
-        )
+        yield* Effect.promise(() => openReader(address)).pipe(Effect.repeat({ until: ({ status }) => status === 503 }))
         opened[0]?.close()
-        yield* Effect.promise(() => openReader(address)).pipe(
-          Effect.repeat({ until: ({ status }) => status === 200 })
-        )
+        yield* Effect.promise(() => openReader(address)).pipe(Effect.repeat({ until: ({ status }) => status === 200 }))
         for (const { close } of opened) close()
       })
     )

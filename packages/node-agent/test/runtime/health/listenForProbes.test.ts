@@ -33,9 +33,7 @@ it.live("api.probes answers the probes as api.ops does, and nothing else", () =>
 it.live("api.probes cannot share the address of another listener", () =>
   Effect.gen(function* () {
     const address = yield* freeAddress
-    const refusal = yield* Effect.flip(
-      withAgent(() => Effect.void, { api: { ops: address, probes: address } })
-    )
+    const refusal = yield* Effect.flip(withAgent(() => Effect.void, { api: { ops: address, probes: address } }))
     assert.include(refusal.message, `api.probes: is the same address as api.ops (${address})`)
   })
 )

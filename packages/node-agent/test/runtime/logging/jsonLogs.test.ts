@@ -17,10 +17,7 @@ const linesOf = (level: "info" | "debug", effect: Effect.Effect<unknown>) =>
 describe("jsonLogs", () => {
   it.effect("writes one object a line: who, when, what, and the fields of the line", () =>
     Effect.gen(function* () {
-      const [line] = yield* linesOf(
-        "info",
-        Effect.logInfo("leader changed", { event: "x", leader: "n2", node: "n9" })
-      )
+      const [line] = yield* linesOf("info", Effect.logInfo("leader changed", { event: "x", leader: "n2", node: "n9" }))
       assert.match(String(line?.["time"]), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/)
       assert.deepStrictEqual(
         { ...line, time: "t" },

@@ -37,10 +37,7 @@ it.effect("every agent reports it when two of them lead", () =>
   Effect.gen(function* () {
     const start = yield* makeStart
     const others = [yield* start(2, "quorum"), yield* start(3, "quorum")]
-    assert.notInclude(
-      codesOf(yield* eventually(others[0], (now) => now.election.isLeader)),
-      "agent.twoLeaders"
-    )
+    assert.notInclude(codesOf(yield* eventually(others[0], (now) => now.election.isLeader)), "agent.twoLeaders")
     // It has the smallest id and leads at once, while n2 waits for the end of the cooldown.
     for (const status of [yield* start(1, "quorum"), ...others]) {
       const { problems } = yield* eventually(status, (now) => codesOf(now).includes("agent.twoLeaders"))
@@ -51,12 +48,7 @@ it.effect("every agent reports it when two of them lead", () =>
 
 it.effect("an agent with the built-in features reports that it is waiting to be listed", () =>
   Effect.gen(function* () {
-    const status = yield* (yield* makeStart)(
-      1,
-      "leased",
-      { join: true, keys: [newSwimKey()] },
-      builtInFeatures
-    )
+    const status = yield* (yield* makeStart)(1, "leased", { join: true, keys: [newSwimKey()] }, builtInFeatures)
     assert.include(codesOf(yield* status), "agent.notListed")
   }).pipe(withVirtualTime)
 )

@@ -2,14 +2,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
-import {
-  ApiServer,
-  defineFeature,
-  EventLog,
-  makeAgent,
-  type ProblemSource,
-  Status
-} from "../../../src/compose.ts"
+import { ApiServer, defineFeature, EventLog, makeAgent, type ProblemSource, Status } from "../../../src/compose.ts"
 import { builtInFeatures } from "../../../src/features/builtIn.ts"
 import { allRules } from "../../../src/features/check/explain/runExplain.ts"
 import { eventually } from "../../swimFleet.ts"

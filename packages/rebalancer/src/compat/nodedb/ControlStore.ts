@@ -48,10 +48,7 @@ export class ControlStore extends Context.Service<
     /** The current state. Fails with `StoreUnavailable`. */
     readonly read: Effect.Effect<ControlSnapshot, ControlStoreError>
     /** Replaces the state if the revision is still the expected one. Fails with `RevisionConflict` when it is not. */
-    compareAndSet(
-      expectedRevision: number,
-      state: ControlState
-    ): Effect.Effect<ControlSnapshot, ControlStoreError>
+    compareAndSet(expectedRevision: number, state: ControlState): Effect.Effect<ControlSnapshot, ControlStoreError>
     /** The current state, then every later one; a slow reader sees the latest only. */
     readonly changes: Stream.Stream<ControlSnapshot>
   }
@@ -68,8 +65,9 @@ const isConflict = (error: unknown): boolean =>
   error instanceof ControlStoreError && error.reason._tag === "RevisionConflict"
 
 /**
- * Changes the control state: reads it, applies the change, writes it back, and starts over if another writer came first. A change that
- * returns the state unchanged writes nothing. Fails with `RevisionConflict` after 16 lost races, or with the change's own error.
+ * Changes the control state: reads it, applies the change, writes it back, and starts over if another writer came
+ * first. A change that returns the state unchanged writes nothing. Fails with `RevisionConflict` after 16 lost races,
+ * or with the change's own error.
  */
 export const updateControlState = Effect.fn("ControlStore.update")(
   function* <E, R>(change: (state: ControlState) => Effect.Effect<ControlState, E, R>) {

@@ -36,10 +36,9 @@ export const LoadSnapshot = Schema.Array(LoadRecord).check(
 )
 
 /** No trustworthy snapshot is available. The next sweep tries again. */
-export class LoadMetricsUnavailable extends Schema.TaggedError<LoadMetricsUnavailable>()(
-  "LoadMetricsUnavailable",
-  { detail: Schema.String }
-) {
+export class LoadMetricsUnavailable extends Schema.TaggedError<LoadMetricsUnavailable>()("LoadMetricsUnavailable", {
+  detail: Schema.String
+}) {
   override get message(): string {
     return `no load metrics: ${this.detail}`
   }
@@ -53,7 +52,10 @@ export class LoadMetrics extends Context.Service<
     readonly snapshot: Effect.Effect<ReadonlyArray<LoadRecord>, LoadMetricsUnavailable>
   }
 >()("@coterie/rebalancer/LoadMetrics") {
-  /** Takes snapshots from an untrusted source. Its results are checked against `LoadSnapshot`, and what it throws becomes a typed error. */
+  /**
+   * Takes snapshots from an untrusted source. Its results are checked against `LoadSnapshot`, and what it throws
+   * becomes a typed error.
+   */
   static readonly layerFrom = <E>(source: Effect.Effect<unknown, E>): Layer.Layer<LoadMetrics> =>
     Layer.succeed(LoadMetrics, {
       snapshot: source.pipe(

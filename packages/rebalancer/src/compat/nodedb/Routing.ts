@@ -1,9 +1,9 @@
 /**
  * The routing port: where a shard is served, as this node sees it.
  *
- * It is a local view of the control store's table, with its own leader hints. When a member becomes suspect, its hints are dropped
- * immediately, without a write to the store. A hint may be wrong or missing: a client that is refused learns the leader from the refusal,
- * and retries once.
+ * It is a local view of the control store's table, with its own leader hints. When a member becomes suspect, its hints
+ * are dropped immediately, without a write to the store. A hint may be wrong or missing: a client that is refused
+ * learns the leader from the refusal, and retries once.
  */
 import { Membership, type MembershipChange, type NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
@@ -81,9 +81,7 @@ const makeRouting = Effect.fnUntraced(function* () {
   const locate = Effect.fn("Routing.locate")(function* (shard: number) {
     const { hinted } = yield* Ref.get(view)
     const location = locateShard(hinted, shard)
-    return location._tag === "Mapped"
-      ? location
-      : yield* new ShardNotMapped({ shard, shards: hinted.shards.length })
+    return location._tag === "Mapped" ? location : yield* new ShardNotMapped({ shard, shards: hinted.shards.length })
   })
   return Routing.of({
     table: Effect.map(Ref.get(view), ({ hinted }) => hinted),

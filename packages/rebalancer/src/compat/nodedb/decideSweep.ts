@@ -1,4 +1,7 @@
-/** Decides one sweep over a `ControlStore`: check the gate, read the loads, check for back-pressure, plan. It changes nothing in the cluster. */
+/**
+ * Decides one sweep over a `ControlStore`: check the gate, read the loads, check for back-pressure, plan. It changes
+ * nothing in the cluster.
+ */
 import { Membership } from "@coterie/membership"
 import { Effect, Option } from "effect"
 
@@ -30,8 +33,8 @@ import { LoadMetrics, LoadMetricsUnavailable, type LoadRecord } from "./LoadMetr
 export type SweepInputs = ElectionGate | LoadMetrics | ControlStore
 
 /**
- * Decides one sweep. Its order is that of the `nodedbCompat` policy: election gate, load metrics, back-pressure, plan. Nodes that must be emptied
- * wait for the gate alone, as an election may be about to replace them.
+ * Decides one sweep. Its order is that of the `nodedbCompat` policy: election gate, load metrics, back-pressure, plan.
+ * Nodes that must be emptied wait for the gate alone, as an election may be about to replace them.
  */
 export const decideSweep = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions
@@ -60,7 +63,10 @@ export const decideSweep = Effect.fn("Rebalancer.decide")(function* (
   return yield* planSweep(options, records.success, control.success.state)
 })
 
-/** Moves groups off nodes that must be emptied, and nothing else; when there are none, the sweep is skipped for the reason given. */
+/**
+ * Moves groups off nodes that must be emptied, and nothing else; when there are none, the sweep is skipped for the
+ * reason given.
+ */
 const emptyNodesOr = Effect.fnUntraced(function* (
   reason: SkipReason,
   options: RebalancerOptions
@@ -70,9 +76,7 @@ const emptyNodesOr = Effect.fnUntraced(function* (
   const { snapshot, toPlannedMoves } = yield* view(control.success.state, new Map(), options)
   const plan = emptyFirst(snapshot, { moves: [], rest: undefined })
   const moves = toPlannedMoves(plan.moves).slice(0, options.maxMovesTotal)
-  return moves.length === 0
-    ? skip(reason)
-    : { action: { _tag: "Dispatched", moves }, decided: { snapshot, plan } }
+  return moves.length === 0 ? skip(reason) : { action: { _tag: "Dispatched", moves }, decided: { snapshot, plan } }
 })
 
 const planSweep = Effect.fnUntraced(function* (
@@ -94,7 +98,10 @@ const planSweep = Effect.fnUntraced(function* (
   return { ...skip(reason), plan: { _tag: "NoPlan", scores: ranked, reason }, decided }
 })
 
-/** The control state with dead members and operators' drains. If the drains cannot be read, `stillWanted` holds the moves back. */
+/**
+ * The control state with dead members and operators' drains. If the drains cannot be read, `stillWanted` holds the
+ * moves back.
+ */
 const view = Effect.fnUntraced(function* (
   state: ControlState,
   scores: ReadonlyMap<string, number>,
@@ -109,9 +116,7 @@ const goneMembers = Effect.gen(function* () {
   const membership = yield* Effect.serviceOption(Membership)
   if (Option.isNone(membership)) return new Set<string>()
   const members = yield* membership.value.members
-  return new Set<string>(
-    members.flatMap(({ id, state }) => (state === "dead" || state === "left" ? [id] : []))
-  )
+  return new Set<string>(members.flatMap(({ id, state }) => (state === "dead" || state === "left" ? [id] : [])))
 })
 
 const readLoads = ({ readTimeout }: RebalancerOptions) =>

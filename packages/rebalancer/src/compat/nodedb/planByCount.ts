@@ -13,7 +13,10 @@ export class NoActiveNodes extends Schema.TaggedError<NoActiveNodes>()("NoActive
   }
 }
 
-/** Plans against the current control state and changes nothing. Fails with `NoActiveNodes`, or when the control store cannot be read. */
+/**
+ * Plans against the current control state and changes nothing. Fails with `NoActiveNodes`, or when the control store
+ * cannot be read.
+ */
 export const planByCount = Effect.fn("planByCount")(function* () {
   const { topology, routing } = (yield* (yield* ControlStore).read).state
   const plan = countPlan(routing, topology)

@@ -1,4 +1,7 @@
-/** What servers outside a Cluster, and their Sentinels, say about themselves and each other. Recordings keep it, so add only optional fields. */
+/**
+ * What servers outside a Cluster, and their Sentinels, say about themselves and each other. Recordings keep it, so add
+ * only optional fields.
+ */
 import { MemberSilence } from "@coterie/election"
 import { Schema } from "effect"
 
@@ -41,7 +44,10 @@ const SentinelStatus = Schema.Struct({
   zone: Schema.optional(Schema.String),
   isTilted: Schema.Boolean,
   watches: Schema.Array(Watch),
-  /** The users as which the other Sentinels log in here, and whether each may ask for a vote. Absent if that could not be read. */
+  /**
+   * The users as which the other Sentinels log in here, and whether each may ask for a vote. Absent if that could not
+   * be read.
+   */
   peerUsers: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, mayVote: Schema.Boolean }))),
   refusals: Schema.optional(Schema.Array(Refusal)),
   /** The optional commands that it refused for lack of a permission. */

@@ -14,7 +14,10 @@ import { helloChannel } from "./connections.ts"
 import { toPromote, unknownCommandIn } from "./core/permissions.ts"
 import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
 
-/** With `isThorough`, it also reads what matters only in or after a failover: users, credentials and what the Sentinels may do. */
+/**
+ * With `isThorough`, it also reads what matters only in or after a failover: users, credentials and what the Sentinels
+ * may do.
+ */
 export const askServer = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean) {
   const { denied, ifGranted, renamed } = noteRefusals(send, address)
   const [info, settings] = yield* Effect.all(
@@ -60,15 +63,12 @@ const noteRefusals = (send: Send, address: string) => {
 }
 
 /** Finds the Sentinels' user, and tries the commands of a promotion for that user without running them. */
-const askAboutPromotion = Effect.fnUntraced(function* (
-  ifGranted: ReturnType<typeof noteRefusals>["ifGranted"]
-) {
+const askAboutPromotion = Effect.fnUntraced(function* (ifGranted: ReturnType<typeof noteRefusals>["ifGranted"]) {
   const listeners = textOf(yield* ifGranted("CLIENT LIST", "TYPE", "pubsub"))
   const name = / name=sentinel-.* user=(\S+)/.exec(listeners)?.[1]
   const verdicts = yield* Effect.forEach(
     Object.values(toPromote),
-    (command) =>
-      name === undefined ? Effect.undefined : ifGranted("ACL DRYRUN", name, ...command.split(" ")),
+    (command) => (name === undefined ? Effect.undefined : ifGranted("ACL DRYRUN", name, ...command.split(" "))),
     { concurrency: "unbounded" }
   )
   if (name !== undefined && verdicts.some((verdict) => verdict !== undefined))
@@ -113,11 +113,7 @@ const askAboutPeers = Effect.fnUntraced(function* (send: Send, address: string) 
 })
 
 /** Asks about all the primaries that it watches. With `isThorough`, it also reads what the other Sentinels may do there. */
-export const askSentinel = Effect.fnUntraced(function* (
-  send: Send,
-  address: string,
-  isThorough: boolean = false
-) {
+export const askSentinel = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean = false) {
   const [info, id, primaries, peers] = yield* Effect.all(
     [
       Effect.map(send(address, "INFO"), textOf),

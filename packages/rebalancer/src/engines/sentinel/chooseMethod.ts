@@ -10,9 +10,7 @@ import { downAfterMillisMin, type Plan } from "./core/planHandOver.ts"
 import { HandOverError } from "./HandOverError.ts"
 
 /** Either the Sentinel coordinates the failover, or Coterie pauses the primary and later demotes it with this command. */
-export type Method =
-  | { readonly isCoordinated: true }
-  | { readonly isCoordinated: false; readonly demotion: string }
+export type Method = { readonly isCoordinated: true } | { readonly isCoordinated: false; readonly demotion: string }
 
 const refuse = (detail: string) => new HandOverError({ kind: "refused", detail })
 
@@ -56,14 +54,9 @@ const showsRenaming = ({ candidates, primary }: Plan): boolean =>
   primary.answer.renamed?.includes("CLIENT") === true
 
 /** Returns the command that demotes the primary. */
-const checkOwnPause = Effect.fnUntraced(function* (
-  connections: Connections,
-  plan: Plan,
-  acceptsUnchecked: boolean
-) {
+const checkOwnPause = Effect.fnUntraced(function* (connections: Connections, plan: Plan, acceptsUnchecked: boolean) {
   const { downAfterMillis, name } = plan
-  const own = (permissions: Permissions) =>
-    check(connections, plan, connections.options.username, permissions)
+  const own = (permissions: Permissions) => check(connections, plan, connections.options.username, permissions)
   if (downAfterMillis < downAfterMillisMin)
     return yield* refuse(
       `down-after-milliseconds of ${name} is ${downAfterMillis}, so the Sentinels could take the paused primary for dead; run SENTINEL SET ${name} down-after-milliseconds 5000 on each`
@@ -84,9 +77,7 @@ const checkOwnPause = Effect.fnUntraced(function* (
       ? "grant the user +slaveof instead"
       : "restrict commands with ACLs instead"
   if (lacks.length > 0 && showsRenaming(plan))
-    return yield* refuse(
-      `a handover needs ${listed(lacks)}, which a server of ${name} has renamed; ${remedy}`
-    )
+    return yield* refuse(`a handover needs ${listed(lacks)}, which a server of ${name} has renamed; ${remedy}`)
   if (lacks.length > 0 && !acceptsUnchecked)
     return yield* refuse(
       `could not check the permissions for a handover of ${name}; that needs Redis 7 or later and +acl|dryrun; --accept-unchecked skips this check`

@@ -35,14 +35,11 @@ export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptio
       }),
     /** "standalone", "cluster" or "sentinel". */
     modeAt: (address: string) =>
-      Effect.map(orElse(withAnyLogin, toSentinel)(address, "INFO", "server"), (reply) =>
-        modeIn(textOf(reply))
-      )
+      Effect.map(orElse(withAnyLogin, toSentinel)(address, "INFO", "server"), (reply) => modeIn(textOf(reply)))
   }
 })
 
-const modeIn = (info: string): string =>
-  readInfo(info, "redis_mode") ?? readInfo(info, "server_mode") ?? "standalone"
+const modeIn = (info: string): string => readInfo(info, "redis_mode") ?? readInfo(info, "server_mode") ?? "standalone"
 
 const orElse =
   (first: Send, second: Send): Send =>
@@ -53,7 +50,10 @@ const orElse =
       () => second(...request)
     )
 
-/** Passes on each greeting of a Sentinel at this server, until it is interrupted. It ends only if it cannot listen any longer, with the reason. */
+/**
+ * Passes on each greeting of a Sentinel at this server, until it is interrupted. It ends only if it cannot listen any
+ * longer, with the reason.
+ */
 export const listenForSentinels = Effect.fnUntraced(function* (
   options: ValkeyOptions,
   address: string,

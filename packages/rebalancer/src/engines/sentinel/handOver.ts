@@ -1,6 +1,7 @@
 /**
- * Has the Sentinels fail a primary over without losing an acknowledged write. They choose the successor, and they promote it.
- * Once writes may have been paused, every failure is `unknown`, so that no caller repeats it, and says which state it has left.
+ * Has the Sentinels fail a primary over without losing an acknowledged write. They choose the successor, and they
+ * promote it. Once writes may have been paused, every failure is `unknown`, so that no caller repeats it, and says
+ * which state it has left.
  */
 import { fewOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
@@ -53,12 +54,7 @@ const unknown = (...sentences: ReadonlyArray<string>) =>
 const namesOf = (servers: ReadonlyArray<Candidate>): string => fewOf(servers.map(({ name }) => name))
 
 /** Tries twice, because a Sentinel closes our connection when it reconfigures the server. */
-const toPrimary = (
-  { toServer }: Connections,
-  { primary }: Plan,
-  command: string,
-  ...words: ReadonlyArray<string>
-) =>
+const toPrimary = ({ toServer }: Connections, { primary }: Plan, command: string, ...words: ReadonlyArray<string>) =>
   Effect.retry(toServer(primary.address, command, ...words), {
     while: ({ isRefusal }) => !isRefusal,
     schedule: Schedule.recurs(1)
@@ -69,9 +65,7 @@ export const handOver = Effect.fnUntraced(function* (connections: Connections, p
   // A replica that lags now would only make the pause fail.
   const { lagging } = yield* awaitCatchUp(connections, plan, catchUpMillis)
   if (lagging.length > 0)
-    return yield* notNow(
-      `${namesOf(lagging)} did not catch up in time, so ${plan.primary.name} stays the primary`
-    )
+    return yield* notNow(`${namesOf(lagging)} did not catch up in time, so ${plan.primary.name} stays the primary`)
   return yield* Effect.uninterruptible(
     method.isCoordinated ? coordinated(connections, plan) : paused(connections, plan, method.demotion)
   )
@@ -106,7 +100,10 @@ const coordinated = Effect.fnUntraced(function* (connections: Connections, plan:
   })
 })
 
-/** The primary would wait for its successor until `failover-timeout`, and `CLIENT UNPAUSE` does not end that. Returns the repair if it still waits. */
+/**
+ * The primary would wait for its successor until `failover-timeout`, and `CLIENT UNPAUSE` does not end that. Returns
+ * the repair if it still waits.
+ */
 const abortFailover = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
   if (yield* Effect.isSuccess(toPrimary(connections, plan, "FAILOVER ABORT"))) return []
   const info = yield* infoAt(connections, plan.primary.address, "replication")
@@ -154,11 +151,7 @@ const paused = Effect.fnUntraced(function* (connections: Connections, plan: Plan
 })
 
 /** Returns once a failover is running, with the offset at which the primary is paused. */
-const pauseAndFailOver = Effect.fnUntraced(function* (
-  connections: Connections,
-  plan: Plan,
-  pausedAt: number
-) {
+const pauseAndFailOver = Effect.fnUntraced(function* (connections: Connections, plan: Plan, pausedAt: number) {
   yield* Effect.catchTag(
     toPrimary(connections, plan, "CLIENT PAUSE", String(pauseMillis), "WRITE"),
     "ValkeyCommandFailed",
@@ -180,12 +173,11 @@ const pauseAndFailOver = Effect.fnUntraced(function* (
   return { isCaughtUp, offset }
 })
 
-/** Returns the Sentinel's refusal. If a failover is running already, or the response is lost, the Sentinel later shows whether one has begun. */
-const askForFailover = (
-  { toSentinel }: Connections,
-  { name, sentinel }: Plan,
-  ...words: ReadonlyArray<string>
-) =>
+/**
+ * Returns the Sentinel's refusal. If a failover is running already, or the response is lost, the Sentinel later shows
+ * whether one has begun.
+ */
+const askForFailover = ({ toSentinel }: Connections, { name, sentinel }: Plan, ...words: ReadonlyArray<string>) =>
   Effect.match(toSentinel(sentinel, "SENTINEL FAILOVER", name, ...words), {
     onSuccess: () => undefined,
     onFailure: (failure) =>
@@ -200,7 +192,10 @@ const whyNot = ({ name, sentinel }: Plan, promotion: Promotion): string => {
     : `the Sentinels promoted no replica within ${promotionMillis / 1000} s`
 }
 
-/** Ends the pause of a handover that has failed, and fails with the state that is left. With `isDead`, the failover that is open promotes nobody. */
+/**
+ * Ends the pause of a handover that has failed, and fails with the state that is left. With `isDead`, the failover that
+ * is open promotes nobody.
+ */
 const giveUp = Effect.fnUntraced(function* (
   connections: Connections,
   plan: Plan,
@@ -225,11 +220,7 @@ const giveUp = Effect.fnUntraced(function* (
 
 /** Reads the servers until nothing is wrong, or for as long as a sound failover could still be spreading. */
 const settled = (connections: Connections, plan: Plan, isReleased: boolean) =>
-  poll(
-    agreementMillis,
-    readAftermath(connections, plan, isReleased),
-    (left) => faultsIn(plan, left).length === 0
-  )
+  poll(agreementMillis, readAftermath(connections, plan, isReleased), (left) => faultsIn(plan, left).length === 0)
 
 /** Sends the old primary's clients away, and ends its pause. */
 const release = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
@@ -260,26 +251,21 @@ const finish = Effect.fnUntraced(function* (
   )
 })
 
-/** Whether the clients stop writing to the old primary. It rejects their writes now, but might accept and drop them after a restart. */
+/**
+ * Whether the clients stop writing to the old primary. It rejects their writes now, but might accept and drop them
+ * after a restart.
+ */
 const awaitDeparture = Effect.fnUntraced(function* (connections: Connections, { primary }: Plan) {
   const rejected = Effect.map(
     infoAt(connections, primary.address, "errorstats"),
     (info) => info?.["errorstat_READONLY"]
   )
-  const isQuiet = Effect.zipWith(
-    rejected,
-    Effect.delay(rejected, quietMillis),
-    (before, after) => before === after
-  )
+  const isQuiet = Effect.zipWith(rejected, Effect.delay(rejected, quietMillis), (before, after) => before === after)
   return yield* poll(departureMillis - quietMillis, isQuiet, (is) => is)
 })
 
 /** Reads back whom the Sentinels give their clients. Returns a warning if some of them still name another server. */
-const awaitAgreement = Effect.fnUntraced(function* (
-  connections: Connections,
-  plan: Plan,
-  successor: Candidate
-) {
+const awaitAgreement = Effect.fnUntraced(function* (connections: Connections, plan: Plan, successor: Candidate) {
   const look = Effect.map(namedPrimaries(connections, plan), (named) =>
     named.every((address) => isAt(successor, address))
   )

@@ -24,11 +24,11 @@ const answerMillis = 2500
 /** Each Sentinel greets once in this time. */
 const helloMillis = 2300
 
-/** Asks all members within `timeout`. Fails only if none is known: no configured address can be read, and none ever could. */
-export type TakeSurvey = (
-  timeout: Duration.Duration,
-  isThorough: boolean
-) => Effect.Effect<Survey, ValkeyCommandFailed>
+/**
+ * Asks all members within `timeout`. Fails only if none is known: no configured address can be read, and none ever
+ * could.
+ */
+export type TakeSurvey = (timeout: Duration.Duration, isThorough: boolean) => Effect.Effect<Survey, ValkeyCommandFailed>
 
 /** Each survey begins with the members of the last, so it goes on while the configured addresses are down. */
 export const makeSurvey = (connections: Connections): TakeSurvey => {
@@ -160,16 +160,11 @@ const makeVisits = Effect.fnUntraced(function* (timeout: Duration.Duration) {
   const start = yield* FiberSet.runtime(visits)()
   const refusals: Array<ValkeyCommandFailed> = []
 
-  const inTime = Effect.fnUntraced(function* <A>(
-    address: string,
-    ask: Effect.Effect<A, ValkeyCommandFailed>
-  ) {
+  const inTime = Effect.fnUntraced(function* <A>(address: string, ask: Effect.Effect<A, ValkeyCommandFailed>) {
     return yield* Effect.timeoutOrElse(ask.pipe(Effect.catch(withGreeting)), {
       duration: yield* atMost(answerMillis),
       orElse: () =>
-        Effect.fail(
-          new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail: "timed out" })
-        )
+        Effect.fail(new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail: "timed out" }))
     })
   })
 

@@ -1,6 +1,7 @@
 /**
- * Valkey or Redis outside a Cluster: a single server, a primary with replicas, or all the primaries that some Sentinels watch. It reads them,
- * and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists the permissions that this needs.
+ * Valkey or Redis outside a Cluster: a single server, a primary with replicas, or all the primaries that some Sentinels
+ * watch. It reads them, and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists
+ * the permissions that this needs.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, type Scope } from "effect"
@@ -45,11 +46,11 @@ interface HandOverOptions {
 export interface SentinelDriver {
   /** Whether the address belongs to a Cluster, which this driver does not read. */
   isCluster(address: string): Effect.Effect<boolean, ValkeyCommandFailed>
-  /** Takes what `sentinelReading` judges, within `timeout`. `isThorough` adds users and credentials. Fails only if no member is known. */
-  inspect(
-    timeout: Duration.Duration,
-    isThorough?: boolean
-  ): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
+  /**
+   * Takes what `sentinelReading` judges, within `timeout`. `isThorough` adds users and credentials. Fails only if no
+   * member is known.
+   */
+  inspect(timeout: Duration.Duration, isThorough?: boolean): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
   /** Whether these servers list an agent of Coterie among their clients. */
   readonly showsAgents?: (addresses: ReadonlyArray<string>) => Effect.Effect<boolean>
   /** Says so while a failover is running, or the Sentinels disagree. */
@@ -60,7 +61,10 @@ export interface SentinelDriver {
     from: string,
     options?: HandOverOptions
   ): Effect.Effect<ReadonlyArray<string>, HandOverError>
-  /** Has the Sentinels replace the primary `from`, and reads back that one primary is left, without a pause. Once it has begun, it cannot be interrupted, and ends within about 30 s. */
+  /**
+   * Has the Sentinels replace the primary `from`, and reads back that one primary is left, without a pause. Once it has
+   * begun, it cannot be interrupted, and ends within about 30 s.
+   */
   handOver(group: string, from: string, options?: HandOverOptions): Effect.Effect<HandedOver, HandOverError>
 }
 

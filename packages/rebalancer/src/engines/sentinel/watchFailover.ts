@@ -104,13 +104,19 @@ const unpromoted = ({ toSentinel }: Connections, { name, sentinel }: Plan) =>
     )
   )
 
-/** How a failover has ended, or stands. With `disobeyed`, the replica has rejected its promotion, and the Sentinel only waits for its timeout. */
+/**
+ * How a failover has ended, or stands. With `disobeyed`, the replica has rejected its promotion, and the Sentinel only
+ * waits for its timeout.
+ */
 export type Promotion =
   | { readonly outcome: "promoted"; readonly successor: Candidate }
   | { readonly outcome: "disobeyed"; readonly replica: string }
   | { readonly outcome: "givenUp" | "open" }
 
-/** Only a Sentinel's word counts. A replica that has crashed may come back as an empty primary, which nobody must follow. */
+/**
+ * Only a Sentinel's word counts. A replica that has crashed may come back as an empty primary, which nobody must
+ * follow.
+ */
 export const awaitPromotion = (connections: Connections, plan: Plan): Effect.Effect<Promotion> => {
   let chosenAt: number | undefined
   const look = Effect.gen(function* (): Effect.fn.Return<Promotion> {
@@ -124,8 +130,7 @@ export const awaitPromotion = (connections: Connections, plan: Plan): Effect.Eff
     const isOverdue = chosen !== undefined && now - (chosenAt ?? now) > obeyMillis
     if (isGoingOn !== false && !isOverdue) return { outcome: "open" }
     // Another Sentinel may have taken the paused primary for dead.
-    if ((yield* sentinelsUnderWay(connections, plan)).some((one) => one !== plan.sentinel))
-      return { outcome: "open" }
+    if ((yield* sentinelsUnderWay(connections, plan)).some((one) => one !== plan.sentinel)) return { outcome: "open" }
     if (chosen === undefined || isGoingOn === false) return { outcome: "givenUp" }
     return (yield* isUnmoved(connections, plan, chosen.address))
       ? { outcome: "disobeyed", replica: chosen.address }
@@ -134,7 +139,10 @@ export const awaitPromotion = (connections: Connections, plan: Plan): Effect.Eff
   return poll(promotionMillis, look, ({ outcome }) => outcome !== "open")
 }
 
-/** Whether the Sentinel has sent its order, both servers still have their old roles, and the primary is not waiting for its successor. */
+/**
+ * Whether the Sentinel has sent its order, both servers still have their old roles, and the primary is not waiting for
+ * its successor.
+ */
 const isUnmoved = Effect.fnUntraced(function* (connections: Connections, plan: Plan, replica: string) {
   const { name, primary, sentinel } = plan
   const watch = fieldsOf(yield* briefly(connections.toSentinel(sentinel, "SENTINEL MASTER", name)))
@@ -143,17 +151,14 @@ const isUnmoved = Effect.fnUntraced(function* (connections: Connections, plan: P
     yield* infoAt(connections, primary.address, "replication"),
     yield* infoAt(connections, replica, "replication")
   ]
-  return (
-    own?.["role"] === "master" && own["master_failover_state"] === "no-failover" && its?.["role"] === "slave"
-  )
+  return own?.["role"] === "master" && own["master_failover_state"] === "no-failover" && its?.["role"] === "slave"
 })
 
-/** `isReleased` says whether the old primary has confirmed the end of its pause. That counts where `INFO` does not show a pause. */
-export const readAftermath = Effect.fnUntraced(function* (
-  connections: Connections,
-  plan: Plan,
-  isReleased: boolean
-) {
+/**
+ * `isReleased` says whether the old primary has confirmed the end of its pause. That counts where `INFO` does not show
+ * a pause.
+ */
+export const readAftermath = Effect.fnUntraced(function* (connections: Connections, plan: Plan, isReleased: boolean) {
   const servers = [plan.primary, ...plan.replicas]
   const [infos, named] = yield* Effect.all(
     [

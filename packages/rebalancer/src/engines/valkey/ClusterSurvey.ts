@@ -1,4 +1,7 @@
-/** What the servers of a Valkey or Redis Cluster say about themselves and each other. Recordings keep it, so add only optional fields. */
+/**
+ * What the servers of a Valkey or Redis Cluster say about themselves and each other. Recordings keep it, so add only
+ * optional fields.
+ */
 import { MemberSilence } from "@coterie/election"
 import { Schema } from "effect"
 
@@ -107,9 +110,15 @@ const ServerAnswer = Schema.Struct({
   ...ServerStatus.fields,
   /** Empty while an older server is loading its data. */
   nodes: Schema.Array(ClusterNode),
-  /** The ids of the nodes that have a bus connection to it. Asked only while it misses a node, and empty without `+cluster|links`. */
+  /**
+   * The ids of the nodes that have a bus connection to it. Asked only while it misses a node, and empty without
+   * `+cluster|links`.
+   */
   linksFrom: Schema.optionalKey(Names),
-  /** How many of a primary's keys are in slots that it does not own. Only with `countsKeys`, on a server with `CLUSTER SLOT-STATS`. */
+  /**
+   * How many of a primary's keys are in slots that it does not own. Only with `countsKeys`, on a server with `CLUSTER
+   * SLOT-STATS`.
+   */
   hiddenKeys: Schema.optional(Schema.Finite)
 })
 /** What one server of a cluster said. */

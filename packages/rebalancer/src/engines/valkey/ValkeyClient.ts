@@ -1,6 +1,6 @@
 /**
- * Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke or the
- * credentials changed.
+ * Sends single commands to single servers, each over one connection that is opened when first used and replaced when it
+ * broke or the credentials changed.
  */
 import { connectToRedis, type RedisConnection, type RedisSettings } from "@coterie/election/redisConnection"
 import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
@@ -9,10 +9,7 @@ import { endpointOf } from "./core/replies.ts"
 import type { ValkeyOptions } from "./ValkeyOptions.ts"
 
 /** The package `ioredis`, through which this engine talks to servers, is not installed. */
-export class ValkeyClientMissing extends Schema.TaggedError<ValkeyClientMissing>()(
-  "ValkeyClientMissing",
-  {}
-) {
+export class ValkeyClientMissing extends Schema.TaggedError<ValkeyClientMissing>()("ValkeyClientMissing", {}) {
   override get message(): string {
     return "the Valkey engine needs the package ioredis beside @coterie/rebalancer: npm install ioredis"
   }
@@ -40,35 +37,34 @@ export type Send = (
 ) => Effect.Effect<unknown, ValkeyCommandFailed>
 
 /** Makes the connections; they close with the scope. Fails when `ioredis` is missing. */
-export const makeSend: (
-  options: () => ValkeyOptions
-) => Effect.Effect<Send, ValkeyClientMissing, Scope.Scope> = Effect.fnUntraced(function* (options) {
-  const { Redis } = yield* Effect.tryPromise({
-    try: () => import("ioredis"),
-    catch: () => new ValkeyClientMissing()
-  })
-  const open = new Map<string, { readonly connection: RedisConnection; readonly openedWith: ValkeyOptions }>()
-  yield* Effect.addFinalizer(() => Effect.sync(() => open.forEach(({ connection }) => connection.close())))
-
-  const connect = (address: string): RedisConnection => {
-    const known = open.get(address)
-    const openedWith = options()
-    if (known !== undefined && hasSameLogin(known.openedWith, openedWith)) return known.connection
-    if (known !== undefined) retire(known.connection)
-    const connection = connectToRedis(Redis, settingsFor(address, openedWith), () => {
-      if (open.get(address)?.connection === connection) open.delete(address)
+export const makeSend: (options: () => ValkeyOptions) => Effect.Effect<Send, ValkeyClientMissing, Scope.Scope> =
+  Effect.fnUntraced(function* (options) {
+    const { Redis } = yield* Effect.tryPromise({
+      try: () => import("ioredis"),
+      catch: () => new ValkeyClientMissing()
     })
-    open.set(address, { connection, openedWith })
-    return connection
-  }
-  return (address, command, ...words) => {
-    const [name = "", ...rest] = [...command.split(" "), ...words]
-    return Effect.mapError(
-      Effect.suspend(() => connect(address).send(name, ...rest)),
-      (failure) => new ValkeyCommandFailed({ address, command, ...failure })
-    )
-  }
-})
+    const open = new Map<string, { readonly connection: RedisConnection; readonly openedWith: ValkeyOptions }>()
+    yield* Effect.addFinalizer(() => Effect.sync(() => open.forEach(({ connection }) => connection.close())))
+
+    const connect = (address: string): RedisConnection => {
+      const known = open.get(address)
+      const openedWith = options()
+      if (known !== undefined && hasSameLogin(known.openedWith, openedWith)) return known.connection
+      if (known !== undefined) retire(known.connection)
+      const connection = connectToRedis(Redis, settingsFor(address, openedWith), () => {
+        if (open.get(address)?.connection === connection) open.delete(address)
+      })
+      open.set(address, { connection, openedWith })
+      return connection
+    }
+    return (address, command, ...words) => {
+      const [name = "", ...rest] = [...command.split(" "), ...words]
+      return Effect.mapError(
+        Effect.suspend(() => connect(address).send(name, ...rest)),
+        (failure) => new ValkeyCommandFailed({ address, command, ...failure })
+      )
+    }
+  })
 
 const hasSameLogin = (one: ValkeyOptions, other: ValkeyOptions): boolean =>
   one === other ||
@@ -78,10 +74,7 @@ const hasSameLogin = (one: ValkeyOptions, other: ValkeyOptions): boolean =>
 const retire = ({ client, close }: RedisConnection): void => void client.quit().then(close, close)
 
 /** The settings of a connection to this address. */
-export const settingsFor = (
-  address: string,
-  { password, timeout, tls, username }: ValkeyOptions
-): RedisSettings => ({
+export const settingsFor = (address: string, { password, timeout, tls, username }: ValkeyOptions): RedisSettings => ({
   endpoint: endpointOf(address),
   username,
   password: password && Redacted.value(password),

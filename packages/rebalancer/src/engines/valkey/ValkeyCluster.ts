@@ -1,4 +1,7 @@
-/** What is known of a Valkey or Redis Cluster beyond the ports that it serves: its names, its events, and how to do by hand what was planned. */
+/**
+ * What is known of a Valkey or Redis Cluster beyond the ports that it serves: its names, its events, and how to do by
+ * hand what was planned.
+ */
 import { Context, type Effect, type Stream } from "effect"
 
 import type { PlannedMove } from "../../sweep/MigrationDispatcher.ts"
@@ -45,13 +48,16 @@ export class ValkeyCluster extends Context.Service<
     commands(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<string>, ClusterUnreachable>
     /** Addresses of the primaries that counted only keys by slot at the last reading. `layerValkey` always gives it. */
     readonly keysOnly?: Effect.Effect<ReadonlyArray<string>>
-    /** Addresses of the primaries that were too old to count load by slot at the last reading. `layerValkey` always gives it. */
+    /**
+     * Addresses of the primaries that were too old to count load by slot at the last reading. `layerValkey` always
+     * gives it.
+     */
     readonly nodeLoadsOnly?: Effect.Effect<ReadonlyArray<string>>
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>
     /**
-     * Replaces the options, and keeps what was measured. New limits apply from the next job on, and new credentials or TLS settings from
-     * the next command on. Options that break a rule are a defect. `layerValkey` always gives it.
+     * Replaces the options, and keeps what was measured. New limits apply from the next job on, and new credentials or
+     * TLS settings from the next command on. Options that break a rule are a defect. `layerValkey` always gives it.
      */
     reconfigure?(options: (typeof ValkeyOptions)["~type.make.in"]): Effect.Effect<void>
   }

@@ -7,8 +7,8 @@ import type { ValkeyServer } from "./ValkeyCluster.ts"
 /** A replica has not taken over. */
 export class FailoverFailed extends Schema.TaggedError<FailoverFailed>()("FailoverFailed", {
   /**
-   * `blocked` and `denied` (the user lacks `+cluster|failover`): nothing was changed. `timedOut`: the primary held writes back, and keeps its
-   * role. `unknown`: the replica stopped answering, and may have taken over.
+   * `blocked` and `denied` (the user lacks `+cluster|failover`): nothing was changed. `timedOut`: the primary held
+   * writes back, and keeps its role. `unknown`: the replica stopped answering, and may have taken over.
    */
   kind: Schema.Literals(["blocked", "denied", "timedOut", "unknown"]),
   detail: Schema.String
@@ -18,7 +18,10 @@ export class FailoverFailed extends Schema.TaggedError<FailoverFailed>()("Failov
   }
 }
 
-/** Fails shards over with a plain `CLUSTER FAILOVER`: the primary holds writes back until the replica has them all, so none is lost. */
+/**
+ * Fails shards over with a plain `CLUSTER FAILOVER`: the primary holds writes back until the replica has them all, so
+ * none is lost.
+ */
 export class ValkeyFailover extends Context.Service<
   ValkeyFailover,
   {
@@ -31,8 +34,8 @@ export class ValkeyFailover extends Context.Service<
     /** Whether these servers would allow a failover. It starts none. */
     checkRights(addresses: ReadonlyArray<string>): Effect.Effect<Precheck>
     /**
-     * Returns when the replica leads the shard of the primary, after about 8 s at the latest. This process moves no slot meanwhile. The caller
-     * must have checked that the replica is in sync, or clients wait for it.
+     * Returns when the replica leads the shard of the primary, after about 8 s at the latest. This process moves no
+     * slot meanwhile. The caller must have checked that the replica is in sync, or clients wait for it.
      */
     promote(
       replica: Pick<ValkeyServer, "address" | "id">,

@@ -26,7 +26,10 @@ export const ValkeyOptions = Schema.Struct({
   pauseMax: duration("150 millis"),
   /** The part of `maxmemory` that no move may fill, 0 to 0.9. Default 0.1. */
   memoryReserve: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 0.9 })), 0.1),
-  /** For caches that always run at `maxmemory`: a primary with an eviction policy takes slots without room, and evicts keys for them. Default false. */
+  /**
+   * For caches that always run at `maxmemory`: a primary with an eviction policy takes slots without room, and evicts
+   * keys for them. Default false.
+   */
   acceptEvictions: withDefault(Schema.Boolean, false),
   /** No job goes to a primary whose main thread is busy for more than this part of the time, 0 to 1. Default 0.8. */
   backpressureCpu: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.8),
@@ -36,7 +39,10 @@ export const ValkeyOptions = Schema.Struct({
   acceptKeysOnly: withDefault(Schema.Boolean, false),
   /** Shortest time between two readings from which loads are computed. Default 5 s. */
   window: duration("5 seconds"),
-  /** How long moves wait for a cluster that is not ready, such as during a failover, before they are given up. Default 1 minute. */
+  /**
+   * How long moves wait for a cluster that is not ready, such as during a failover, before they are given up. Default 1
+   * minute.
+   */
   patience: duration("1 minute"),
   /** Deadline of one command, connecting included. Default 5 s. */
   timeout: duration("5 seconds")

@@ -12,11 +12,17 @@ export class ValkeyServers extends Context.Service<
     readonly firstId: Effect.Effect<string, ValkeyCommandFailed>
     /** What the server at the address says about itself now. */
     info(address: string): Effect.Effect<ServerInfo, ValkeyCommandFailed>
-    /** How many shard channels have subscribers at the server. `names` needs `+pubsub|shardchannels`, and is left out beyond 10,000 channels. */
+    /**
+     * How many shard channels have subscribers at the server. `names` needs `+pubsub|shardchannels`, and is left out
+     * beyond 10,000 channels.
+     */
     shardChannels?(
       address: string
     ): Effect.Effect<{ readonly count: number; readonly names?: ReadonlyArray<string> }, ValkeyCommandFailed>
-    /** The node ids that the server at the address lists. A server that joined later does not list one that was gone by then. */
+    /**
+     * The node ids that the server at the address lists. A server that joined later does not list one that was gone by
+     * then.
+     */
     knownIds?(address: string): Effect.Effect<ReadonlyArray<string>, ValkeyCommandFailed>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeyServers") {}

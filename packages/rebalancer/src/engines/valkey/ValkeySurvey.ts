@@ -1,4 +1,7 @@
-/** What every server of a Valkey or Redis Cluster says about itself and about the others: the facts from which its health is judged. */
+/**
+ * What every server of a Valkey or Redis Cluster says about itself and about the others: the facts from which its
+ * health is judged.
+ */
 import { Context, type Duration, type Effect } from "effect"
 
 import type { ClusterSurvey } from "./ClusterSurvey.ts"
@@ -8,7 +11,10 @@ import type { ClusterUnreachable } from "./readCluster.ts"
 export class ValkeySurvey extends Context.Service<
   ValkeySurvey,
   {
-    /** Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is. `countsKeys` also reads a line for each slot, the users, and more settings. */
+    /**
+     * Asks all servers at once, and returns within `timeout`. Fails only when no server says what the cluster is.
+     * `countsKeys` also reads a line for each slot, the users, and more settings.
+     */
     take(
       timeout: Duration.Duration,
       options?: { readonly countsKeys?: boolean | undefined }

@@ -24,21 +24,20 @@ export const drainRefusal = Effect.fnUntraced(function* (cluster: Cluster, shard
   return findDrainRefusal(primaries, shards, cluster.options(), waits)
 })
 
-/** Everything that the moves will need: targets, versions, settings, statistics and permissions. A cluster that cannot be read is a blocker too. */
+/**
+ * Everything that the moves will need: targets, versions, settings, statistics and permissions. A cluster that cannot
+ * be read is a blocker too.
+ */
 export const checkDrain = Effect.fnUntraced(
   function* (cluster: Cluster, shards: ReadonlySet<string>) {
     const noTarget = yield* drainRefusal(cluster, shards)
     const view = yield* cluster.observe
     const options = cluster.options()
     const { keysOnly, slots } = yield* cluster.readCounters(view)
-    const statsOff = view.primaries.filter(
-      ({ address }) => keysOnly.includes(address) && !options.acceptKeysOnly
-    )
+    const statsOff = view.primaries.filter(({ address }) => keysOnly.includes(address) && !options.acceptKeysOnly)
     const { pauseMaxMillis } = rulesOf(options)
     const keysMax = slotKeysMax(firstJobKeys(pauseMaxMillis), pauseMaxMillis)
-    const heavy = slots.findIndex(
-      (slot, index) => shards.has(view.owners[index] ?? "") && (slot?.keys ?? 0) > keysMax
-    )
+    const heavy = slots.findIndex((slot, index) => shards.has(view.owners[index] ?? "") && (slot?.keys ?? 0) > keysMax)
     const rights = yield* checkRights(cluster.send, [
       ...(yield* rightsToMove(cluster, view, shards)),
       ...(options.enableSlotStats ? statsOff : []).map(({ address }) =>
@@ -57,15 +56,10 @@ export const checkDrain = Effect.fnUntraced(
     ]
     return {
       ...rights,
-      blockers: [
-        ...causes.flatMap((cause) => (cause === undefined ? [] : [cannotMove(cause)])),
-        ...rights.blockers
-      ]
+      blockers: [...causes.flatMap((cause) => (cause === undefined ? [] : [cannotMove(cause)])), ...rights.blockers]
     }
   },
-  Effect.catch((error) =>
-    Effect.succeed<Precheck>({ blockers: [cannotMove(explainError(error))], unchecked: [] })
-  )
+  Effect.catch((error) => Effect.succeed<Precheck>({ blockers: [cannotMove(explainError(error))], unchecked: [] }))
 )
 
 const cannotMove = (remedy: string) => ({ problem: "the slots cannot move", remedy })
@@ -77,19 +71,13 @@ const rightsToMove = Effect.fnUntraced(function* (
 ) {
   const { username } = options()
   const targets = primaries.filter(({ shard }) => !shards.has(shard))
-  const pushers = primaries.filter(
-    ({ shard, version }) => shards.has(shard) && migrationOf(version) === "source"
-  )
+  const pushers = primaries.filter(({ shard, version }) => shards.has(shard) && migrationOf(version) === "source")
   const pullers = targets.filter(({ version }) => migrationOf(version) === "target")
   const logins = yield* Effect.forEach(pushers, ({ address }) =>
-    Effect.map(send(address, "CONFIG GET", "primaryuser"), (reply) =>
-      textOf(fieldsOf(reply).get("primaryuser"))
-    )
+    Effect.map(send(address, "CONFIG GET", "primaryuser"), (reply) => textOf(fieldsOf(reply).get("primaryuser")))
   )
   return [
-    ...pullers.map(({ address }) =>
-      need(address, username, "+cluster|migration", "CLUSTER MIGRATION IMPORT 0 0")
-    ),
+    ...pullers.map(({ address }) => need(address, username, "+cluster|migration", "CLUSTER MIGRATION IMPORT 0 0")),
     ...pushers.map(({ address, id }) =>
       need(address, username, "+cluster|migrateslots", `CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE ${id}`)
     ),

@@ -15,12 +15,7 @@ export interface NeededRight {
 }
 
 /** Credentials without a name belong to the user `default`. */
-export const need = (
-  address: string,
-  user: string | undefined,
-  right: string,
-  command: string
-): NeededRight => ({
+export const need = (address: string, user: string | undefined, right: string, command: string): NeededRight => ({
   address,
   user: user === undefined || user === "" ? "default" : user,
   right,
@@ -54,8 +49,7 @@ export const checkRights = Effect.fnUntraced(function* (
   }
 })
 
-const rightsIn = (needs: ReadonlyArray<NeededRight>): string =>
-  [...new Set(needs.map(({ right }) => right))].join(" ")
+const rightsIn = (needs: ReadonlyArray<NeededRight>): string => [...new Set(needs.map(({ right }) => right))].join(" ")
 
 const tryRight = (send: Send, { address, command, user }: NeededRight) =>
   Effect.match(send(address, "ACL DRYRUN", user, ...command.split(" ")), {

@@ -10,7 +10,10 @@ import type { ValkeySurvey } from "./ValkeySurvey.ts"
 
 const gap = Duration.millis(gapMillis)
 
-/** Takes what `clusterReading` judges. Returns within `timeout`, and as soon as all servers have answered if the cluster is well. */
+/**
+ * Takes what `clusterReading` judges. Returns within `timeout`, and as soon as all servers have answered if the cluster
+ * is well.
+ */
 export const inspectCluster = (
   surveys: ValkeySurvey["Service"],
   timeout: Duration.Duration,

@@ -21,7 +21,10 @@ export interface JobHistory extends Experience {
   begin(): void
   /** Takes in how a job ended. */
   noteEnd(end: JobEnd, nowMillis: number): void
-  /** Takes in how much the target of a completed job grew; returns by which factor the estimate was off, if that can be told. */
+  /**
+   * Takes in how much the target of a completed job grew; returns by which factor the estimate was off, if that can be
+   * told.
+   */
   noteGrowth(job: PlacedJob, after: Inspection["view"]): number | undefined
   /** The run is waiting for this; undefined when it no longer waits. */
   noteWait(sentence: string | undefined, nowMillis: number): void

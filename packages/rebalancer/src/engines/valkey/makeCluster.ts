@@ -55,64 +55,61 @@ const eventsMax = 1000
 const nodesMax = 16
 
 /** Opens connections when they are needed; they close with the scope. */
-export const makeCluster: (
-  options: ValkeyOptions
-) => Effect.Effect<Cluster, ValkeyClientMissing, Scope.Scope> = Effect.fnUntraced(function* (first) {
-  let options = first
-  const send = yield* makeSend(() => options)
-  const published = yield* PubSub.sliding<ValkeyEvent>(eventsMax)
-  const asking = {
-    send,
-    get isTls() {
-      return options.tls !== undefined
+export const makeCluster: (options: ValkeyOptions) => Effect.Effect<Cluster, ValkeyClientMissing, Scope.Scope> =
+  Effect.fnUntraced(function* (first) {
+    let options = first
+    const send = yield* makeSend(() => options)
+    const published = yield* PubSub.sliding<ValkeyEvent>(eventsMax)
+    const asking = {
+      send,
+      get isTls() {
+        return options.tls !== undefined
+      }
     }
-  }
-  const { noteServers, readiness } = makeReadiness(send)
-  let found: ReadonlyArray<Listed> = []
-  const shards = Effect.suspend(() => findShards(asking, options.nodes, found)).pipe(
-    Effect.tap((all) =>
-      Effect.sync(() => {
-        const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
-        if (hasSlots(all)) found = online.slice(0, nodesMax)
-      })
-    ),
-    Effect.tap(noteServers)
-  )
-  const look = Effect.flatMap(shards, (all) => observe(asking, all))
-
-  const { keysOnly, nodeLoadsOnly, ...reader } = makeSlotReader(send)
-
-  const refusal = (view: ClusterView) =>
-    Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
-
-  const obstacleIn = (view: ClusterView) =>
-    Effect.map(refusal(view), (reason) => reason ?? findObstacle(view))
-
-  return {
-    options: () => options,
-    send,
-    shards,
-    observe: look,
-    obstacleIn,
-    refusal,
-    readiness,
-    ...reader,
-    publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
-    service: {
-      shards: Effect.map(shards, (all) => all.map(describeShard)),
-      obstacle: look.pipe(
-        Effect.flatMap(obstacleIn),
-        Effect.catch(({ message }) => Effect.succeed(message))
+    const { noteServers, readiness } = makeReadiness(send)
+    let found: ReadonlyArray<Listed> = []
+    const shards = Effect.suspend(() => findShards(asking, options.nodes, found)).pipe(
+      Effect.tap((all) =>
+        Effect.sync(() => {
+          const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
+          if (hasSlots(all)) found = online.slice(0, nodesMax)
+        })
       ),
-      commands: (moves) => Effect.flatMap(look, (view) => commandsFor({ send, options }, view, moves)),
-      keysOnly,
-      nodeLoadsOnly,
-      events: Stream.fromPubSub(published),
-      reconfigure: (next) =>
-        Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))
+      Effect.tap(noteServers)
+    )
+    const look = Effect.flatMap(shards, (all) => observe(asking, all))
+
+    const { keysOnly, nodeLoadsOnly, ...reader } = makeSlotReader(send)
+
+    const refusal = (view: ClusterView) => Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
+
+    const obstacleIn = (view: ClusterView) => Effect.map(refusal(view), (reason) => reason ?? findObstacle(view))
+
+    return {
+      options: () => options,
+      send,
+      shards,
+      observe: look,
+      obstacleIn,
+      refusal,
+      readiness,
+      ...reader,
+      publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
+      service: {
+        shards: Effect.map(shards, (all) => all.map(describeShard)),
+        obstacle: look.pipe(
+          Effect.flatMap(obstacleIn),
+          Effect.catch(({ message }) => Effect.succeed(message))
+        ),
+        commands: (moves) => Effect.flatMap(look, (view) => commandsFor({ send, options }, view, moves)),
+        keysOnly,
+        nodeLoadsOnly,
+        events: Stream.fromPubSub(published),
+        reconfigure: (next) =>
+          Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))
+      }
     }
-  }
-})
+  })
 
 const commandsFor = (
   { options, send }: { readonly options: ValkeyOptions; readonly send: Send },

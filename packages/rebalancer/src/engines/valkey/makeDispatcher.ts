@@ -1,13 +1,12 @@
-/** The mover and the dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster is not settled. */
+/**
+ * The mover and the dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster
+ * is not settled.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, type Semaphore } from "effect"
 
 import type { ElectionGate } from "../../sweep/ElectionGate.ts"
-import {
-  DispatchFailed,
-  type MigrationDispatcher,
-  type PlannedMove
-} from "../../sweep/MigrationDispatcher.ts"
+import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../sweep/MigrationDispatcher.ts"
 import { checkDrain, drainRefusal } from "./checkDrain.ts"
 import { findOpenSlots } from "./core/clusterView.ts"
 import type { SlotMove } from "./core/cutJobs.ts"

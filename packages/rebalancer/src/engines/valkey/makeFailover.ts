@@ -34,7 +34,10 @@ const deniedReading = (
         : []
   })
 
-/** `turn` is held while this process moves slots. Redis 8.8 can crash when a failover meets a slot that is changing hands. */
+/**
+ * `turn` is held while this process moves slots. Redis 8.8 can crash when a failover meets a slot that is changing
+ * hands.
+ */
 export const makeFailover = (
   { observe, options, send }: Cluster,
   turn: Semaphore.Semaphore
@@ -80,18 +83,14 @@ export const makeFailover = (
         send,
         addresses.map((address) => need(address, options().username, "+cluster|failover", "CLUSTER FAILOVER"))
       )
-      const denied = yield* Effect.forEach(
-        addresses,
-        (address) => deniedReading({ options, send }, address),
-        { concurrency: 8 }
-      )
+      const denied = yield* Effect.forEach(addresses, (address) => deniedReading({ options, send }, address), {
+        concurrency: 8
+      })
       return { blockers: [...blockers, ...denied.flat().slice(0, 1)], unchecked }
     }),
     promote: (replica, primary) =>
       Effect.flatMap(turn.withPermitsIfAvailable(1)(promote(replica, primary)), (done) =>
-        Option.isSome(done)
-          ? Effect.void
-          : Effect.fail(new FailoverFailed({ kind: "blocked", detail: slotsAreMoving }))
+        Option.isSome(done) ? Effect.void : Effect.fail(new FailoverFailed({ kind: "blocked", detail: slotsAreMoving }))
       )
   }
 }

@@ -5,7 +5,10 @@ import type { ElectionGate } from "../../sweep/ElectionGate.ts"
 import type { ClusterView } from "./core/clusterView.ts"
 import type { Cluster } from "./makeCluster.ts"
 
-/** Makes the port. `moving` tells how many slots this process moves; `noteResumes` hears what is seen while there are none. */
+/**
+ * Makes the port. `moving` tells how many slots this process moves; `noteResumes` hears what is seen while there are
+ * none.
+ */
 export const makeGate = (
   cluster: Cluster,
   moving: () => number,

@@ -43,8 +43,7 @@ export const makeInspector = (
     yield* onView(view)
     const refusal = yield* cluster.refusal(view)
     const message = refusal ?? findObstacle(view)
-    if (message !== undefined)
-      return yield* new Obstructed({ message, isLasting: refusal !== undefined, view })
+    if (message !== undefined) return yield* new Obstructed({ message, isLasting: refusal !== undefined, view })
     const { waits } = yield* cluster.readiness(view)
     return { view, cpu, waits, reading: yield* cluster.readCounters(view) }
   }).pipe(

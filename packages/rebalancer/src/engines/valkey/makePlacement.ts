@@ -15,7 +15,10 @@ import { rulesOf } from "./ValkeyOptions.ts"
 /** The port, and a way to begin again. */
 export interface ClusterPlacement {
   readonly service: Placement["Service"]
-  /** Takes a new first reading, as the counters of slots that moved begin again. The next loads tell whether these slots bring what was expected. */
+  /**
+   * Takes a new first reading, as the counters of slots that moved begin again. The next loads tell whether these slots
+   * bring what was expected.
+   */
   readonly restart: (moved: ReadonlyArray<number>) => Effect.Effect<void>
   /** Has the snapshot in progress, or else the next one, measure loads for a second at most. */
   readonly hurry: Effect.Effect<void>
@@ -23,7 +26,10 @@ export interface ClusterPlacement {
   readonly readPromptly: Placement["Service"]["read"]
 }
 
-/** Loads are measured over at least this long when an operator is waiting. A drain moves all slots, so rough loads will do. */
+/**
+ * Loads are measured over at least this long when an operator is waiting. A drain moves all slots, so rough loads will
+ * do.
+ */
 const hurriedMillis = 1000
 
 /** Makes the port. The first snapshot takes as long as `window`; later ones compare with the reading of the one before. */
@@ -93,9 +99,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
   }
 }
 
-const unavailable = (
-  error: PlacementUnavailable | Parameters<typeof explainError>[0]
-): PlacementUnavailable =>
+const unavailable = (error: PlacementUnavailable | Parameters<typeof explainError>[0]): PlacementUnavailable =>
   error._tag === "PlacementUnavailable" ? error : new PlacementUnavailable({ detail: explainError(error) })
 
 /** Reads the counters, and switches them on where they are off and that is allowed. */
@@ -104,8 +108,7 @@ const takeReading = Effect.fnUntraced(function* (cluster: Cluster) {
   const reading = yield* cluster.readCounters(view)
   const off = view.primaries.find(({ address }) => address === reading.keysOnly.toSorted()[0])
   if (off !== undefined && !cluster.options().acceptKeysOnly) {
-    if (!cluster.options().enableSlotStats)
-      return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
+    if (!cluster.options().enableSlotStats) return yield* new PlacementUnavailable({ detail: explainStatsOff(off) })
     yield* enableSlotStats(cluster)
   }
   return { view, reading }
@@ -124,8 +127,7 @@ const makeJudge = () => {
       moved = []
       if (before === undefined || slots.length === 0) return
       const errors = predictionErrors(sharesOf(before, width, slots), sharesOf(load, width, slots))
-      for (const [index, dimension] of loadDimensions.entries())
-        yield* reportPredictionError(dimension, errors[index])
+      for (const [index, dimension] of loadDimensions.entries()) yield* reportPredictionError(dimension, errors[index])
     })
   }
 }
@@ -135,7 +137,10 @@ export const explainStatsOff = ({ address, version }: PrimaryView): string =>
   `${address} does not count load by slot: set enableSlotStats: true (an agent's rebalancer.enableSlotStats), or run ` +
   `CONFIG SET cluster-slot-stats-enabled ${version.name === "Redis" ? '"cpu net"' : "yes"} on every node, replicas too, and write it to their configuration files`
 
-/** Redis refuses `yes` unless it has counted memory from its start. The shorter list comes second, because it ends that count for good. */
+/**
+ * Redis refuses `yes` unless it has counted memory from its start. The shorter list comes second, because it ends that
+ * count for good.
+ */
 const enableSlotStats = ({ send, shards }: Cluster) =>
   Effect.flatMap(shards, (all) =>
     askNodes(all, (address) => {

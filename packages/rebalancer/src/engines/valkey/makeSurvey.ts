@@ -72,9 +72,7 @@ export const makeSurvey = (
         if (hasTime || second !== undefined) server = withSecondAnswer(server, address, second)
       }
       const isKnownThere = server.answer !== undefined || secondAddresses(server).includes(first)
-      return entry?.answer.id === server.id && isKnownThere
-        ? withSecondAnswer(server, first, entry.answer)
-        : server
+      return entry?.answer.id === server.id && isKnownThere ? withSecondAnswer(server, first, entry.answer) : server
     })
     const [servers, followers] = yield* Effect.all(
       [Effect.forEach(found, askAgain, { concurrency: "unbounded" }), findFollowers(found, askAt)],
@@ -114,11 +112,7 @@ const surveyed = ({ failure, ...server }: Asked<ServerAnswer>, zone: string | un
 /** Whether it is a replica whose next election depends on the age of its link, which its `INFO` does not show. */
 const lacksLinkAge = (info: string): boolean => {
   const { isReplicating, version } = readServerInfo(info)
-  return (
-    isReplicating === true &&
-    waitsBetweenElections(version) &&
-    !info.includes("master_link_up_since_seconds:")
-  )
+  return isReplicating === true && waitsBetweenElections(version) && !info.includes("master_link_up_since_seconds:")
 }
 
 /** `id` stands in while the server cannot tell its own. */
@@ -147,8 +141,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   const isWaiting = view.nodes.some(({ isConnected, pingSentAt }) => !isConnected || pingSentAt > 0)
   const links = listOf(isWaiting ? yield* ifGranted("CLUSTER LINKS") : []).map(fieldsOf)
   const summary = readServerInfo(info)
-  const link =
-    countsKeys && lacksLinkAge(info) ? yield* ifGranted("CLIENT LIST", "TYPE", "master") : undefined
+  const link = countsKeys && lacksLinkAge(info) ? yield* ifGranted("CLIENT LIST", "TYPE", "master") : undefined
   const isCounted = countsKeys && summary.keys > 0 && ownNode(view.nodes)?.flags.includes("master") === true
   const keys = Effect.map(send(address, "INFO", "keyspace"), (reply) => readServerInfo(textOf(reply)).keys)
   // Sent together, so that few writes come between them.
@@ -163,9 +156,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
     ...(countsKeys && (yield* askUsers(ifGranted, settings))),
     ...(yield* askRefusals(ifGranted, info, countsKeys)),
-    linksFrom: links
-      .filter((link) => link.get("direction") === "from")
-      .map((link) => textOf(link.get("node"))),
+    linksFrom: links.filter((link) => link.get("direction") === "from").map((link) => textOf(link.get("node"))),
     summary,
     fields: { ...readFields(`${info}\n${textOf(clusterInfo)}`), ...linkAgeField(textOf(link)) },
     settings: settings === undefined ? undefined : readHealthSettings(settings),

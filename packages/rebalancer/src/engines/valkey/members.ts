@@ -1,19 +1,15 @@
 /**
- * Takes servers out of a Valkey or Redis Cluster. It is apart from `engine/valkey`, which never changes the cluster's members.
+ * Takes servers out of a Valkey or Redis Cluster. It is apart from `engine/valkey`, which never changes the cluster's
+ * members.
  *
- * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and `+acl|dryrun` for `checkRights`.
- * With `min-replicas-to-write`, it also needs `+config|get`.
+ * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and
+ * `+acl|dryrun` for `checkRights`. With `min-replicas-to-write`, it also needs `+config|get`.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, type Scope } from "effect"
 
 import { checkRights, type Precheck } from "./checkRights.ts"
-import {
-  type ClusterServer,
-  laterCommands,
-  type ServerCommand,
-  type ServerRemoval
-} from "./core/nextServerStep.ts"
+import { type ClusterServer, laterCommands, type ServerCommand, type ServerRemoval } from "./core/nextServerStep.ts"
 import { rightFor } from "./core/refusals.ts"
 import { fieldsOf, readInfo, readShards, type Shard, textOf } from "./core/replies.ts"
 import { countSlots } from "./core/slots.ts"
@@ -21,12 +17,7 @@ import { askServer, askServers, hasPort, hasSlots, type ServerView } from "./rea
 import { makeSend, type Send, type ValkeyClientMissing, ValkeyCommandFailed } from "./ValkeyClient.ts"
 import { ValkeyOptions } from "./ValkeyOptions.ts"
 
-export {
-  checkServerRemoval,
-  type ClusterServer,
-  nextServerStep,
-  type ServerRemoval
-} from "./core/nextServerStep.ts"
+export { checkServerRemoval, type ClusterServer, nextServerStep, type ServerRemoval } from "./core/nextServerStep.ts"
 
 /** The servers of one cluster. */
 export interface ValkeyMembers {
@@ -86,16 +77,16 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
   }
 })
 
-const sendAll = (
-  send: Send,
-  { at, command, next, words }: ServerCommand
-): Effect.Effect<void, ValkeyCommandFailed> =>
+const sendAll = (send: Send, { at, command, next, words }: ServerCommand): Effect.Effect<void, ValkeyCommandFailed> =>
   Effect.forEach(at, (address) => Effect.result(send(address, command, ...words)), { concurrency: 16 }).pipe(
     Effect.flatMap((results) => Effect.forEach(results, Effect.fromResult, { discard: true })),
     Effect.flatMap(() => (next === undefined ? Effect.void : sendAll(send, next)))
   )
 
-/** What one server says. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's slots. */
+/**
+ * What one server says. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's
+ * slots.
+ */
 interface View extends ServerView {
   readonly shards: ReadonlyArray<Shard>
   readonly replicasMin: ClusterServer["replicasMin"]
@@ -115,9 +106,7 @@ const readView = Effect.fnUntraced(function* (
 
 const readReplicasMin = (send: Send, address: string) =>
   send(address, "CONFIG GET", "min-replicas-to-write").pipe(
-    Effect.map(
-      (reply) => Number(textOf(fieldsOf(reply).get("min-replicas-to-write"))) || ("unread" as const)
-    ),
+    Effect.map((reply) => Number(textOf(fieldsOf(reply).get("min-replicas-to-write"))) || ("unread" as const)),
     Effect.catchIf(
       ({ isRefusal }) => isRefusal,
       () => Effect.succeed("unread" as const)
@@ -125,9 +114,7 @@ const readReplicasMin = (send: Send, address: string) =>
   )
 
 const nodesIn = (views: ReadonlyArray<View | undefined>) =>
-  views
-    .flatMap((view) => view?.shards ?? [])
-    .flatMap((shard) => shard.nodes.map((node) => ({ ...node, shard })))
+  views.flatMap((view) => view?.shards ?? []).flatMap((shard) => shard.nodes.map((node) => ({ ...node, shard })))
 
 const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<ClusterServer> =>
   [...Map.groupBy(nodesIn([...views.values()]), ({ id }) => id)].map(([id, listings]) => {

@@ -42,44 +42,40 @@ const jobDeadline = Duration.minutes(10)
 const gossipDeadline = Duration.seconds(10)
 
 /** Carries the job out and says how it ended; it does not fail. */
-export const migrateJob: (world: JobWorld, job: PlacedJob) => Effect.Effect<JobEnd> = Effect.fn(
-  "Valkey.migrate"
-)(function* (world, job) {
-  const told = {
-    from: job.source.address,
-    to: job.target.address,
-    slots: formatSlots(job.slots),
-    count: job.slots.length,
-    keys: job.keys
+export const migrateJob: (world: JobWorld, job: PlacedJob) => Effect.Effect<JobEnd> = Effect.fn("Valkey.migrate")(
+  function* (world, job) {
+    const told = {
+      from: job.source.address,
+      to: job.target.address,
+      slots: formatSlots(job.slots),
+      count: job.slots.length,
+      keys: job.keys
+    }
+    yield* world.publish({ _tag: "MigrationStarted", ...told })
+    const samples: Array<PauseSample> = []
+    const [took, end] = yield* handOver(world, job).pipe(
+      Effect.timed,
+      Effect.raceFirst(samplePauses(world.send, job.source.address, samples))
+    )
+    const { failure } = end
+    const pauseMillis = Math.max(longestPause(samples), end.pauseMillis)
+    yield* world.publish(
+      failure === undefined
+        ? { _tag: "MigrationCompleted", ...told, tookMillis: Duration.toMillis(took), pauseMillis }
+        : { _tag: "MigrationFailed", ...told, detail: failure }
+    )
+    return { ...end, job, pauseMillis }
   }
-  yield* world.publish({ _tag: "MigrationStarted", ...told })
-  const samples: Array<PauseSample> = []
-  const [took, end] = yield* handOver(world, job).pipe(
-    Effect.timed,
-    Effect.raceFirst(samplePauses(world.send, job.source.address, samples))
-  )
-  const { failure } = end
-  const pauseMillis = Math.max(longestPause(samples), end.pauseMillis)
-  yield* world.publish(
-    failure === undefined
-      ? { _tag: "MigrationCompleted", ...told, tookMillis: Duration.toMillis(took), pauseMillis }
-      : { _tag: "MigrationFailed", ...told, detail: failure }
-  )
-  return { ...end, job, pauseMillis }
-})
+)
 
 /** The slots have moved when most primaries say so. */
-const handOver = Effect.fnUntraced(function* (
-  world: JobWorld,
-  job: PlacedJob
-): Effect.fn.Return<Omit<JobEnd, "job">> {
+const handOver = Effect.fnUntraced(function* (world: JobWorld, job: PlacedJob): Effect.fn.Return<Omit<JobEnd, "job">> {
   const steps = yield* startSteps
   return yield* Effect.matchEffect(runSteps(world, job, steps), {
     onSuccess: (moved) => Effect.as(steps.done, { ...moved, failure: undefined }),
     onFailure: (error) =>
       Effect.as(steps.abort(abortReasonOf(error)), {
-        failure:
-          error._tag === "TimeoutError" ? "the migration did not end within 10 minutes" : error.message,
+        failure: error._tag === "TimeoutError" ? "the migration did not end within 10 minutes" : error.message,
         pauseMillis: 0
       })
   })
@@ -111,9 +107,7 @@ class SlotsStay extends Data.TaggedError("SlotsStay")<{ readonly job: Migration 
   override get message(): string {
     if (this.job === undefined) return "the server forgot the job"
     const { message, state } = this.job
-    return state === "success"
-      ? "it has completed, but most primaries name the old owner"
-      : `${state}: ${message}`
+    return state === "success" ? "it has completed, but most primaries name the old owner" : `${state}: ${message}`
   }
 }
 

@@ -39,19 +39,12 @@ export const listMigrations = (
 }
 
 /** Tells the server in charge to move the job's slots. */
-export const startMigration = (
-  send: Send,
-  job: PlacedJob
-): Effect.Effect<StartedMigration, ValkeyCommandFailed> => {
+export const startMigration = (send: Send, job: PlacedJob): Effect.Effect<StartedMigration, ValkeyCommandFailed> => {
   const ranges = toRanges(job.slots).flatMap(({ first, last }) => [String(first), String(last)])
   return migrationOf(job.source.version) === "target" ? pull(send, job, ranges) : push(send, job, ranges)
 }
 
-const push = Effect.fnUntraced(function* (
-  send: Send,
-  { source, target }: PlacedJob,
-  ranges: ReadonlyArray<string>
-) {
+const push = Effect.fnUntraced(function* (send: Send, { source, target }: PlacedJob, ranges: ReadonlyArray<string>) {
   const list = listMigrations(send, source)
   // The command returns no name.
   const earlier = new Set((yield* list).map(({ name }) => name))
@@ -62,11 +55,7 @@ const push = Effect.fnUntraced(function* (
   }
 })
 
-const pull = Effect.fnUntraced(function* (
-  send: Send,
-  { source, target }: PlacedJob,
-  ranges: ReadonlyArray<string>
-) {
+const pull = Effect.fnUntraced(function* (send: Send, { source, target }: PlacedJob, ranges: ReadonlyArray<string>) {
   const id = textOf(yield* send(target.address, "CLUSTER MIGRATION", "IMPORT", ...ranges))
   const readAt = ({ address }: PrimaryView) =>
     Effect.map(send(address, "CLUSTER MIGRATION", "STATUS", "ID", id), (reply) => readTasks(reply)[0])

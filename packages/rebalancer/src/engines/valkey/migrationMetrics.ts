@@ -28,8 +28,7 @@ const stepSeconds = Metric.histogram("migration_step_seconds", {
   boundaries: Metric.boundariesFromIterable([0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60])
 })
 const aborts = Metric.counter("migration_aborts_total", {
-  description:
-    "Migrations that left the slots in place and will be retried, by the step that failed and the reason.",
+  description: "Migrations that left the slots in place and will be retried, by the step that failed and the reason.",
   attributes,
   incremental: true
 })
@@ -94,7 +93,10 @@ export interface StepClock {
 const begin = (index: number) =>
   Metric.update(Metric.withAttributes(stepsBegun, { step: migrationSteps[index] ?? "" }), 1)
 
-/** Begins with the first step. Looks are rare for short steps: one that nobody saw took no time, and the one before it took longer. */
+/**
+ * Begins with the first step. Looks are rare for short steps: one that nobody saw took no time, and the one before it
+ * took longer.
+ */
 export const startSteps: Effect.Effect<StepClock> = Effect.gen(function* () {
   let at = 0
   let since = yield* monotonicMillis
@@ -113,8 +115,6 @@ export const startSteps: Effect.Effect<StepClock> = Effect.gen(function* () {
     reach: (step) => advance(migrationSteps.indexOf(step)),
     done: advance(migrationSteps.length),
     abort: (reason) =>
-      Effect.suspend(() =>
-        Metric.update(Metric.withAttributes(aborts, { step: migrationSteps[at] ?? "", reason }), 1)
-      )
+      Effect.suspend(() => Metric.update(Metric.withAttributes(aborts, { step: migrationSteps[at] ?? "", reason }), 1))
   }
 })

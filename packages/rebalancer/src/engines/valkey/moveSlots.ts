@@ -1,4 +1,7 @@
-/** Brings slots to the shards where they are wanted, job by job. Each job is decided from a fresh reading, and only if it is still wanted. */
+/**
+ * Brings slots to the shards where they are wanted, job by job. Each job is decided from a fresh reading, and only if
+ * it is still wanted.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Result } from "effect"
 
@@ -27,42 +30,40 @@ export interface MoveWorld extends JobWorld {
 }
 
 /** Moves the slots and returns those that stay, each with its reason. */
-export const moveSlots: (
-  world: MoveWorld,
-  moves: ReadonlyArray<SlotMove>
-) => Effect.Effect<ReadonlyArray<Dropped>> = Effect.fn("Valkey.moveSlots")(function* (world, moves) {
-  const { history } = world
-  const dropped: Array<Dropped> = []
-  let left = moves
-  let movedAt = yield* monotonicMillis
-  history.begin()
-  // Also when the caller gives up: a wait that has ended is no problem.
-  yield* Effect.addFinalizer(() =>
-    Effect.map(monotonicMillis, (now) => history.end(stuckAt(dropped, moves.length), now))
-  )
-  for (;;) {
-    const step = yield* decideStep(world, left)
-    left = step.left
-    for (const each of step.dropped) dropped.push(each)
-    if (left.length === 0) return dropped
-    if (step.obstacle === undefined) {
-      const moved = yield* runJobs(world, step.jobs)
-      if (moved.size > 0) movedAt = yield* monotonicMillis
-      left = left.filter(({ slot }) => !moved.has(slot))
+export const moveSlots: (world: MoveWorld, moves: ReadonlyArray<SlotMove>) => Effect.Effect<ReadonlyArray<Dropped>> =
+  Effect.fn("Valkey.moveSlots")(function* (world, moves) {
+    const { history } = world
+    const dropped: Array<Dropped> = []
+    let left = moves
+    let movedAt = yield* monotonicMillis
+    history.begin()
+    // Also when the caller gives up: a wait that has ended is no problem.
+    yield* Effect.addFinalizer(() =>
+      Effect.map(monotonicMillis, (now) => history.end(stuckAt(dropped, moves.length), now))
+    )
+    for (;;) {
+      const step = yield* decideStep(world, left)
+      left = step.left
+      for (const each of step.dropped) dropped.push(each)
       if (left.length === 0) return dropped
-      continue
+      if (step.obstacle === undefined) {
+        const moved = yield* runJobs(world, step.jobs)
+        if (moved.size > 0) movedAt = yield* monotonicMillis
+        left = left.filter(({ slot }) => !moved.has(slot))
+        if (left.length === 0) return dropped
+        continue
+      }
+      const now = yield* monotonicMillis
+      const { kind, reason } = step.obstacle
+      if (now - movedAt >= giveUpAfter(kind, world.patienceMillis)) {
+        for (const move of left) dropped.push({ move, reason, kind: kind === "unfit" ? "unfit" : "stuck" })
+        return dropped
+      }
+      history.noteWait(reason, now)
+      yield* world.publish({ _tag: "Waiting", reason })
+      yield* Effect.sleep(retryInterval)
     }
-    const now = yield* monotonicMillis
-    const { kind, reason } = step.obstacle
-    if (now - movedAt >= giveUpAfter(kind, world.patienceMillis)) {
-      for (const move of left) dropped.push({ move, reason, kind: kind === "unfit" ? "unfit" : "stuck" })
-      return dropped
-    }
-    history.noteWait(reason, now)
-    yield* world.publish({ _tag: "Waiting", reason })
-    yield* Effect.sleep(retryInterval)
-  }
-}, Effect.scoped)
+  }, Effect.scoped)
 
 /** Asks whether the moves are still wanted after the reading, which may take seconds, and so right before the jobs. */
 const decideStep = Effect.fnUntraced(function* (world: MoveWorld, moves: ReadonlyArray<SlotMove>) {
@@ -70,12 +71,7 @@ const decideStep = Effect.fnUntraced(function* (world: MoveWorld, moves: Readonl
   const isWanted = yield* world.stillWanted
   if (Result.isFailure(found)) {
     const { isLasting, message, view } = found.failure
-    return obstructedStep(
-      view,
-      moves,
-      { kind: isLasting ? "givenUp" : "unsettled", reason: message },
-      isWanted
-    )
+    return obstructedStep(view, moves, { kind: isLasting ? "givenUp" : "unsettled", reason: message }, isWanted)
   }
   return nextStep(found.success.view, moves, jobLimits(found.success, world.history, world.rules()), isWanted)
 })

@@ -1,4 +1,7 @@
-/** Notices migrations that go on at the servers though this process does not follow them: one that stopped, or a person, began them. */
+/**
+ * Notices migrations that go on at the servers though this process does not follow them: one that stopped, or a person,
+ * began them.
+ */
 import { Effect } from "effect"
 
 import type { ClusterView } from "./core/clusterView.ts"

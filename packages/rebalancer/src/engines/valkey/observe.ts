@@ -23,7 +23,10 @@ const concurrency = 32
 export const primaryOf = ({ nodes }: Shard): ShardNode | undefined =>
   nodes.find(({ isOnline, role }) => role === "primary" && isOnline)
 
-/** Asks the primary of every shard. A shard without slots whose nodes are gone has left the cluster, though nobody forgot it. */
+/**
+ * Asks the primary of every shard. A shard without slots whose nodes are gone has left the cluster, though nobody
+ * forgot it.
+ */
 export const observe = Effect.fnUntraced(function* (
   asking: Asking,
   shards: ReadonlyArray<Shard>
@@ -43,9 +46,7 @@ export const observe = Effect.fnUntraced(function* (
         : [`${shard.nodes[0]?.address ?? shard.id} does not serve, and no replica has taken over`]
     const { answer, failure } = byId.get(primary.id) ?? {}
     if (answer !== undefined) return [{ ...answer, shard: shard.id }]
-    return [
-      failure ? explainCommandFailure(failure) : `${primary.address} is no longer the address of its primary`
-    ]
+    return [failure ? explainCommandFailure(failure) : `${primary.address} is no longer the address of its primary`]
   })
   return viewOf(
     views.filter((view) => typeof view !== "string"),
@@ -78,8 +79,8 @@ export const askPrimary = Effect.fnUntraced(function* (asking: Asking, address: 
 })
 
 /**
- * Asks every node that is online, replicas included, as any of them may lead soon. Leaves out those that do not answer, and fails when one
- * refuses.
+ * Asks every node that is online, replicas included, as any of them may lead soon. Leaves out those that do not answer,
+ * and fails when one refuses.
  */
 export const askNodes = <A>(
   shards: ReadonlyArray<Shard>,

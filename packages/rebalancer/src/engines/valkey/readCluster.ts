@@ -1,6 +1,7 @@
 /**
- * The one way to read a cluster: find its shards, then ask its servers what each of them sees. Plans, health and removal all do that. They
- * differ in whom they ask, what else they ask, how long they wait, and what silence means to them.
+ * The one way to read a cluster: find its shards, then ask its servers what each of them sees. Plans, health and
+ * removal all do that. They differ in whom they ask, what else they ask, how long they wait, and what silence means to
+ * them.
  */
 import { Effect, Result, Schema } from "effect"
 
@@ -34,8 +35,9 @@ export interface Listed {
 }
 
 /**
- * The shards as the first server sees them that knows of any slots, and of a `known` server if there are some. Other answers of the
- * configured `nodes` are the last resort: a server that was reset knows only itself, and an address may have gone to another cluster.
+ * The shards as the first server sees them that knows of any slots, and of a `known` server if there are some. Other
+ * answers of the configured `nodes` are the last resort: a server that was reset knows only itself, and an address may
+ * have gone to another cluster.
  */
 export const findShards = Effect.fnUntraced(function* (
   asking: Asking,
@@ -52,9 +54,7 @@ export const findShards = Effect.fnUntraced(function* (
     const isKnown = ids.size === 0 || shards.some((shard) => shard.nodes.some(({ id }) => ids.has(id)))
     if (hasSlots(shards) && isKnown) return shards
     if (nodes.includes(address) && !hasSlots(lastResort ?? [])) lastResort = shards
-    return yield* Effect.fail(
-      `${address} ${hasSlots(shards) ? "belongs to another cluster" : "knows no slots"}`
-    )
+    return yield* Effect.fail(`${address} ${hasSlots(shards) ? "belongs to another cluster" : "knows no slots"}`)
   })
   const addresses = new Set([...nodes, ...known.flatMap(({ address }) => address ?? [])])
   return yield* Effect.raceAll([...addresses].map(ask)).pipe(
@@ -64,8 +64,7 @@ export const findShards = Effect.fnUntraced(function* (
   )
 })
 
-export const hasSlots = (shards: ReadonlyArray<Shard>): boolean =>
-  shards.some(({ slots }) => slots.length > 0)
+export const hasSlots = (shards: ReadonlyArray<Shard>): boolean => shards.some(({ slots }) => slots.length > 0)
 
 /** The shards as one server sees them. */
 export const askShards = Effect.fnUntraced(function* ({ isTls, send }: Asking, address: string) {
@@ -112,7 +111,10 @@ export interface Asked<A> extends Listed {
 /** How many servers are asked at once; the answers of more would only wait for our parser. */
 const concurrency = 256
 
-/** Asks the servers at once, and then those that only their answers list: while servers join or are forgotten, the lists differ. */
+/**
+ * Asks the servers at once, and then those that only their answers list: while servers join or are forgotten, the lists
+ * differ.
+ */
 export const askServers = <A extends Pick<ServerView, "id">>(
   first: ReadonlyArray<Listed>,
   ask: (server: Listed & { readonly address: string }) => Effect.Effect<A, ValkeyCommandFailed>,

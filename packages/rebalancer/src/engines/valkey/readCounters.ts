@@ -30,9 +30,7 @@ export const makeSlotReader = (send: Send) => {
     readCounters: (view: ClusterView): Effect.Effect<Reading, ValkeyCommandFailed> =>
       Effect.map(readCounters(send, view), (reading) => {
         keysOnly = reading.keysOnly
-        nodeLoadsOnly = view.primaries.flatMap(({ address, version }) =>
-          countsSlots(version) ? [] : [address]
-        )
+        nodeLoadsOnly = view.primaries.flatMap(({ address, version }) => (countsSlots(version) ? [] : [address]))
         slots = estimateMemory(slots, reading.slots, view.primaries)
         // A reading that lacks a primary says nothing about that primary's slots.
         if (view.silent.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
@@ -50,8 +48,8 @@ export const makeSlotReader = (send: Send) => {
 }
 
 /** Takes a reading of all slots that have an owner. */
-const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed> =
-  Effect.fnUntraced(function* (send, view) {
+const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed> = Effect.fnUntraced(
+  function* (send, view) {
     const atMillis = yield* monotonicMillis
     const answers = yield* Effect.forEach(view.primaries, (primary) => readPrimary(send, view, primary), {
       concurrency
@@ -62,7 +60,8 @@ const readCounters: (send: Send, view: ClusterView) => Effect.Effect<Reading, Va
     }
     const keysOnly = answers.filter(({ isComplete }) => !isComplete).map(({ primary }) => primary.address)
     return { atMillis, slots, keysOnly }
-  })
+  }
+)
 
 interface Answer {
   readonly primary: PrimaryView

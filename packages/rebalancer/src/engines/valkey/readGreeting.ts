@@ -12,14 +12,12 @@ export const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandF
   const { address, command, isRefusal } = failure
   const isUnexplained = !isRefusal && silenceOf(failure.detail).cause === "unknown"
   const detail = isUnexplained ? yield* readGreeting(address) : undefined
-  return yield* detail === undefined
-    ? failure
-    : new ValkeyCommandFailed({ address, command, detail, isRefusal: true })
+  return yield* detail === undefined ? failure : new ValkeyCommandFailed({ address, command, detail, isRefusal: true })
 })
 
 /**
- * The error that a server sends before it hangs up, such as at `maxclients`; undefined if it sends none within 200 ms. A client that writes
- * first mostly misses it, because the reset of the connection overtakes it.
+ * The error that a server sends before it hangs up, such as at `maxclients`; undefined if it sends none within 200 ms.
+ * A client that writes first mostly misses it, because the reset of the connection overtakes it.
  */
 const readGreeting = (address: string): Effect.Effect<string | undefined> =>
   Effect.acquireUseRelease(

@@ -1,13 +1,16 @@
 /**
- * Valkey Cluster as an engine of the rebalancer: `Placement` reads who owns which slot and what each slot costs, `MigrationDispatcher` moves slots by
- * the server's own atomic migration (Valkey 9, Redis 8.4 and later), and `ElectionGate` holds sweeps back while the cluster is not settled.
+ * Valkey Cluster as an engine of the rebalancer: `Placement` reads who owns which slot and what each slot costs,
+ * `MigrationDispatcher` moves slots by the server's own atomic migration (Valkey 9, Redis 8.4 and later), and
+ * `ElectionGate` holds sweeps back while the cluster is not settled.
  *
- * A node of the plan is a shard: a primary with its replicas. Nothing about moves is kept anywhere but in the servers, so an agent that takes
- * over sees what its predecessor began. Older servers are watched: `ValkeyCluster.commands` says how to move their slots by hand.
+ * A node of the plan is a shard: a primary with its replicas. Nothing about moves is kept anywhere but in the servers,
+ * so an agent that takes over sees what its predecessor began. Older servers are watched: `ValkeyCluster.commands` says
+ * how to move their slots by hand.
  *
  * The user needs `+info +config|get +cluster|shards +cluster|nodes +cluster|info +cluster|slot-stats`, on Valkey
- * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, `+config|set` for `enableSlotStats`, and
- * `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of function libraries, and without it their number.
+ * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, `+config|set` for
+ * `enableSlotStats`, and `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of
+ * function libraries, and without it their number.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer, Semaphore } from "effect"
@@ -60,15 +63,13 @@ export { ValkeySurvey } from "./ValkeySurvey.ts"
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster
 
 /**
- * Provides the rebalancer's ports for the Cluster that the nodes in `options` belong to. Options that violate `ValkeyOptions` are a defect. The layer
- * starts even if the cluster is down, and fails if the package `ioredis` is not installed.
+ * Provides the rebalancer's ports for the Cluster that the nodes in `options` belong to. Options that violate
+ * `ValkeyOptions` are a defect. The layer starts even if the cluster is down, and fails if the package `ioredis` is not
+ * installed.
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]
-): Layer.Layer<
-  ValkeyPorts | SlotMover | ValkeyFailover | ValkeyServers | ValkeySurvey,
-  ValkeyClientMissing
-> =>
+): Layer.Layer<ValkeyPorts | SlotMover | ValkeyFailover | ValkeyServers | ValkeySurvey, ValkeyClientMissing> =>
   Layer.effectContext(
     Effect.gen(function* () {
       const cluster = yield* makeCluster(yield* checkLayerOptions("engine/valkey", ValkeyOptions, options))

@@ -101,10 +101,8 @@ const withServers = (decided: Decided, node: string, servers: ReadonlyArray<stri
 const without = (names: ReadonlyArray<string>, name: string): ReadonlyArray<string> =>
   names.filter((other) => other !== name)
 
-const otherPins = (
-  pins: ReadonlyArray<Pin>,
-  { shard, space }: Pick<Pin, "space" | "shard">
-): ReadonlyArray<Pin> => pins.filter((pin) => pin.space !== space || pin.shard !== shard)
+const otherPins = (pins: ReadonlyArray<Pin>, { shard, space }: Pick<Pin, "space" | "shard">): ReadonlyArray<Pin> =>
+  pins.filter((pin) => pin.space !== space || pin.shard !== shard)
 
 const byPlace = (one: Pin, other: Pin): number =>
   one.space === other.space ? one.shard - other.shard : one.space < other.space ? -1 : 1

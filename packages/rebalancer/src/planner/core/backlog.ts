@@ -16,12 +16,11 @@ export const withDrains = (snapshot: ClusterSnapshot, drained: ReadonlyArray<str
 export const hasNodeToEmpty = ({ nodes, shards }: ClusterSnapshot): boolean =>
   nodes.some(({ condition }, index) => mustBeEmptied(condition) && shards.replicas.includes(index))
 
-/** What a plan leaves undone because of `without`, as phrases such as "add a replica of shard 7". A shard that is moving is not judged. */
-export const listUndone = ({
-  pending = [],
-  shards,
-  without = []
-}: ClusterSnapshot): ReadonlyArray<string> => {
+/**
+ * What a plan leaves undone because of `without`, as phrases such as "add a replica of shard 7". A shard that is moving
+ * is not judged.
+ */
+export const listUndone = ({ pending = [], shards, without = [] }: ClusterSnapshot): ReadonlyArray<string> => {
   const { copies, count, names, replicas, wanted } = shards
   const moving = new Set(pending.map(({ shard }) => shard))
   const undone: Array<string> = []

@@ -10,9 +10,7 @@ export const waitingShards = ({ backoff }: ClusterSnapshot): ReadonlyArray<numbe
   backoff?.shards.flatMap(({ shard, targets }) => (targets === undefined ? [shard] : [])) ?? []
 
 /** Returns whether a shard must stay away from a node, because of `backoff`. Undefined if there is no backoff. */
-export const avoidedIn = ({
-  backoff
-}: ClusterSnapshot): ((shard: number, node: string) => boolean) | undefined => {
+export const avoidedIn = ({ backoff }: ClusterSnapshot): ((shard: number, node: string) => boolean) | undefined => {
   if (backoff === undefined) return undefined
   const avoided = new Map(backoff.shards.map(({ shard, targets }) => [shard, targets]))
   return (shard, node) =>

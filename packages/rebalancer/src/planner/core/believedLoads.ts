@@ -1,4 +1,7 @@
-/** Turns a snapshot's readings into the loads to plan with. The loads of leaders and of followers are each averaged by the same rules. */
+/**
+ * Turns a snapshot's readings into the loads to plan with. The loads of leaders and of followers are each averaged by
+ * the same rules.
+ */
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
 import type { Plan } from "./plan.ts"
 import { renumberRestarts, replaceRestarted, type Restarts } from "./restartedLoads.ts"
@@ -27,7 +30,10 @@ export const renumberHistory = (history: LoadHistory, oldIds: ReadonlyArray<numb
   restarts: renumberRestarts(history.restarts, oldIds, history.observed.length)
 })
 
-/** Adds the snapshot to the histories. `read` is its layout, and `arrived` are the shards that have just moved. `doubt` is N x D. */
+/**
+ * Adds the snapshot to the histories. `read` is its layout, and `arrived` are the shards that have just moved. `doubt`
+ * is N x D.
+ */
 export const believeLoads = (
   histories: LoadHistories,
   snapshot: ClusterSnapshot,
@@ -38,8 +44,7 @@ export const believeLoads = (
   const ids = nodes.map(({ id }) => id)
   const believe = (history: LoadHistory, column: "load" | "followerLoad", reading: Float64Array) => {
     const latest = replaceRestarted(reading, history, { arrived, dimensions: read.dimensions })
-    const layout =
-      latest === reading ? read : makeLayout({ ...snapshot, shards: { ...shards, [column]: latest } })
+    const layout = latest === reading ? read : makeLayout({ ...snapshot, shards: { ...shards, [column]: latest } })
     const steady = takeReading(history, layout, ids, column === "load" ? "leaders" : "followers")
     return { ...steady, load: loadsToPlanWith(history, latest, snapshot) }
   }
@@ -65,7 +70,10 @@ export const catchingUpIn = ({ followers, steadiness }: LoadHistories): Pick<Pla
   return shards.size === 0 ? {} : { catchingUp: [...shards] }
 }
 
-/** The averages, but the latest reading of amounts and of shards without an average. A load that cannot be read now is not planned with. */
+/**
+ * The averages, but the latest reading of amounts and of shards without an average. A load that cannot be read now is
+ * not planned with.
+ */
 const loadsToPlanWith = (
   { average, readings }: Steadiness,
   latest: Float64Array,
@@ -74,8 +82,7 @@ const loadsToPlanWith = (
   if (amounts.length === 0 && latest.every(isReadable) && !readings.includes(0)) return average
   const isAmount = dimensions.map((dimension) => amounts.includes(dimension))
   return latest.map((load, index) => {
-    const hasAverage =
-      !isAmount[index % dimensions.length]! && readings[Math.floor(index / dimensions.length)]! > 0
+    const hasAverage = !isAmount[index % dimensions.length]! && readings[Math.floor(index / dimensions.length)]! > 0
     return hasAverage && isReadable(load) ? average[index]! : load
   })
 }

@@ -11,10 +11,16 @@ export interface Flow {
   readonly load: Float64Array
 }
 
-/** A run that misses the load by a whole fair share is as bad as this many more ranges: single shards must make up for it. */
+/**
+ * A run that misses the load by a whole fair share is as bad as this many more ranges: single shards must make up for
+ * it.
+ */
 const rangesPerMissedShare = 300
 
-/** The best stretch of `shards`, which are ascending and belong to the flow's source. Takes time in proportion to their number. */
+/**
+ * The best stretch of `shards`, which are ascending and belong to the flow's source. Takes time in proportion to their
+ * number.
+ */
 export const bestRun = (layout: Layout, shards: ReadonlyArray<number>, flow: Flow): ReadonlyArray<number> => {
   const axes = axesOf(layout, shards, flow)
   const ranges = addedRanges(layout, shards, flow)
@@ -56,10 +62,12 @@ const axesOf = (layout: Layout, shards: ReadonlyArray<number>, flow: Flow): Read
   return closing[flow.from] === 1 ? [...loads, axis(() => 1, flow.count, nodes / layout.shards)] : loads
 }
 
-/** How many more ranges there are once the stretch from `first` to before `end` has moved; below 0 where it joins ranges of the target. */
+/**
+ * How many more ranges there are once the stretch from `first` to before `end` has moved; below 0 where it joins ranges
+ * of the target.
+ */
 const addedRanges = ({ home }: Layout, shards: ReadonlyArray<number>, { from, to }: Flow) => {
-  const beside = (neighbour: number): number =>
-    home[neighbour] === from ? 1 : home[neighbour] === to ? -1 : 0
+  const beside = (neighbour: number): number => (home[neighbour] === from ? 1 : home[neighbour] === to ? -1 : 0)
   const gaps = new Int32Array(shards.length)
   for (let index = 1; index < shards.length; index++) {
     const [before, shard] = [shards[index - 1]!, shards[index]!]

@@ -1,7 +1,13 @@
-/** Computes lower bounds that hold for any plan. Shards cannot be split, so the largest ones set a minimum for the load of the fullest node. */
+/**
+ * Computes lower bounds that hold for any plan. Shards cannot be split, so the largest ones set a minimum for the load
+ * of the fullest node.
+ */
 import { firstLoadOf, type Layout, loadsOf } from "./layout.ts"
 
-/** Up to this many copies per node the pigeonhole bound is worth its sorting; beyond, copies are small and it is close to 1. */
+/**
+ * Up to this many copies per node the pigeonhole bound is worth its sorting; beyond, copies are small and it is close
+ * to 1.
+ */
 const copiesPerNodeMax = 64
 
 /** Bounds by dimension, as parts of a fair share; 0 where there is no load. */

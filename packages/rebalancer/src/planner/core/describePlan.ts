@@ -125,11 +125,7 @@ const achievementOf = (
   )
 })
 
-const fullestRatio = (
-  { dimensions, nodes, open, perShare }: Layout,
-  load: Float64Array,
-  d: number
-): number => {
+const fullestRatio = ({ dimensions, nodes, open, perShare }: Layout, load: Float64Array, d: number): number => {
   let most = 0
   for (let node = 0; node < nodes; node++) {
     const index = node * dimensions + d

@@ -1,4 +1,7 @@
-/** The last repair. If a copy finds every suitable node full, another copy may be able to give up its place and go where there is room. */
+/**
+ * The last repair. If a copy finds every suitable node full, another copy may be able to give up its place and go where
+ * there is room.
+ */
 import { copiesAt, type Layout, missingCopies, place } from "./layout.ts"
 import { mayBalance, mayHold } from "./rules.ts"
 import type { Search } from "./search.ts"
@@ -47,8 +50,7 @@ const settle = (layout: Layout, chain: Chain, length: number, budget: { tries: n
   const home =
     nodes.find((node) => fits(node)) ??
     nodes.find(
-      (node) =>
-        length > 0 && budget.tries > 0 && copiesAt(layout, node).some((other) => givesWay(other, node))
+      (node) => length > 0 && budget.tries > 0 && copiesAt(layout, node).some((other) => givesWay(other, node))
     )
   if (home !== undefined) place(layout, row, home)
   return home !== undefined
@@ -61,8 +63,7 @@ const mayGiveWay = ({ copies, home, rules, start }: Layout, row: number, chain: 
     !rules.pins.has(shard) &&
     // Such a move would change which nodes the tenant's other copies may use.
     (rules.tenants?.nodesMax[rules.tenants.ofShard[shard]!] ?? Infinity) === Infinity &&
-    (rules.resting[shard] === 0 ||
-      !start.subarray(shard * copies, (shard + 1) * copies).includes(home[row]!)) &&
+    (rules.resting[shard] === 0 || !start.subarray(shard * copies, (shard + 1) * copies).includes(home[row]!)) &&
     chain.every((link) => Math.floor(link.row / copies) !== shard)
   )
 }

@@ -1,4 +1,7 @@
-/** Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller steps that do. */
+/**
+ * Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller
+ * steps that do.
+ */
 import type { Decided } from "./describePlan.ts"
 import { type Layout, restore, standingOf } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
@@ -92,8 +95,7 @@ const causesIn =
     if (condition === "dead" || condition === "removed" || condition === "draining") return condition
     const cause = mended.get(shard)
     // Another copy of the same shard may move for balance, or for its pin.
-    if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true)
-      return cause
+    if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true) return cause
     if (rules.pins.has(shard)) return "pinned"
     return cause === undefined || cause === "limit" ? "balance" : cause
   }
@@ -103,7 +105,10 @@ const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): bo
   isProgress(before, scheduled, imbalance) ||
   (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
 
-/** Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room that an earlier plan made for them. */
+/**
+ * Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room
+ * that an earlier plan made for them.
+ */
 const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean => {
   const needsHome = (from: number): boolean => before.closing[from] !== 0
   return (
@@ -114,10 +119,7 @@ const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, ord
 }
 
 /** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
-const startsWell = (
-  { before, imbalance, snapshot: { movesAtOnce } }: Task,
-  { scheduled }: Draft
-): boolean => {
+const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { scheduled }: Draft): boolean => {
   if (movesAtOnce === undefined) return true
   const order = scheduled.order.subarray(0, movesAtOnce).filter((index) => scheduled.wave[index] === 0)
   if (order.length === scheduled.order.length) return true
@@ -125,11 +127,7 @@ const startsWell = (
   const { isHandOver, shard } = scheduled.moves
   const prepares = order.some((index) => isHandOver[index] === 1 && shard[index + 1] === shard[index])
   if (order.length < Math.max(1, movesAtOnce) && !prepares) return true
-  return isProgress(
-    before,
-    { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) },
-    imbalance
-  )
+  return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
 /** One kind of repair alone, or else moves that each improve the balance. */
@@ -149,7 +147,6 @@ const draftStepwise = (task: Task): Draft => {
   return draftOf(
     task,
     { mended: new Map() },
-    (from, to, nodes) =>
-      nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
+    (from, to, nodes) => nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
   )
 }

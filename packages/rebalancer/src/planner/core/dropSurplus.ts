@@ -12,7 +12,10 @@ export interface Trimmed {
   readonly layout: Layout
 }
 
-/** Drops the surplus copies of all shards that are not moving or waiting. Balancing then leaves alone the shards that are being trimmed or repaired. */
+/**
+ * Drops the surplus copies of all shards that are not moving or waiting. Balancing then leaves alone the shards that
+ * are being trimmed or repaired.
+ */
 export const dropSurplus = (snapshot: ClusterSnapshot, layout: Layout): Trimmed => {
   const { closing, copies, home, rules } = layout
   if (rules.wanted === undefined) return { drops: undefined, layout }

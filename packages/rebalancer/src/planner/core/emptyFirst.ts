@@ -10,8 +10,9 @@ import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from 
 import { findUnsettled } from "./unsettled.ts"
 
 /**
- * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns. Moves to a node
- * that may not be given shards are dropped. A plan that keeps the rule is returned as it is. It looks for homes for at most `most` copies.
+ * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns.
+ * Moves to a node that may not be given shards are dropped. A plan that keeps the rule is returned as it is. It looks
+ * for homes for at most `most` copies.
  */
 export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, most = Infinity): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
@@ -19,8 +20,7 @@ export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, m
   const allowed = plan.moves.filter(
     ({ shard, to }) => accepts(condition.get(to) ?? "removed") && avoids?.(shard, to) !== true
   )
-  const missing =
-    most > 0 && hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
+  const missing = most > 0 && hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan
   const moves = [...missing, ...allowed]
   const { catchingUp, drops } = plan
@@ -40,7 +40,10 @@ const hasHomeless = ({ nodes, shards }: ClusterSnapshot): boolean =>
   nodes.some((node) => mustBeEmptied(node.condition)) ||
   shards.replicas.some((node, row) => node < 0 && row % shards.copies === 0)
 
-/** What it takes beyond the planned moves that serve the same end; what the plan balances comes later and does not count. */
+/**
+ * What it takes beyond the planned moves that serve the same end; what the plan balances comes later and does not
+ * count.
+ */
 const evacuate = (
   snapshot: ClusterSnapshot,
   { drops = [], moves: planned }: Plan,
@@ -82,19 +85,13 @@ const causeOf = (from: SnapshotNode | undefined): ShardMove["cause"] => {
 }
 
 /** Carries planned moves out in the working copy. */
-const follow = (
-  nodes: ReadonlyArray<SnapshotNode>,
-  layout: Layout,
-  moves: ReadonlyArray<ShardMove>
-): void => {
+const follow = (nodes: ReadonlyArray<SnapshotNode>, layout: Layout, moves: ReadonlyArray<ShardMove>): void => {
   const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
   for (const { from, kind, shard, to } of moves) {
     const leading = shard * layout.copies
     const copies = layout.home.subarray(leading, leading + layout.copies)
     const target = indexes.get(to)!
-    const copy = copies.indexOf(
-      kind === "leader" ? target : from === undefined ? -1 : (indexes.get(from) ?? -1)
-    )
+    const copy = copies.indexOf(kind === "leader" ? target : from === undefined ? -1 : (indexes.get(from) ?? -1))
     if (copy < 0) continue
     if (kind === "leader") handLead(layout, leading + copy)
     else place(layout, leading + copy, target)

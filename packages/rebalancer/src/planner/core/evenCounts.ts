@@ -1,6 +1,7 @@
 /**
- * Balances groups whose copies all weigh the same. A count has no noise, so it needs no threshold: the fullest node gives to the emptiest
- * until equal nodes are at most one copy apart. That takes the fewest moves, also when it is spread over many plans.
+ * Balances groups whose copies all weigh the same. A count has no noise, so it needs no threshold: the fullest node
+ * gives to the emptiest until equal nodes are at most one copy apart. That takes the fewest moves, also when it is
+ * spread over many plans.
  */
 import { copiesAt, fullness, fullnessWith, type Layout, place } from "./layout.ts"
 import { mayBalance } from "./rules.ts"
@@ -52,7 +53,10 @@ const findCopyFor = (search: Search, taker: number, fullestFirst: ReadonlyArray<
   return -1
 }
 
-/** A copy that the plan moves anyway is redirected for free. A leader needs a handover, and a group's second move waits for its first. */
+/**
+ * A copy that the plan moves anyway is redirected for free. A leader needs a handover, and a group's second move waits
+ * for its first.
+ */
 const costOfMoving = ({ copies, cost, home, rules, start }: Layout, row: number): number => {
   const shard = Math.floor(row / copies)
   let isNew = true

@@ -51,7 +51,10 @@ export interface NodeExplanation {
   readonly sentences: ReadonlyArray<string>
 }
 
-/** Explains why a shard is where it is. Returns undefined if no shard has this id or name. `unit` is the word for a shard, such as "slot". */
+/**
+ * Explains why a shard is where it is. Returns undefined if no shard has this id or name. `unit` is the word for a
+ * shard, such as "slot".
+ */
 export const explainShard = (
   { plan, snapshot }: DecidedPlan,
   idOrName: number | string,
@@ -62,9 +65,7 @@ export const explainShard = (
   if (!Number.isInteger(shard) || shard < 0 || shard >= shards.count) return undefined
   const layout = makeLayout(snapshot)
   const row = shard * shards.copies
-  const replicas = [...shards.replicas.subarray(row, row + shards.copies)].flatMap(
-    (node) => nodes[node]?.id ?? []
-  )
+  const replicas = [...shards.replicas.subarray(row, row + shards.copies)].flatMap((node) => nodes[node]?.id ?? [])
   const shares = dimensions.map((dimension, d) => ({ dimension, share: shareOf(layout, row, d) }))
   const moves = plan.moves.filter((move) => move.shard === shard)
   const alternatives = findAlternatives(snapshot, layout, row)
@@ -93,8 +94,7 @@ const sayChanges = ({ plan, snapshot }: DecidedPlan, shard: number, unit: string
   const own = <Entry extends { readonly shard: number }>(entries: ReadonlyArray<Entry> = []) =>
     entries.filter((entry) => entry.shard === shard)
   const wanted = snapshot.shards.wanted?.[shard] ?? 0
-  const isShort =
-    wanted > 0 && "stranded" in plan && own(plan.stranded).some(({ node }) => node === undefined)
+  const isShort = wanted > 0 && "stranded" in plan && own(plan.stranded).some(({ node }) => node === undefined)
   return [
     ...own(plan.drops).map((drop) => sayDrop(Object.assign({ unit }, drop))),
     ...own(plan.moves).map((move) => sayAnyMove(move, unit)),
@@ -155,11 +155,7 @@ const shareOf = (layout: Layout, row: number, d: number): number => {
   return loadsOf(layout, row)[firstLoadOf(layout, row) + d]! * perShare
 }
 
-const findAlternatives = (
-  { nodes }: ClusterSnapshot,
-  layout: Layout,
-  row: number
-): ReadonlyArray<Alternative> =>
+const findAlternatives = ({ nodes }: ClusterSnapshot, layout: Layout, row: number): ReadonlyArray<Alternative> =>
   nodes
     .flatMap(({ id }, node) =>
       layout.open[node] === 0 || layout.home[row] === node
@@ -183,15 +179,12 @@ const whyItStays = (
   if (!best.allowed) return "it stays: constraints rule out every other node"
   const owner = snapshot.nodes[node]!.id
   const leaving = plan.moves.filter(({ from }) => from === owner).length
-  if (leaving > 0)
-    return `it stays: the plan takes ${leaving} other ${unit}s off ${owner}, and that is enough`
+  if (leaving > 0) return `it stays: the plan takes ${leaving} other ${unit}s off ${owner}, and that is enough`
   const carried = `it stays: ${owner} carries ${percent(fullness(layout, node))} of its fair share`
   if (best.fullness >= fullness(layout, node))
     return `${carried}, and the best other node, ${best.node}, would carry ${percent(best.fullness)}`
   const hot = "hot" in plan ? plan.hot.find((each) => each.node === owner) : undefined
-  return hot === undefined
-    ? `${carried}, so nothing has to leave`
-    : `it stays: ${sayHotNode({ ...hot, unit })}`
+  return hot === undefined ? `${carried}, so nothing has to leave` : `it stays: ${sayHotNode({ ...hot, unit })}`
 }
 
 const sayAnyMove = (move: ShardMove, unit: string): string =>

@@ -45,8 +45,7 @@ const bestGift = (search: Search, donor: number, node: number): number => {
   for (const row of rows) {
     const size = sizeAt(layout, row, node)
     if (size <= largest || layout.rules.resting[Math.floor(row / layout.copies)] === 1) continue
-    const isFair =
-      fullnessWith(layout, node, row, 1) <= Math.max(fullnessWith(layout, donor, row, -1), search.goal)
+    const isFair = fullnessWith(layout, node, row, 1) <= Math.max(fullnessWith(layout, donor, row, -1), search.goal)
     if (
       !isFair ||
       fullnessWith(layout, node, row, 1) >= fullness(layout, donor) ||

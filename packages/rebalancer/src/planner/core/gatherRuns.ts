@@ -1,8 +1,9 @@
 /**
  * Replaces scattered moves by runs of neighbouring shards, if the runs balance about as well.
  *
- * The search picks shards by load alone, so a drain scatters them. That hurts clients that load the owners as ranges of shards. This phase keeps the
- * amount of load that goes from each node to each other node, and chooses again which shards carry it.
+ * The search picks shards by load alone, so a drain scatters them. That hurts clients that load the owners as ranges of
+ * shards. This phase keeps the amount of load that goes from each node to each other node, and chooses again which
+ * shards carry it.
  */
 import { bestRun, type Flow } from "./bestRun.ts"
 import { fillEmpty } from "./fill.ts"
@@ -24,18 +25,21 @@ const rounds = 6
 /** One more range costs as much as moving this many shards of average size. */
 const shardsPerRange = 10
 
-/** A whole fair share out of balance, or above a limit, costs as much as this many ranges: 1 % is worth 20. The next plan goes on from there. */
+/**
+ * A whole fair share out of balance, or above a limit, costs as much as this many ranges: 1 % is worth 20. The next
+ * plan goes on from there.
+ */
 const rangesPerShare = 2000
 
 /**
- * Balance needs single hot shards, and so ranges. Other plans don't: there each range costs twice as much once the plan has added this many for
- * each node.
+ * Balance needs single hot shards, and so ranges. Other plans don't: there each range costs twice as much once the plan
+ * has added this many for each node.
  */
 const cheapRangesPerNode = 8
 
 /**
- * Beyond this many ranges for each node, those that a balance adds cost their square. At a fixed price, a plan would scatter hundreds of
- * shards to save some moves, or for the last percent of balance.
+ * Beyond this many ranges for each node, those that a balance adds cost their square. At a fixed price, a plan would
+ * scatter hundreds of shards to save some moves, or for the last percent of balance.
  */
 const usualRangesPerNode = 20
 
@@ -106,10 +110,7 @@ const onlyMovedShards = (layout: Layout): Layout => {
 }
 
 /** What went from which node to which since `base`. Pinned shards and shards without an owner are left to `repair`. */
-const flowsSince = (
-  { dimensions, home, lead, nodes, rules }: Layout,
-  base: Standing
-): ReadonlyArray<Flow> => {
+const flowsSince = ({ dimensions, home, lead, nodes, rules }: Layout, base: Standing): ReadonlyArray<Flow> => {
   const flows = new Map<number, Flow & { count: number }>()
   for (const [shard, from] of base.home.entries()) {
     const to = home[shard]!
@@ -140,7 +141,10 @@ const moveRuns = (layout: Layout, flows: ReadonlyArray<Flow>): void => {
   }
 }
 
-/** What a full target left on a node that must be emptied goes on as a run: a shard follows the one before it while there is room. */
+/**
+ * What a full target left on a node that must be emptied goes on as a run: a shard follows the one before it while
+ * there is room.
+ */
 const moveLeftovers = (search: Search): void => {
   const { layout } = search
   const { closing, home, nodes } = layout
@@ -170,8 +174,8 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
 }
 
 /**
- * What the moves cost, and what they leave: ranges, imbalance and load above limits. Moving a shard of average size costs 2, or 1 where sizes
- * are not known.
+ * What the moves cost, and what they leave: ranges, imbalance and load above limits. Moving a shard of average size
+ * costs 2, or 1 where sizes are not known.
  */
 const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean): number => {
   const { cost, home, load, nodes, start } = layout
@@ -181,10 +185,7 @@ const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean)
   const ranges = isBalancing
     ? added + Math.max(0, after - Math.max(before, usualRangesPerNode * nodes)) ** 2 / nodes
     : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
-  const moves = home.reduce(
-    (sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)),
-    0
-  )
+  const moves = home.reduce((sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)), 0)
   return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + excessOf(layout, load)))
 }
 

@@ -1,6 +1,6 @@
 /**
- * Places the giants first: shards so large that one of them fills much of a node. They are spread as if no other shards existed, and small shards fill
- * the gaps later. If a giant were placed last, it would find every node too full.
+ * Places the giants first: shards so large that one of them fills much of a node. They are spread as if no other shards
+ * existed, and small shards fill the gaps later. If a giant were placed last, it would find every node too full.
  */
 import { type Layout, place, standingOf } from "./layout.ts"
 import { relieve } from "./relieve.ts"

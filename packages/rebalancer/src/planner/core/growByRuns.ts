@@ -1,8 +1,9 @@
 /**
  * Gives each new node its share, as one run of neighbouring shards from each old node.
  *
- * A single shard's rate is mostly noise, and a search that trusts it also moves shards between the old nodes. So this phase uses only exact figures: the
- * amounts, such as memory, or else the number of shards. A run then also carries about the same share of its node's rates.
+ * A single shard's rate is mostly noise, and a search that trusts it also moves shards between the old nodes. So this
+ * phase uses only exact figures: the amounts, such as memory, or else the number of shards. A run then also carries
+ * about the same share of its node's rates.
  */
 import { fullness, type Layout, place } from "./layout.ts"
 import { mayHold } from "./rules.ts"
@@ -11,11 +12,11 @@ import type { PlannerSettings } from "./settings.ts"
 /** Single shards are moved in place of a run if the run is this many times longer: each of them adds two ranges. */
 const singlesFrom = 20
 
-/** The open nodes that have both far too little load and far too few shards. One copy per shard only, and none while a node is being emptied. */
-export const newNodes = (
-  layout: Layout,
-  { start }: Pick<PlannerSettings, "start">
-): ReadonlyArray<number> => {
+/**
+ * The open nodes that have both far too little load and far too few shards. One copy per shard only, and none while a
+ * node is being emptied.
+ */
+export const newNodes = (layout: Layout, { start }: Pick<PlannerSettings, "start">): ReadonlyArray<number> => {
   const { closing, copies, held, open, shareOfAll } = layout
   const isIdle = shareOfAll.every((share) => share === 0)
   if (copies > 1 || isIdle || held.some((count, node) => count > 0 && closing[node] === 1)) return []
@@ -51,8 +52,7 @@ export const growByRuns = (layout: Layout, settings: PlannerSettings): boolean =
       if (wanted < settle / 10) continue
       const own = movable(layout, from, to).map((shard) => ({ shard, weight: amountOf(shard) * shareAt(to) }))
       const fitting = own.filter(({ weight }) => weight <= wanted + settle)
-      for (const { shard } of carrying(fitting, wanted))
-        if (mayHold(layout, shard, to)) place(layout, shard, to)
+      for (const { shard } of carrying(fitting, wanted)) if (mayHold(layout, shard, to)) place(layout, shard, to)
     }
   }
   return true

@@ -33,9 +33,7 @@ export const findHotNodes = (
     if (ratio <= hotFrom) continue
     const d = ratios.indexOf(ratio)
     if (hasCounts && ratio - layout.lead[d]! * layout.perShare[node * layout.dimensions + d]! < 1) continue
-    const reason: StayReason = isUncertain
-      ? { _tag: "uncertain" }
-      : reasonToStay(layout, { node, d, ratio }, isCut)
+    const reason: StayReason = isUncertain ? { _tag: "uncertain" } : reasonToStay(layout, { node, d, ratio }, isCut)
     found.push({
       node: ids[node]!,
       dimension: dimensions[d]!,

@@ -1,20 +1,15 @@
 /**
- * The layout is the planner's working copy of a cluster. While the planner tries moves, it tracks where each copy is and how loaded each node is.
+ * The layout is the planner's working copy of a cluster. While the planner tries moves, it tracks where each copy is
+ * and how loaded each node is.
  *
- * A copy is identified by its row, `shard * copies + k`, and the copy with k = 0 leads. Loads are compared as ratios: 1 is a node's fair share of the
- * load that can be spread, given its capacity.
+ * A copy is identified by its row, `shard * copies + k`, and the copy with k = 0 leads. Loads are compared as ratios: 1
+ * is a node's fair share of the load that can be spread, given its capacity.
  */
 import { takersIn } from "./backoff.ts"
 import type { Layout } from "./layoutModel.ts"
 import { afterPending } from "./pending.ts"
 import { makeRules } from "./rules.ts"
-import {
-  capacitiesIn,
-  type ClusterSnapshot,
-  mustBeEmptied,
-  type ShardColumns,
-  type SnapshotNode
-} from "./snapshot.ts"
+import { capacitiesIn, type ClusterSnapshot, mustBeEmptied, type ShardColumns, type SnapshotNode } from "./snapshot.ts"
 
 export type { Layout } from "./layoutModel.ts"
 
@@ -67,7 +62,10 @@ export const missingCopies = ({ copies, home, rules }: Layout, shard: number): n
   return missing
 }
 
-/** The loads with 0 for each that is not a finite number of at least 0. Every node with a copy of such a shard is marked. */
+/**
+ * The loads with 0 for each that is not a finite number of at least 0. Every node with a copy of such a shard is
+ * marked.
+ */
 const readable = (
   { copies, count, replicas }: ShardColumns,
   loads: Float64Array,
@@ -96,13 +94,11 @@ const costsOf = ({ count, size }: ShardColumns): Float64Array | undefined => {
 /** Counting sort of copies by their node. */
 const groupByNode = (replicas: Int32Array, nodes: number): Pick<Layout, "residents" | "firstResident"> => {
   const firstResident = new Int32Array(nodes + 1)
-  for (let row = 0; row < replicas.length; row++)
-    if (replicas[row]! >= 0) firstResident[replicas[row]! + 1]!++
+  for (let row = 0; row < replicas.length; row++) if (replicas[row]! >= 0) firstResident[replicas[row]! + 1]!++
   for (let node = 0; node < nodes; node++) firstResident[node + 1]! += firstResident[node]!
   const next = firstResident.slice()
   const residents = new Int32Array(firstResident[nodes]!)
-  for (let row = 0; row < replicas.length; row++)
-    if (replicas[row]! >= 0) residents[next[replicas[row]!]!++] = row
+  for (let row = 0; row < replicas.length; row++) if (replicas[row]! >= 0) residents[next[replicas[row]!]!++] = row
   return { residents, firstResident }
 }
 
@@ -162,9 +158,7 @@ const setFairShares = (
 /** Gives a shard new loads; fair shares follow with `scaleFairShares`. */
 export const changeLoad = (layout: Layout, shard: number, load: ReadonlyArray<number>): void => {
   const { copies, dimensions, home, lead } = layout
-  const rows = Array.from({ length: copies }, (_, copy) => shard * copies + copy).filter(
-    (row) => home[row]! >= 0
-  )
+  const rows = Array.from({ length: copies }, (_, copy) => shard * copies + copy).filter((row) => home[row]! >= 0)
   for (const row of rows) charge(layout, row, home[row]!, -1)
   for (let d = 0; d < dimensions; d++) lead[shard * dimensions + d] = load[d]!
   for (const row of rows) charge(layout, row, home[row]!, 1)

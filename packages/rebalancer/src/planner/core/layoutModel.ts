@@ -1,6 +1,9 @@
 /** These types describe the planner's working copy. `layout.ts`, `rules.ts` and `tenants.ts` build and read it. */
 
-/** Arrays by shard (S), node (N), dimension (D), copy (R) and tenant (T); only `home`, `guests` and what is counted by node change. */
+/**
+ * Arrays by shard (S), node (N), dimension (D), copy (R) and tenant (T); only `home`, `guests` and what is counted by
+ * node change.
+ */
 export interface Layout {
   readonly shards: number
   readonly nodes: number
@@ -34,7 +37,10 @@ export interface Layout {
   readonly unreadable: Uint8Array
   /** N: 1 where no shard may stay. */
   readonly closing: Uint8Array
-  /** Rows of copies, grouped by the node that had them at the start: those of node n are `residents[firstResident[n] ..< firstResident[n + 1]]`. */
+  /**
+   * Rows of copies, grouped by the node that had them at the start: those of node n are `residents[firstResident[n] ..<
+   * firstResident[n + 1]]`.
+   */
   readonly residents: Int32Array
   readonly firstResident: Int32Array
   /** Rows that came to each node since; a row that left again is still listed. */

@@ -2,8 +2,8 @@
 import type { Layout } from "./layout.ts"
 
 /**
- * Moves by index (M), one array per property, since there may be hundreds of thousands; what is behind `count` means nothing. Those of one shard
- * stand together, in the order in which they are made.
+ * Moves by index (M), one array per property, since there may be hundreds of thousands; what is behind `count` means
+ * nothing. Those of one shard stand together, in the order in which they are made.
  */
 export interface NetMoves {
   count: number
@@ -38,7 +38,10 @@ export const netMoves = (layout: Layout): NetMoves => {
   return moves
 }
 
-/** Whether this copy has a new node, and the shard's later rows are unchanged. That is the usual case, and it needs no pairing. */
+/**
+ * Whether this copy has a new node, and the shard's later rows are unchanged. That is the usual case, and it needs no
+ * pairing.
+ */
 const movesAlone = ({ copies, home, start }: Layout, row: number): boolean => {
   for (let later = row + 1; later % copies !== 0; later++) if (home[later] !== start[later]) return false
   return home[row]! >= 0
@@ -94,11 +97,7 @@ const addMove = ({ dimensions, follow, lead }: Layout, moves: NetMoves, move: Ne
   for (let d = 0; d < dimensions; d++) {
     const leading = lead[move.shard * dimensions + d]!
     const following = follow[move.shard * dimensions + d]!
-    moves.amount[index * dimensions + d] = move.isHandOver
-      ? leading - following
-      : move.leads
-        ? leading
-        : following
+    moves.amount[index * dimensions + d] = move.isHandOver ? leading - following : move.leads ? leading : following
   }
 }
 
@@ -129,9 +128,9 @@ const addMovesOfShard = (layout: Layout, moves: NetMoves, shard: number): void =
 type Pair = Pick<NetMove, "from" | "to">
 
 /**
- * Chooses where each new copy comes from. A copy stays within its domain where it can, so that no single move costs the shard a domain. Otherwise
- * the new leader's copy comes from the old leader, so that the lead moves with its data. Copies on nodes that must be emptied move first,
- * and then those that change their domain.
+ * Chooses where each new copy comes from. A copy stays within its domain where it can, so that no single move costs the
+ * shard a domain. Otherwise the new leader's copy comes from the old leader, so that the lead moves with its data.
+ * Copies on nodes that must be emptied move first, and then those that change their domain.
  */
 const pairUp = (
   { closing, rules }: Layout,

@@ -19,8 +19,8 @@ export interface ConsideredMove {
 }
 
 /**
- * How much speaks against a change: 0 for nothing. Balancing makes only moves without a penalty. A repair or a drop takes the lowest penalty that
- * failure domains allow. No copy moves with a penalty of `Infinity`.
+ * How much speaks against a change: 0 for nothing. Balancing makes only moves without a penalty. A repair or a drop
+ * takes the lowest penalty that failure domains allow. No copy moves with a penalty of `Infinity`.
  */
 export type PenaltyOf = (move: ConsideredMove) => number
 
@@ -44,9 +44,7 @@ export const indexPenalty =
       arriving
     })
     if (penalty >= 0) return penalty
-    throw new RangeError(
-      `penaltyOf has returned ${show(penalty)}: it must return a number of at least 0, or Infinity`
-    )
+    throw new RangeError(`penaltyOf has returned ${show(penalty)}: it must return a number of at least 0, or Infinity`)
   }
 
 /** Whether the shard had a copy on the node before the plan. */
@@ -55,7 +53,5 @@ export const wasOn = ({ copies, start }: Layout, shard: number, node: number): b
 
 const arrivingAt = (layout: Layout, node: number): ReadonlyArray<number> => {
   const rows = layout.guests[node]?.filter((row) => layout.home[row] === node) ?? []
-  return [...new Set(rows.map((row) => Math.floor(row / layout.copies)))].filter(
-    (shard) => !wasOn(layout, shard, node)
-  )
+  return [...new Set(rows.map((row) => Math.floor(row / layout.copies)))].filter((shard) => !wasOn(layout, shard, node))
 }

@@ -2,8 +2,9 @@
 import type { NoPlanReason } from "../../compat/nodedb/core/loadPlan.ts"
 
 /**
- * Why a shard moves: nobody owns it or one of its wanted copies, its node has to be emptied, an operator pinned it, its tenant may not be there, its copies share a failure
- * domain, its node is over a limit, or it is better placed elsewhere.
+ * Why a shard moves: nobody owns it or one of its wanted copies, its node has to be emptied, an operator pinned it, its
+ * tenant may not be there, its copies share a failure domain, its node is over a limit, or it is better placed
+ * elsewhere.
  */
 export type MoveCause =
   | "orphaned"
@@ -92,7 +93,10 @@ export interface HotNode {
 /** The moves, in the order in which they should be made, or why there are none. */
 export interface Plan {
   readonly moves: ReadonlyArray<ShardMove>
-  /** Surplus copies. The moves assume that these are gone. Absent unless the snapshot says how many copies its shards should have. */
+  /**
+   * Surplus copies. The moves assume that these are gone. Absent unless the snapshot says how many copies its shards
+   * should have.
+   */
   readonly drops?: ReadonlyArray<ShardDrop>
   /** Shards whose load in the snapshot is too low, because it has started again after a move. Absent if there are none. */
   readonly catchingUp?: ReadonlyArray<number>

@@ -1,22 +1,26 @@
 /**
- * The planner's phases. Each works on one copy of the placement (`layout.ts`), and leaves it usable, so the search can stop when its effort
- * runs out.
+ * The planner's phases. Each works on one copy of the placement (`layout.ts`), and leaves it usable, so the search can
+ * stop when its effort runs out.
  *
- * The goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few
- * moves. A node is rated by its fullest kind of load; different kinds are never added up.
+ * The goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the
+ * fullest node, and make few moves. A node is rated by its fullest kind of load; different kinds are never added up.
  *
  * 1. Drop surplus copies (`dropSurplus.ts`). Moves in progress count as done.
- * 2. Repair (`repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure domains and limits.
- * 3. Balance, if a node is still out of balance beyond doubt (`trigger.ts`). Equal copies are simply counted (`evenCounts.ts`).
+ * 2. Repair (`repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure domains and
+ *    limits.
+ * 3. Balance, if a node is still out of balance beyond doubt (`trigger.ts`). Equal copies are simply counted
+ *    (`evenCounts.ts`).
  * 4. Redirect the repairs that would queue at one node (`spreadRepairs.ts`).
- * 5. Turn the difference from the start into moves and waves (`netMoves.ts`, `schedule.ts`), and cut them to the allowed number.
+ * 5. Turn the difference from the start into moves and waves (`netMoves.ts`, `schedule.ts`), and cut them to the allowed
+ *    number.
  *
- * The order matters. Suppose that n1 is draining, n2 is hot and n3 is empty. Balancing first would move n2's shards to n3, and the drain would
- * then overfill n3 or need the same shards to move again. Only the last phase makes moves, so a copy that the search takes from n1 to n2 and
- * on to n3 moves once.
+ * The order matters. Suppose that n1 is draining, n2 is hot and n3 is empty. Balancing first would move n2's shards to
+ * n3, and the drain would then overfill n3 or need the same shards to move again. Only the last phase makes moves, so a
+ * copy that the search takes from n1 to n2 and on to n3 moves once.
  *
- * Every plan must be an improvement by itself. If the cut leaves half of an exchange, the next plan would undo it, and the two would alternate
- * forever. So `draft.ts` checks what is left after the cut, and otherwise falls back to moves that each help.
+ * Every plan must be an improvement by itself. If the cut leaves half of an exchange, the next plan would undo it, and
+ * the two would alternate forever. So `draft.ts` checks what is left after the cut, and otherwise falls back to moves
+ * that each help.
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { describePlan, describeRest } from "./describePlan.ts"
@@ -57,9 +61,7 @@ export const planShards = (snapshot: ClusterSnapshot, changes?: PlanShardsSettin
   const plain = makeLayout(snapshot)
   const penaltyOf = changes?.penaltyOf ?? undefined
   if (penaltyOf !== undefined && typeof penaltyOf !== "function")
-    throw new RangeError(
-      `the planner's setting penaltyOf is ${show(penaltyOf)}: it must be a function of a move`
-    )
+    throw new RangeError(`the planner's setting penaltyOf is ${show(penaltyOf)}: it must be a function of a move`)
   const penalty = penaltyOf && indexPenalty(snapshot, penaltyOf)
   const layout = penalty ? { ...plain, rules: { ...plain.rules, penalty } } : plain
   return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
@@ -90,8 +92,7 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const isHotBeyondDoubt = (layout: Layout): boolean =>
     doubt === undefined ? isHot(layout) : isOutOfBalance(layout, { crowding, doubt }, settings)
   const findings = { snapshot, layout: prepared.layout, bounds, settings, hasCounts }
-  const isAtRest = (layout: Layout): boolean =>
-    !hasCounts && findOverLimit(layout) < 0 && !isHotBeyondDoubt(layout)
+  const isAtRest = (layout: Layout): boolean => !hasCounts && findOverLimit(layout) < 0 && !isHotBeyondDoubt(layout)
   if (isMended === true && isAtRest(prepared.layout)) {
     return describeRest({
       ...findings,
@@ -116,10 +117,7 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
     if (hasCounts) evenCounts(again)
     else if (outcome.wasHot) balance(again, settings, singleSteps)
   }
-  const decided = draftPlan(
-    { ...task, imbalance: imbalanceIn(layout, settings, hasCounts), balanceSingly },
-    outcome
-  )
+  const decided = draftPlan({ ...task, imbalance: imbalanceIn(layout, settings, hasCounts), balanceSingly }, outcome)
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }
   const isEmpty = decided.scheduled.order.length + (drops?.length ?? 0) === 0
   const plan = isEmpty

@@ -1,6 +1,6 @@
 /**
- * Each plan must improve the cluster, so that a series of plans ends. The search ensures that only for all of its moves together. A plan may hold just
- * some of them, such as one half of an exchange, which the next plan would undo.
+ * Each plan must improve the cluster, so that a series of plans ends. The search ensures that only for all of its moves
+ * together. A plan may hold just some of them, such as one half of an exchange, which the next plan would undo.
  */
 import { fullness, type Layout } from "./layout.ts"
 import type { Loads, Schedule } from "./schedule.ts"
@@ -13,7 +13,10 @@ export type Imbalance = (loads: Loads, node: number) => number
 /** Sums of loads differ by this much when only their order does. */
 export const rounding = 1e-9
 
-/** With equal copies, it is the sum of the fullness that each copy brought its node to: the sum that `evenCounts` lowers. */
+/**
+ * With equal copies, it is the sum of the fullness that each copy brought its node to: the sum that `evenCounts`
+ * lowers.
+ */
 export const imbalanceIn = (layout: Layout, settings: PlannerSettings, hasCounts: boolean): Imbalance => {
   const { dimensions, lead, open, perShare } = layout
   const perCopy = (node: number): number =>
@@ -28,17 +31,10 @@ export const imbalanceIn = (layout: Layout, settings: PlannerSettings, hasCounts
 
 /** The load above limits, in fair shares. */
 export const excessOf = ({ perShare, rules }: Layout, load: Layout["load"]): number =>
-  rules.limits?.reduce(
-    (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
-    0
-  ) ?? 0
+  rules.limits?.reduce((sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!, 0) ?? 0
 
 /** Whether the moves give a copy a home that it needs, take load from above a limit, or improve the balance. */
-export const isProgress = (
-  before: Layout,
-  { load, moves, order }: Schedule,
-  imbalance: Imbalance
-): boolean => {
+export const isProgress = (before: Layout, { load, moves, order }: Schedule, imbalance: Imbalance): boolean => {
   if (order.some((index) => before.closing[moves.from[index]!] !== 0)) return true
   if (excessOf(before, load) < excessOf(before, before.load) - rounding) return true
   const after = { ...before, load }

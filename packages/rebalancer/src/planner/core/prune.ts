@@ -1,10 +1,16 @@
-/** Undoes moves that turned out to be unnecessary. A copy returns if its old node stays within the goal and its new node is not left empty. */
+/**
+ * Undoes moves that turned out to be unnecessary. A copy returns if its old node stays within the goal and its new node
+ * is not left empty.
+ */
 import { fullnessWith, place } from "./layout.ts"
 import { largestFirst } from "./ranking.ts"
 import { mayBalance } from "./rules.ts"
 import type { Search } from "./search.ts"
 
-/** Returns what can return: copies with much data first, and with little load. A node keeps at least `floor` of its fair share. */
+/**
+ * Returns what can return: copies with much data first, and with little load. A node keeps at least `floor` of its fair
+ * share.
+ */
 export const prune = (search: Search, floor: number): void => {
   const { goal, layout } = search
   const { home, open, start } = layout
@@ -24,8 +30,7 @@ export const prune = (search: Search, floor: number): void => {
   for (const index of largestFirst(Float64Array.from(gains))) {
     const row = candidates[index]!
     const before = start[row]!
-    if (fullnessWith(layout, before, row, 1) > goal || fullnessWith(layout, home[row]!, row, -1) < floor)
-      continue
+    if (fullnessWith(layout, before, row, 1) > goal || fullnessWith(layout, home[row]!, row, -1) < floor) continue
     if (mayBalance(layout, row, before)) place(layout, row, before)
   }
 }

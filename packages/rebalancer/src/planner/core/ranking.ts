@@ -11,8 +11,8 @@ const steps = digits * digits
 export const largestFirst = (keys: Float64Array): Uint32Array => makeRanking(keys.length)(keys)
 
 /**
- * `largestFirst` for many lists of up to `most` keys. It works in the same memory each time, which the processor has at hand then; so a result holds
- * until the next call.
+ * `largestFirst` for many lists of up to `most` keys. It works in the same memory each time, which the processor has at
+ * hand then; so a result holds until the next call.
  */
 export const makeRanking = (most: number): ((keys: Float64Array) => Uint32Array) => {
   const ranks = new Uint32Array(most)

@@ -12,8 +12,8 @@ const together = 32
 export type ReadAhead = (rows: Uint32Array, order: Uint32Array, turn: number) => void
 
 /**
- * Reads what the next copies weigh and where they are, all at once. That takes hardly longer than for a single one, and when their turn comes, all is at
- * hand. Among a million shards each would be waited for otherwise.
+ * Reads what the next copies weigh and where they are, all at once. That takes hardly longer than for a single one, and
+ * when their turn comes, all is at hand. Among a million shards each would be waited for otherwise.
  */
 export const makeReadAhead = (layout: Layout): ReadAhead => {
   const { home, start } = layout

@@ -1,4 +1,7 @@
-/** Checks tenants, failure domains and penalties for each move of a plan. The search has checked its own steps, but a plan merges and reorders them. */
+/**
+ * Checks tenants, failure domains and penalties for each move of a plan. The search has checked its own steps, but a
+ * plan merges and reorders them.
+ */
 import { handLead, type Layout, place, standingOf } from "./layout.ts"
 import type { NetMoves } from "./netMoves.ts"
 import { mayBalance, mayHold } from "./rules.ts"
@@ -12,8 +15,7 @@ export interface Rehearsal {
 /** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
 export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | undefined => {
   const { copies, guests, rules } = before
-  if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined)
-    return undefined
+  if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined) return undefined
   const layout: Layout = {
     ...before,
     ...standingOf(before),

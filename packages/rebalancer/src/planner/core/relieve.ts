@@ -1,6 +1,7 @@
 /**
- * This phase is a local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of the fuller of the two nodes. Each
- * step improves a pair, so the search terminates. If a node has no such step, the search tries the next node.
+ * This phase is a local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of
+ * the fuller of the two nodes. Each step improves a pair, so the search terminates. If a node has no such step, the
+ * search tries the next node.
  */
 import { gainNeeded, isWorthCopying } from "./copyCost.ts"
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
@@ -89,7 +90,10 @@ const movableCopies = (search: Search, node: number): Int32Array => {
   return rows.filter((row) => layout.rules.resting[Math.floor(row / layout.copies)] === 0)
 }
 
-/** Those without which the node would be less full by what a step has to gain: most copies are too small to be worth a try. */
+/**
+ * Those without which the node would be less full by what a step has to gain: most copies are too small to be worth a
+ * try.
+ */
 const weightyCopies = (search: Search, node: number): Int32Array => {
   const { layout } = search
   const enough = fullness(layout, node) - gainMin
@@ -100,18 +104,13 @@ const weightyCopies = (search: Search, node: number): Int32Array => {
 
 /** All of them when they are few. */
 const sample = (search: Search, rows: Int32Array, most = copiesMax): Int32Array =>
-  rows.length <= most
-    ? rows
-    : Int32Array.from({ length: most }, () => rows[randomBelow(search, rows.length)]!)
+  rows.length <= most ? rows : Int32Array.from({ length: most }, () => rows[randomBelow(search, rows.length)]!)
 
 const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step): Step => {
   const { layout } = search
   let best = found
   for (const row of own) {
-    const peak = Math.max(
-      fullnessWith(layout, layout.home[row]!, row, -1),
-      fullnessWith(layout, partner, row, 1)
-    )
+    const peak = Math.max(fullnessWith(layout, layout.home[row]!, row, -1), fullnessWith(layout, partner, row, 1))
     if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
       best = { row, to: partner, back: -1, peak }
   }

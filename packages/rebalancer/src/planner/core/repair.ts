@@ -1,28 +1,12 @@
 /**
- * Before balancing, this phase repairs unowned shards, missing copies and nodes that must be emptied, and enforces pins, tenants, failure domains and
- * limits. It moves only copies that violate a constraint. What it cannot fix stays in place and is reported.
+ * Before balancing, this phase repairs unowned shards, missing copies and nodes that must be emptied, and enforces
+ * pins, tenants, failure domains and limits. It moves only copies that violate a constraint. What it cannot fix stays
+ * in place and is reported.
  */
 import { displaceForStranded } from "./displace.ts"
 import { isEmptying } from "./isEmptying.ts"
-import {
-  copiesAt,
-  firstLoadOf,
-  fullnessWith,
-  handLead,
-  type Layout,
-  loadsOf,
-  missingCopies,
-  place
-} from "./layout.ts"
-import {
-  type DomainLevel,
-  isAtPin,
-  isCrowded,
-  keepsDomains,
-  mayHold,
-  mayLead,
-  repairPenalty
-} from "./rules.ts"
+import { copiesAt, firstLoadOf, fullnessWith, handLead, type Layout, loadsOf, missingCopies, place } from "./layout.ts"
+import { type DomainLevel, isAtPin, isCrowded, keepsDomains, mayHold, mayLead, repairPenalty } from "./rules.ts"
 import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -54,7 +38,10 @@ export const repairs: ReadonlyArray<Repair> = [
 /** The repairs that give a home to copies that have none, or must leave theirs. */
 export const urgentRepairs = repairs.filter(({ isUrgent }) => isUrgent === true)
 
-/** Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied, and no copy is displaced. */
+/**
+ * Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied, and no
+ * copy is displaced.
+ */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
   findRoomy(search)
   const mended = new Map<number, "tenant" | "domain" | "limit">()
@@ -70,7 +57,10 @@ export const repair = (search: Search, isDrainAlone = false, kinds = repairs): M
   return mended
 }
 
-/** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small, up to `most`. */
+/**
+ * Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before
+ * small, up to `most`.
+ */
 export const rehome = (search: Search, most = Infinity): void => {
   const { layout } = search
   for (const [count, row] of findHomeless(search).slice(0, most).entries()) {
@@ -98,8 +88,7 @@ const homeForRepair = (search: Search, row: number): number => {
   return spread >= 0 ? spread : mildestHome(search, row, mayHold)
 }
 
-const maySpread: typeof mayHold = (layout, row, node) =>
-  mayHold(layout, row, node) && keepsDomains(layout, row, node)
+const maySpread: typeof mayHold = (layout, row, node) => mayHold(layout, row, node) && keepsDomains(layout, row, node)
 
 /** The best of the allowed homes that have the lowest penalty. */
 const mildestHome = (search: Search, row: number, allows: typeof mayHold): number => {
@@ -112,7 +101,10 @@ const mildestHome = (search: Search, row: number, allows: typeof mayHold): numbe
   return least === Infinity ? -1 : bestHome(search, row, Infinity, (_, __, node) => penalties[node] === least)
 }
 
-/** Adds copies to the shards that have fewer than they want. The first copy leads, so a shard whose leader has no home gets none. */
+/**
+ * Adds copies to the shards that have fewer than they want. The first copy leads, so a shard whose leader has no home
+ * gets none.
+ */
 const addMissing = (search: Search): void => {
   const { layout } = search
   if (layout.rules.wanted === undefined) return
@@ -135,9 +127,7 @@ const findHomeless = (search: Search): ReadonlyArray<number> => {
   }
   search.effort -= home.length + found.length * dimensions
   const rank = (row: number): number => (row % copies === 0 ? 0 : 1)
-  return found
-    .toSorted((a, b) => rank(a.row) - rank(b.row) || b.size - a.size || a.row - b.row)
-    .map(({ row }) => row)
+  return found.toSorted((a, b) => rank(a.row) - rank(b.row) || b.size - a.size || a.row - b.row).map(({ row }) => row)
 }
 
 /** The copy's largest share of all there is, in any dimension. */
@@ -195,7 +185,10 @@ const obeyTenants = (search: Search): ReadonlyArray<number> => {
   return moved
 }
 
-/** Moves copies out of domains that hold more of a shard than they should, where a better domain has a node for them; returns which. */
+/**
+ * Moves copies out of domains that hold more of a shard than they should, where a better domain has a node for them;
+ * returns which.
+ */
 const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
   const { layout } = search
   const { home, rules } = layout
@@ -217,11 +210,7 @@ const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
 const leastCrowded = (search: Search, level: DomainLevel, row: number): number => {
   const { layout } = search
   if (layout.rules.penalty !== undefined)
-    return mildestHome(
-      search,
-      row,
-      (_, __, node) => !isCrowded(layout, level, row, node) && mayHold(layout, row, node)
-    )
+    return mildestHome(search, row, (_, __, node) => !isCrowded(layout, level, row, node) && mayHold(layout, row, node))
   let best = -1
   let least = Infinity
   for (const node of candidates(search, repairSamples)) {
@@ -234,7 +223,10 @@ const leastCrowded = (search: Search, level: DomainLevel, row: number): number =
   return best
 }
 
-/** Takes copies off nodes that carry more than their limit, small ones first: what is over a limit is seldom much. Returns which. */
+/**
+ * Takes copies off nodes that carry more than their limit, small ones first: what is over a limit is seldom much.
+ * Returns which.
+ */
 const respectLimits = (search: Search): ReadonlyArray<number> => {
   const { layout } = search
   const { dimensions, load, nodes, rules } = layout

@@ -1,4 +1,7 @@
-/** Measures for how many rounds the source repeats each figure before it refreshes it. `steadiness.ts` explains what follows from that. */
+/**
+ * Measures for how many rounds the source repeats each figure before it refreshes it. `steadiness.ts` explains what
+ * follows from that.
+ */
 
 /** A figure that has not changed for more rounds than this is a constant, not an old measurement. */
 const roundsMax = 120
@@ -12,8 +15,8 @@ export interface Repeats {
   /** The run before it. 0 if the figure has never changed. */
   readonly lastRun: Uint8Array
   /**
-   * Rounds between two refreshes: the shorter of the last two complete runs, because a single long run may be a constant load that then
-   * changed. 0 while that is unknown, and for a constant.
+   * Rounds between two refreshes: the shorter of the last two complete runs, because a single long run may be a
+   * constant load that then changed. 0 while that is unknown, and for a constant.
    */
   readonly period: Uint8Array
 }
@@ -44,8 +47,8 @@ export const noteRepeats = ({ last, lastRun, period, run }: Repeats, loads: Floa
 export const periodOf = ({ period }: Repeats, index: number): number => Math.max(1, period[index]!)
 
 /**
- * The same, but longer if a refresh is overdue: a source that hangs must not fill the average with its last figure. A repeated zero is no
- * sign of that, because an idle shard reports it from the best of sources.
+ * The same, but longer if a refresh is overdue: a source that hangs must not fill the average with its last figure. A
+ * repeated zero is no sign of that, because an idle shard reports it from the best of sources.
  */
 export const roundsPerFigure = ({ last, period, run }: Repeats, index: number): number =>
   Math.max(1, period[index]!, period[index] === 0 || last[index] === 0 ? 0 : run[index]!)

@@ -1,6 +1,6 @@
 /**
- * A node often reports a shard's load over the last few minutes, so the figure starts at zero after a move. Until the figure has caught up or has
- * stopped rising, the planner uses the shard's average from before the move.
+ * A node often reports a shard's load over the last few minutes, so the figure starts at zero after a move. Until the
+ * figure has caught up or has stopped rising, the planner uses the shard's average from before the move.
  */
 import { isReadable } from "./layout.ts"
 
@@ -30,7 +30,10 @@ interface Arrivals {
   readonly dimensions: number
 }
 
-/** Whether shards that have not moved often read as low. Then a low reading proves nothing, and ignoring it would overstate the target's load. */
+/**
+ * Whether shards that have not moved often read as low. Then a low reading proves nothing, and ignoring it would
+ * overstate the target's load.
+ */
 const isBursty = (
   reading: Float64Array,
   { average, restarts }: History,
@@ -48,11 +51,7 @@ const isBursty = (
 }
 
 /** The reading, with the average in place of each load that is catching up. It updates `restarts`. */
-export const replaceRestarted = (
-  reading: Float64Array,
-  history: History,
-  arrivals: Arrivals
-): Float64Array => {
+export const replaceRestarted = (reading: Float64Array, history: History, arrivals: Arrivals): Float64Array => {
   const [{ average, restarts }, { arrived, dimensions }] = [history, arrivals]
   for (let d = 0; d < dimensions && arrived.length > 0; d++)
     for (const shard of isBursty(reading, history, arrivals, d) ? [] : arrived) {
@@ -79,11 +78,7 @@ export const replaceRestarted = (
 }
 
 /** The same under new shard ids. `oldIds` has each shard's former id, or -1 for a new shard. */
-export const renumberRestarts = (
-  restarts: Restarts,
-  oldIds: ReadonlyArray<number>,
-  dimensions: number
-): Restarts => {
+export const renumberRestarts = (restarts: Restarts, oldIds: ReadonlyArray<number>, dimensions: number): Restarts => {
   const renumbered: Restarts = new Map()
   for (const [shard, old] of oldIds.entries())
     for (let d = 0; d < dimensions; d++) {

@@ -84,10 +84,7 @@ const leastPerDomain = (sizes: ReadonlyArray<number>, copies: number): number =>
 export const isCrowded = (layout: Layout, level: DomainLevel, row: number, node: number): boolean => {
   const others = companions(layout, level, row, node)
   if (others === 0) return false
-  return (
-    others >=
-    (level.copiesMaxByWanted?.[copiesWanted(layout, Math.floor(row / layout.copies))] ?? level.copiesMax)
-  )
+  return others >= (level.copiesMaxByWanted?.[copiesWanted(layout, Math.floor(row / layout.copies))] ?? level.copiesMax)
 }
 
 /** A shard that states no number keeps the one that it has. */
@@ -96,13 +93,11 @@ const copiesWanted = ({ copies, rules, start }: Layout, shard: number): number =
   return stated > 0 ? stated : countCopies(start, copies, shard)
 }
 
-/** Whether the shard is in as many domains as before, at every level, when this copy goes from `from` to the node. A new copy must add one. */
-export const keepsDomains = (
-  layout: Layout,
-  row: number,
-  node: number,
-  from = layout.home[row]!
-): boolean => {
+/**
+ * Whether the shard is in as many domains as before, at every level, when this copy goes from `from` to the node. A new
+ * copy must add one.
+ */
+export const keepsDomains = (layout: Layout, row: number, node: number, from = layout.home[row]!): boolean => {
   for (const level of layout.rules.levels) {
     const isAlone = from < 0 || companions(layout, level, row, from) === 0
     if (isAlone && companions(layout, level, row, node) > 0) return false
@@ -143,7 +138,10 @@ export const mayLead = (layout: Layout, row: number): boolean => {
 export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =>
   row % copies === 0 && rules.pins.get(row / copies) === home[row]
 
-/** Whether the copy may move to the node: an open one without a copy of the shard, with room, that suits its tenant, in a domain that spreads no worse. */
+/**
+ * Whether the copy may move to the node: an open one without a copy of the shard, with room, that suits its tenant, in
+ * a domain that spreads no worse.
+ */
 export const mayHold = (layout: Layout, row: number, node: number): boolean =>
   obeysRules(layout, row, node) && repairPenalty(layout, row, node) < Infinity
 
@@ -157,8 +155,7 @@ const obeysRules = (layout: Layout, row: number, node: number): boolean => {
   if (!tenantAllows(layout, row, node)) return false
   if (layout.copies === 1) return true
   const first = row - (row % layout.copies)
-  for (let other = first; other < first + layout.copies; other++)
-    if (layout.home[other] === node) return false
+  for (let other = first; other < first + layout.copies; other++) if (layout.home[other] === node) return false
   for (const level of levels) if (!spreadsNoWorse(layout, level, row, node)) return false
   return true
 }

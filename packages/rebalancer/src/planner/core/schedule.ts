@@ -1,6 +1,6 @@
 /**
- * Orders the moves. Repairs come first, and then whatever relieves the node that is fullest at that moment, so that a truncated plan is
- * still a good one. The moves of one wave may run concurrently.
+ * Orders the moves. Repairs come first, and then whatever relieves the node that is fullest at that moment, so that a
+ * truncated plan is still a good one. The moves of one wave may run concurrently.
  */
 import { fullness, type Layout } from "./layout.ts"
 import { arrange, type NetMoves } from "./netMoves.ts"
@@ -34,7 +34,10 @@ export interface Allowance {
   /** The working copy before the moves. With it, tenants and failure domains are checked at each move. */
   readonly before?: Layout
   readonly unsettled?: Unsettled
-  /** Whether a move for balance is worth making on its own, from the loads that the earlier moves leave. Default: every move is. */
+  /**
+   * Whether a move for balance is worth making on its own, from the loads that the earlier moves leave. Default: every
+   * move is.
+   */
   readonly isWorthIt?: ((before: Loads, after: Loads, nodes: ReadonlyArray<number>) => boolean) | undefined
   /** Whether each source gives its shards in ascending order, so that a part of the plan still moves runs. */
   readonly hasRuns?: boolean
@@ -51,7 +54,10 @@ const copyOf = ({ dimensions, load, perShare }: Loads): Loads => ({
   load: load.slice()
 })
 
-/** A move that lacks room is tried again after the others. Longer chains of moves that make room for each other take several plans. */
+/**
+ * A move that lacks room is tried again after the others. Longer chains of moves that make room for each other take
+ * several plans.
+ */
 const passesMax = 4
 
 /** Orders the moves. It leaves out those beyond `maxMoves`, and those that are never possible. */
@@ -123,8 +129,7 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
   }
   return (index: number, earliest: number): boolean => {
     const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
-    if (unsettled?.shards.has(shard) === true || rehearsal?.allows(index, isRepair(shard, from)) === false)
-      return false
+    if (unsettled?.shards.has(shard) === true || rehearsal?.allows(index, isRepair(shard, from)) === false) return false
     if (helps(index)) wave[index] = waveOf(index, earliest)
     if (wave[index]! < 0) return false
     rehearsal?.make(index)
@@ -145,17 +150,12 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
   for (let index = 0; index < wave.length; index++) if (wave[index]! >= 0) next[wave[index]! + 1]!++
   for (let earlier = 0; earlier < waves; earlier++) next[earlier + 1]! += next[earlier]!
   const sorted = new Uint32Array(next[waves]!)
-  for (let index = 0; index < wave.length; index++)
-    if (wave[index]! >= 0) sorted[next[wave[index]!]!++] = index
+  for (let index = 0; index < wave.length; index++) if (wave[index]! >= 0) sorted[next[wave[index]!]!++] = index
   return sorted
 }
 
 /** Repairs, then moves by how full their source still is when their turn comes; each source gives its largest first. */
-const inOrder = (
-  progress: Loads,
-  moves: NetMoves,
-  { failed = [], hasRuns, isRepair }: Allowance
-): Uint32Array => {
+const inOrder = (progress: Loads, moves: NetMoves, { failed = [], hasRuns, isRepair }: Allowance): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)

@@ -57,7 +57,10 @@ export const candidates = (search: Search, samples: number): Int32Array => {
   )
 }
 
-/** The node that suffers least from the copy, or -1 when none may hold it; in a large cluster the best of `samples` roomy ones, or with `Infinity` of all. */
+/**
+ * The node that suffers least from the copy, or -1 when none may hold it; in a large cluster the best of `samples`
+ * roomy ones, or with `Infinity` of all.
+ */
 export const bestHome = (search: Search, row: number, samples: number, allows = mayHold): number => {
   const { layout, roomy } = search
   const isSmall = layout.nodes <= nodesSearchedWhole || roomy.length === 0 || samples === Infinity
@@ -77,8 +80,8 @@ export const bestHome = (search: Search, row: number, samples: number, allows = 
 }
 
 /**
- * How much worse the copy makes the node: the growth of the sum of its ratios' eighth powers. A steep norm, so the fullest dimension decides
- * and the others break ties, which fits copies into nodes whose load has another shape.
+ * How much worse the copy makes the node: the growth of the sum of its ratios' eighth powers. A steep norm, so the
+ * fullest dimension decides and the others break ties, which fits copies into nodes whose load has another shape.
  */
 const burdenOf = (layout: Layout, row: number, node: number): number => {
   const { dimensions, load, perShare } = layout

@@ -3,17 +3,32 @@ import { show } from "./shapes.ts"
 
 /** Settings of the planner; ratios are relative to a node's fair share. */
 export interface PlannerSettings {
-  /** Balancing starts when a node carries more than `1 + start` of its fair share, or less than `1 - 2 * start`. Default 0.10. */
+  /**
+   * Balancing starts when a node carries more than `1 + start` of its fair share, or less than `1 - 2 * start`. Default
+   * 0.10.
+   */
   readonly start: number
   /** Once started, balancing goes on until no node carries more than `1 + settle`. Less than `start`. Default 0.05. */
   readonly settle: number
-  /** Most moves of one plan; moves off nodes that must be emptied count, and come first. Default: a tenth of the shards, at least 10 and at most 10,000. */
+  /**
+   * Most moves of one plan; moves off nodes that must be emptied count, and come first. Default: a tenth of the shards,
+   * at least 10 and at most 10,000.
+   */
   readonly maxMoves?: number
-  /** Moves that may enter, and that may leave, one node in one wave. Any number may leave a dead or removed node. Default 256. */
+  /**
+   * Moves that may enter, and that may leave, one node in one wave. Any number may leave a dead or removed node.
+   * Default 256.
+   */
   readonly movesPerNode: number
-  /** How long to search, in loads compared: a measure that is the same on every machine. Default 300 million, some seconds. */
+  /**
+   * How long to search, in loads compared: a measure that is the same on every machine. Default 300 million, some
+   * seconds.
+   */
   readonly effort: number
-  /** Plans for which a shard stays where it came to, unless it has to go; for planners with a memory. Default 10; 0 where moves cost next to nothing. */
+  /**
+   * Plans for which a shard stays where it came to, unless it has to go; for planners with a memory. Default 10; 0
+   * where moves cost next to nothing.
+   */
   readonly rest: number
   /** Chooses between equals. Equal snapshots, settings and seeds give equal plans. Default 1. */
   readonly seed: number
@@ -42,9 +57,7 @@ const requirements: ReadonlyArray<readonly [keyof PlannerSettings, (value: numbe
 
 /** A setting that is `undefined` has its default. Throws a `RangeError` for one that is not valid. */
 export const withDefaults = (changes: Partial<PlannerSettings> | undefined): PlannerSettings => {
-  const given = Object.entries<unknown>(changes ?? {}).filter(
-    ([, value]) => value !== undefined && value !== null
-  )
+  const given = Object.entries<unknown>(changes ?? {}).filter(([, value]) => value !== undefined && value !== null)
   const settings: PlannerSettings = { ...defaultSettings, ...Object.fromEntries(given) }
   for (const [name, isValid, expected] of requirements) {
     const value = settings[name]

@@ -1,4 +1,7 @@
-/** Checks that a snapshot's fields have the shapes that their types promise: it may come from JSON, or from a program without types. */
+/**
+ * Checks that a snapshot's fields have the shapes that their types promise: it may come from JSON, or from a program
+ * without types.
+ */
 
 type Fields = Readonly<Record<string, unknown>>
 type Fault = string | undefined
@@ -10,10 +13,8 @@ export const show = (value: unknown): string => {
   return text.length > 60 ? `${text.slice(0, 57)}...` : text
 }
 
-const isList = (value: unknown): value is ReadonlyArray<unknown> =>
-  Array.isArray(value) || ArrayBuffer.isView(value)
-const isObject = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !isList(value)
+const isList = (value: unknown): value is ReadonlyArray<unknown> => Array.isArray(value) || ArrayBuffer.isView(value)
+const isObject = (value: unknown): value is Fields => typeof value === "object" && value !== null && !isList(value)
 
 const wrong = (what: string, value: unknown, expected: string): string =>
   `${what} is ${show(value)}: it must be ${expected}`
@@ -79,8 +80,7 @@ const findSharedFault = (fields: Fields): Fault => {
       tenants ?? [],
       "{ shards: [0, 1] }",
       (tenant, index) =>
-        findMissing(tenant, `tenant ${index}`, ["shards"]) ??
-        findListFault(tenant, `tenant ${index}`, tenantLists)
+        findMissing(tenant, `tenant ${index}`, ["shards"]) ?? findListFault(tenant, `tenant ${index}`, tenantLists)
     )
   )
 }
@@ -106,9 +106,7 @@ const findMissingDimension = (shards: unknown, width: number): Fault => {
     isObject(shard) && isList(shard["load"]) ? shard["load"].length : 0
   )
   const most = lengths.reduce((longest, length) => Math.max(longest, length), 0)
-  return most > 0 && most < width
-    ? `no shard's load has ${width} numbers: it needs one for each dimension`
-    : undefined
+  return most > 0 && most < width ? `no shard's load has ${width} numbers: it needs one for each dimension` : undefined
 }
 
 const findShardShapeFault = (shard: Fields, id: number, width: number): Fault => {

@@ -1,6 +1,7 @@
 /**
- * This phase does most of the balancing. Every node above the goal sheds a few large copies that fit its surplus, and each copy goes where it does the
- * least harm, largest first. A few rounds settle a million shards, and `relieve` handles the rest.
+ * This phase does most of the balancing. Every node above the goal sheds a few large copies that fit its surplus, and
+ * each copy goes where it does the least harm, largest first. A few rounds settle a million shards, and `relieve`
+ * handles the rest.
  */
 import { isWorthCopying } from "./copyCost.ts"
 import { firstLoadOf, fullness, type Layout, loadsOf, place } from "./layout.ts"
@@ -40,8 +41,7 @@ export const shed = (search: Search): void => {
     const services = copiesByService(search, hot)
     const rank = makeRanking(services.reduce((most, { rows }) => Math.max(most, rows.length), 0))
     const readAhead = makeReadAhead(layout)
-    for (const own of services)
-      releaseSurplus(search, { ...own, order: rank(own.service) }, readAhead, released)
+    for (const own of services) releaseSurplus(search, { ...own, order: rank(own.service) }, readAhead, released)
     resettle(search, released, readAhead)
   }
 }
@@ -54,14 +54,20 @@ const nodesAbove = (layout: Layout, goal: number): ReadonlyArray<number> => {
   return found
 }
 
-/** Copies of one node that may move, with how much load each carries where the node has too much of it, for what moving the copy costs. */
+/**
+ * Copies of one node that may move, with how much load each carries where the node has too much of it, for what moving
+ * the copy costs.
+ */
 interface Service {
   readonly node: number
   readonly rows: Uint32Array
   readonly service: Float64Array
 }
 
-/** Lists the nodes' copies in one pass over all: to visit a million copies node by node would miss the processor's caches each time. */
+/**
+ * Lists the nodes' copies in one pass over all: to visit a million copies node by node would miss the processor's
+ * caches each time.
+ */
 const copiesByService = (search: Search, nodes: ReadonlyArray<number>): ReadonlyArray<Service> => {
   const { goal, layout } = search
   const { copies, cost, dimensions, held, home, load, perShare, rules } = layout
@@ -99,7 +105,10 @@ const copiesByService = (search: Search, nodes: ReadonlyArray<number>): Readonly
   }))
 }
 
-/** Takes copies off the node until it is at the goal; the ones that serve its surplus best go first, so that few have to. */
+/**
+ * Takes copies off the node until it is at the goal; the ones that serve its surplus best go first, so that few have
+ * to.
+ */
 const releaseSurplus = (
   search: Search,
   { node, order, rows }: Service & { readonly order: Uint32Array },
@@ -109,10 +118,7 @@ const releaseSurplus = (
   const { goal, layout } = search
   const { dimensions, load, perShare } = layout
   const first = node * dimensions
-  const excess = Float64Array.from(
-    { length: dimensions },
-    (_, d) => load[first + d]! * perShare[first + d]! - goal
-  )
+  const excess = Float64Array.from({ length: dimensions }, (_, d) => load[first + d]! * perShare[first + d]! - goal)
   // Any node with room can take a copy this small: no need to look for one that fits the surplus better.
   const crumb = (goal - 1) / 4
   for (let turn = 0; turn < order.length; turn++) {
@@ -145,7 +151,10 @@ const releaseSurplus = (
   }
 }
 
-/** A tenant that stays together releases one copy in a round: several could move to a new node together, but not one after the other. */
+/**
+ * A tenant that stays together releases one copy in a round: several could move to a new node together, but not one
+ * after the other.
+ */
 const takesTurn = ({ copies, rules: { tenants } }: Layout, row: number, released: Released): boolean => {
   const tenant = tenants?.ofShard[Math.floor(row / copies)] ?? -1
   if (tenant < 0 || tenants!.nodesMax[tenant] === Infinity) return true

@@ -1,14 +1,14 @@
 /**
  * A snapshot is the planner's input. It holds the owners and loads of all shards at one moment.
  *
- * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so they are objects. There may be a
- * million shards, so each of their properties is one array.
+ * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so
+ * they are objects. There may be a million shards, so each of their properties is one array.
  */
 import { findInputFault, findShapeFault, show } from "./shapes.ts"
 
 /**
- * What a node may do. `active` gives and takes; `joining` and `suspect` keep what they have and get nothing; `draining`, `dead` and
- * `removed` are emptied before anything else moves, and get nothing.
+ * What a node may do. `active` gives and takes; `joining` and `suspect` keep what they have and get nothing;
+ * `draining`, `dead` and `removed` are emptied before anything else moves, and get nothing.
  */
 export type NodeCondition = "active" | "joining" | "suspect" | "draining" | "dead" | "removed"
 
@@ -16,9 +16,15 @@ export type NodeCondition = "active" | "joining" | "suspect" | "draining" | "dea
 export interface SnapshotNode {
   /** The name of the node. */
   readonly id: string
-  /** An `active` node gives and takes shards. A `joining` or `suspect` node keeps what it has. A `draining`, `dead` or `removed` node is emptied first. */
+  /**
+   * An `active` node gives and takes shards. A `joining` or `suspect` node keeps what it has. A `draining`, `dead` or
+   * `removed` node is emptied first.
+   */
   readonly condition: NodeCondition
-  /** How much the node can carry in each dimension, in any unit that all nodes share. Default: the mean of the nodes that state one. */
+  /**
+   * How much the node can carry in each dimension, in any unit that all nodes share. Default: the mean of the nodes
+   * that state one.
+   */
   readonly capacity?: ReadonlyArray<number>
   /** The most load that may be placed here in each dimension, or `Infinity`. A node above its limit is relieved first. */
   readonly limit?: ReadonlyArray<number>
@@ -26,7 +32,10 @@ export interface SnapshotNode {
   readonly domains?: ReadonlyArray<string>
   /** Labels that tenants can require or forbid, such as `["ssd", "eu"]`. */
   readonly attributes?: ReadonlyArray<string>
-  /** How busy the node is, including work that is not in its shards: 0 is idle, and 1 is fully busy. Only the loop's `backpressureCpu` reads it. */
+  /**
+   * How busy the node is, including work that is not in its shards: 0 is idle, and 1 is fully busy. Only the loop's
+   * `backpressureCpu` reads it.
+   */
   readonly cpu?: number | undefined
   /** Only for `nodedbCompat`: the node's whole load as one number. */
   readonly score?: number | undefined
@@ -44,13 +53,16 @@ export interface ShardColumns {
   /** The same for every other copy. Default: as much as the leading one. */
   readonly followerLoad?: Float64Array
   /**
-   * How much data a copy of each shard has, in any unit. The more data a move for balance copies, the more it must gain.
-   * Default: all the same.
+   * How much data a copy of each shard has, in any unit. The more data a move for balance copies, the more it must
+   * gain. Default: all the same.
    */
   readonly size?: Float64Array
   /** A unique name for each shard, which plans and explanations then use. */
   readonly names?: ReadonlyArray<string>
-  /** How many copies each shard should have, at most `copies`. The planner adds and drops copies to match. With 0, a shard keeps its number. */
+  /**
+   * How many copies each shard should have, at most `copies`. The planner adds and drops copies to match. With 0, a
+   * shard keeps its number.
+   */
   readonly wanted?: Int32Array
 }
 
@@ -101,23 +113,41 @@ export interface ClusterSnapshot {
   readonly shards: ShardColumns
   /** Shards that stay where operators put them. */
   readonly pins?: ReadonlyArray<Pin>
-  /** Shards that belong together, and the nodes that may hold them. A shard that no node can take stays, and the plan lists it under `stranded`. */
+  /**
+   * Shards that belong together, and the nodes that may hold them. A shard that no node can take stays, and the plan
+   * lists it under `stranded`.
+   */
   readonly tenants?: ReadonlyArray<Tenant>
   /** Moves in progress. The planner treats them as done, and does not move those shards again. */
   readonly pending?: ReadonlyArray<PendingMove>
   /** Shards that balancing leaves alone for now, for instance because they have just moved. */
   readonly resting?: ReadonlyArray<number>
-  /** Dimensions that are an amount, such as memory, rather than a rate. The planner uses their latest reading instead of an average, and gives nothing to a node above its limit. */
+  /**
+   * Dimensions that are an amount, such as memory, rather than a rate. The planner uses their latest reading instead of
+   * an average, and gives nothing to a node above its limit.
+   */
   readonly amounts?: ReadonlyArray<string>
-  /** Prefers to move runs of neighbouring shards, for clients that load the owners as ranges. Only for shards with one copy. */
+  /**
+   * Prefers to move runs of neighbouring shards, for clients that load the owners as ranges. Only for shards with one
+   * copy.
+   */
   readonly prefersRuns?: boolean
-  /** Steps that cannot be taken now: `adds` or `drops` of replicas, or `balancing`, which is every move that does not empty a node. The loop sets it. */
+  /**
+   * Steps that cannot be taken now: `adds` or `drops` of replicas, or `balancing`, which is every move that does not
+   * empty a node. The loop sets it.
+   */
   readonly without?: ReadonlyArray<"adds" | "drops" | "balancing">
-  /** Shards whose last move failed, the oldest failure first. Equally urgent moves of other shards go first. The loop sets it. */
+  /**
+   * Shards whose last move failed, the oldest failure first. Equally urgent moves of other shards go first. The loop
+   * sets it.
+   */
   readonly failed?: ReadonlyArray<number>
   /** The nodes and shards to plan around, because their steps keep failing. The loop sets it. */
   readonly backoff?: Backoff
-  /** The caller starts at most this many moves of the first wave, and then plans again. If that cuts the plan short, those moves are an improvement by themselves. The loop sets it. */
+  /**
+   * The caller starts at most this many moves of the first wave, and then plans again. If that cuts the plan short,
+   * those moves are an improvement by themselves. The loop sets it.
+   */
   readonly movesAtOnce?: number
 }
 
@@ -125,7 +155,10 @@ export interface ClusterSnapshot {
 export interface SnapshotShard {
   /** A unique name, which plans and explanations then use. Default: the shard's id. */
   readonly name?: string
-  /** Ids of the nodes that have a copy, the leader first; an empty list for a shard without an owner, or for a new group. */
+  /**
+   * Ids of the nodes that have a copy, the leader first; an empty list for a shard without an owner, or for a new
+   * group.
+   */
   readonly replicas: ReadonlyArray<string>
   /** How many copies the shard should have. The planner adds and drops copies to match. Default: as many as it has. */
   readonly wanted?: number
@@ -137,16 +170,17 @@ export interface SnapshotShard {
   readonly size?: number
 }
 
-/** A snapshot as objects, for `makeSnapshot`. Its fields are those of `ClusterSnapshot`, and refer to a shard by its id or its name. */
+/**
+ * A snapshot as objects, for `makeSnapshot`. Its fields are those of `ClusterSnapshot`, and refer to a shard by its id
+ * or its name.
+ */
 export interface SnapshotInput extends Pick<ClusterSnapshot, "amounts" | "dimensions" | "prefersRuns"> {
   /** `active` unless it says otherwise. */
   readonly nodes: ReadonlyArray<Omit<SnapshotNode, "condition"> & Partial<Pick<SnapshotNode, "condition">>>
   /** By shard id. */
   readonly shards: ReadonlyArray<SnapshotShard>
   readonly pins?: ReadonlyArray<{ readonly shard: number | string; readonly node: string }>
-  readonly tenants?: ReadonlyArray<
-    Omit<Tenant, "shards"> & { readonly shards: ReadonlyArray<number | string> }
-  >
+  readonly tenants?: ReadonlyArray<Omit<Tenant, "shards"> & { readonly shards: ReadonlyArray<number | string> }>
   readonly pending?: ReadonlyArray<{
     readonly shard: number | string
     readonly from?: string | undefined
@@ -156,8 +190,9 @@ export interface SnapshotInput extends Pick<ClusterSnapshot, "amounts" | "dimens
 }
 
 /**
- * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a `RangeError` for a field of the
- * wrong shape, for a name that no shard has, and for a `wanted` that is not a whole number from 1 to 1,000.
+ * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a
+ * `RangeError` for a field of the wrong shape, for a name that no shard has, and for a `wanted` that is not a whole
+ * number from 1 to 1,000.
  */
 export const makeSnapshot = (input: SnapshotInput): ClusterSnapshot => {
   const fault = findInputFault(input)
@@ -292,10 +327,7 @@ const findContradiction = (snapshot: ClusterSnapshot): string | undefined => {
     return `shards.size must have one finite number of at least 0 for each of the ${count} shards`
   }
   return (
-    findNodeFault(nodes, width) ??
-    findGroupFault(snapshot) ??
-    findShardFault(snapshot) ??
-    findTenantFault(snapshot)
+    findNodeFault(nodes, width) ?? findGroupFault(snapshot) ?? findShardFault(snapshot) ?? findTenantFault(snapshot)
   )
 }
 
@@ -304,14 +336,7 @@ const findRepeated = (names: ReadonlyArray<string>): string | undefined => {
   return names.find((name) => seen.size === seen.add(name).size)
 }
 
-const conditions: ReadonlyArray<NodeCondition> = [
-  "active",
-  "joining",
-  "suspect",
-  "draining",
-  "dead",
-  "removed"
-]
+const conditions: ReadonlyArray<NodeCondition> = ["active", "joining", "suspect", "draining", "dead", "removed"]
 
 const findNodeFault = (nodes: ReadonlyArray<SnapshotNode>, width: number): string | undefined => {
   for (const { capacity, condition, id, limit } of nodes) {
@@ -344,10 +369,7 @@ const findGroupFault = (snapshot: ClusterSnapshot): string | undefined => {
   return findDoubleCopy(snapshot)
 }
 
-const findDoubleCopy = ({
-  nodes,
-  shards: { copies, names, replicas }
-}: ClusterSnapshot): string | undefined => {
+const findDoubleCopy = ({ nodes, shards: { copies, names, replicas } }: ClusterSnapshot): string | undefined => {
   const lastShardOn = new Int32Array(nodes.length).fill(-1)
   for (let row = 0; row < replicas.length; row++) {
     const [node, shard] = [replicas[row]!, Math.floor(row / copies)]
@@ -375,9 +397,7 @@ const findShardFault = ({
   const unknown = named.find((shard) => !Number.isInteger(shard) || shard < 0 || shard >= shards.count)
   if (unknown !== undefined) return `there is no shard ${unknown}: ids are 0 to ${shards.count - 1}`
   const pin = pins.find(({ node }) => nodes.every(({ id }) => id !== node))
-  return pin === undefined
-    ? undefined
-    : `shard ${pin.shard} is pinned to ${pin.node}, which is not among the nodes`
+  return pin === undefined ? undefined : `shard ${pin.shard} is pinned to ${pin.node}, which is not among the nodes`
 }
 
 const findTenantFault = ({ shards, tenants = [] }: ClusterSnapshot): string | undefined => {

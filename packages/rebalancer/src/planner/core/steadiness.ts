@@ -1,19 +1,21 @@
 /**
  * The planner distrusts the loads that it reads: it averages them, and acts only on what their noise cannot explain.
  *
- * Suppose that n1 to n6 carry the same load, and each reading is off by 10 %. Some node then reads above 110 % in most rounds. A planner that
- * believed it would move shards all day, and each move would make the true balance worse.
+ * Suppose that n1 to n6 carry the same load, and each reading is off by 10 %. Some node then reads above 110 % in most
+ * rounds. A planner that believed it would move shards all day, and each move would make the true balance worse.
  *
- * So each shard's load is averaged over its latest figures. The deviation of whole nodes from these averages measures the noise. From the
- * noise and the number of figures follows each node's doubt, the part by which its average may be wrong, and a node is hot only beyond its
- * doubt. Averages alone would follow a real change slowly. So if a node deviates beyond noise in the same direction for two figures in a row,
- * or for more than 15 rounds, its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a
- * jump: the averages follow it.
+ * So each shard's load is averaged over its latest figures. The deviation of whole nodes from these averages measures
+ * the noise. From the noise and the number of figures follows each node's doubt, the part by which its average may be
+ * wrong, and a node is hot only beyond its doubt. Averages alone would follow a real change slowly. So if a node
+ * deviates beyond noise in the same direction for two figures in a row, or for more than 15 rounds, its averages start
+ * over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a jump: the averages
+ * follow it.
  *
- * A figure that is read ten times is one piece of evidence. If the loop sweeps every 30 s and the monitoring system refreshes every five
- * minutes, an outlier at n1 is read ten times. Counted as ten figures, it would confirm itself as a jump, fill a third of the average, and make
- * the noise look small. So `repeats.ts` measures each figure's refresh period, and the window, the doubt and a jump count figures instead of
- * rounds. A load that never changes has no period, and every reading of it counts: otherwise exact loads would stay in doubt forever.
+ * A figure that is read ten times is one piece of evidence. If the loop sweeps every 30 s and the monitoring system
+ * refreshes every five minutes, an outlier at n1 is read ten times. Counted as ten figures, it would confirm itself as
+ * a jump, fill a third of the average, and make the noise look small. So `repeats.ts` measures each figure's refresh
+ * period, and the window, the doubt and a jump count figures instead of rounds. A load that never changes has no
+ * period, and every reading of it counts: otherwise exact loads would stay in doubt forever.
  *
  * `restartedLoads.ts` handles the other reason for distrust: a load that starts again from zero after a move.
  */
@@ -35,10 +37,16 @@ const noiseMemory = 400
 /** Doubt covers this many standard errors; a jump is a deviation of as many standard deviations. */
 const certainty = 3.5
 
-/** A deviation must last this many refresh periods to be a jump. One period may be a single figure, and a refresh may be a little late. */
+/**
+ * A deviation must last this many refresh periods to be a jump. One period may be a single figure, and a refresh may be
+ * a little late.
+ */
 const periodsToJump = 1.25
 
-/** But never longer than this. An exact load that changes in rare steps looks like a slow refresh, and each step would go unnoticed. */
+/**
+ * But never longer than this. An exact load that changes in rare steps looks like a slow refresh, and each step would
+ * go unnoticed.
+ */
 const roundsToJumpMax = 15
 
 /** What is remembered between snapshots; changed in place. */
@@ -78,8 +86,7 @@ export const renumberReadings = (memory: Steadiness, oldIds: ReadonlyArray<numbe
         to[shard * dimensions + d] = from[oldIds[shard]! * dimensions + d]!
   }
   carry(average, memory.average)
-  for (const column of ["last", "run", "lastRun", "period"] as const)
-    carry(repeats[column], memory.repeats[column])
+  for (const column of ["last", "run", "lastRun", "period"] as const) carry(repeats[column], memory.repeats[column])
   readings.set(oldIds.map((old) => memory.readings[old] ?? 0))
   return { ...memory, average, readings, repeats }
 }
@@ -99,7 +106,10 @@ interface Role {
   readonly loads: Float64Array
 }
 
-/** Takes one more reading in. `layout` holds it; `ids` names its nodes. `carried` is N x D: what these copies cost each node in this reading. */
+/**
+ * Takes one more reading in. `layout` holds it; `ids` names its nodes. `carried` is N x D: what these copies cost each
+ * node in this reading.
+ */
 export const takeReading = (
   memory: Steadiness,
   layout: Layout,
@@ -107,9 +117,7 @@ export const takeReading = (
   of: "leaders" | "followers" = "leaders"
 ): SteadyLoads & { readonly carried: Float64Array } => {
   const role: Role =
-    of === "leaders"
-      ? { first: 0, end: 1, loads: layout.lead }
-      : { first: 1, end: layout.copies, loads: layout.follow }
+    of === "leaders" ? { first: 0, end: 1, loads: layout.lead } : { first: 1, end: layout.copies, loads: layout.follow }
   noteRepeats(memory.repeats, role.loads)
   const sums = sumByNode(memory, layout, role)
   forgetEndedLoads(memory, role)
@@ -140,11 +148,7 @@ const updateAverages = (
     if (isOnAny(unreadable, shard)) continue
     const starts = readings[shard] === 0 || isOnAny(jumped, shard)
     // Two readings agreed on the jump.
-    readings[shard] = starts
-      ? readings[shard] === 0
-        ? 1
-        : 2
-      : Math.min(roundsOf(window), readings[shard]! + 1)
+    readings[shard] = starts ? (readings[shard] === 0 ? 1 : 2) : Math.min(roundsOf(window), readings[shard]! + 1)
     for (let d = 0; d < dimensions; d++) {
       const index = shard * dimensions + d
       const weight = starts ? 1 : 1 / Math.min(readings[shard]!, window * roundsPerFigure(repeats, index))
@@ -203,14 +207,13 @@ const sumByNode = (
         sums.figures[at]! += Math.min(window, (readings[shard]! + 1) / period - 1)
       }
     }
-  for (const [at, expected] of sums.expected.entries())
-    sums.period[at] = expected > 0 ? sums.period[at]! / expected : 1
+  for (const [at, expected] of sums.expected.entries()) sums.period[at] = expected > 0 ? sums.period[at]! / expected : 1
   return sums
 }
 
 /**
- * Drops a kind of load that no shard has had for a whole window. Its averages would only shrink, all alike, and so the node that was hot
- * last would stay hot for ever.
+ * Drops a kind of load that no shard has had for a whole window. Its averages would only shrink, all alike, and so the
+ * node that was hot last would stay hot for ever.
  */
 const forgetEndedLoads = ({ average, idle }: Steadiness, { loads }: Role): void => {
   const dimensions = idle.length
@@ -224,10 +227,7 @@ const forgetEndedLoads = ({ average, idle }: Steadiness, { loads }: Role): void 
 }
 
 /** Scales the averages by what the median node's load changed by. */
-const followCommonChange = (
-  { average }: Steadiness,
-  { dimensions, expected, read, unread }: NodeSums
-): void => {
+const followCommonChange = ({ average }: Steadiness, { dimensions, expected, read, unread }: NodeSums): void => {
   const changes = Array.from({ length: dimensions }, (_, d) => {
     const ratios: Array<number> = []
     for (let node = 0; node < unread.length; node++) {
@@ -242,7 +242,10 @@ const followCommonChange = (
   }
 }
 
-/** Marks nodes that deviate beyond noise for a second figure in the same direction; learns how much noise there is from the others. */
+/**
+ * Marks nodes that deviate beyond noise for a second figure in the same direction; learns how much noise there is from
+ * the others.
+ */
 const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string>): Uint8Array => {
   const { deviation, observed } = memory
   const { dimensions, expected, period, read, unread } = sums
@@ -276,8 +279,7 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
 }
 
 /** Standard deviation of one reading of a node, as a part of its load. */
-const noiseIn = ({ deviation, observed }: Steadiness, d: number): number =>
-  Math.sqrt(deviation[d]! / observed[d]!)
+const noiseIn = ({ deviation, observed }: Steadiness, d: number): number => Math.sqrt(deviation[d]! / observed[d]!)
 
 /** The sum of an N x D array in one dimension. */
 const sumIn = (values: Float64Array, dimensions: number, d: number): number =>

@@ -1,12 +1,9 @@
-/** This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently moved shards alone. */
+/**
+ * This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently
+ * moved shards alone.
+ */
 import { findMoved, type Owners, renumberOwners } from "./arrivals.ts"
-import {
-  beginHistory,
-  believeLoads,
-  catchingUpIn,
-  type LoadHistories,
-  renumberHistory
-} from "./believedLoads.ts"
+import { beginHistory, believeLoads, catchingUpIn, type LoadHistories, renumberHistory } from "./believedLoads.ts"
 import { lowerBounds } from "./bounds.ts"
 import { newNodes } from "./growByRuns.ts"
 import { findHotNodes } from "./hotNodes.ts"
@@ -19,8 +16,9 @@ import { hasSameObstacles, isMuchWorse, type Stuck, stuckIn } from "./stuck.ts"
 import { unease } from "./trigger.ts"
 
 /**
- * A balance may rest on few readings, and these flatter it: shards that read too high were the first to move. For so many rounds afterwards, as
- * long as averages take to settle, what it left is corrected on less evidence; then only a real change starts the next one.
+ * A balance may rest on few readings, and these flatter it: shards that read too high were the first to move. For so
+ * many rounds afterwards, as long as averages take to settle, what it left is corrected on less evidence; then only a
+ * real change starts the next one.
  */
 const roundsToFinish = 48
 
@@ -47,7 +45,10 @@ export interface Memory extends LoadHistories {
   stuck: Stuck | undefined
 }
 
-/** Plans from each snapshot in turn and from what it remembers of the ones before; it starts again if the number of dimensions or of unnamed shards changes. */
+/**
+ * Plans from each snapshot in turn and from what it remembers of the ones before; it starts again if the number of
+ * dimensions or of unnamed shards changes.
+ */
 export const makeSteadyPlanner = (
   changes: Partial<PlannerSettings> = {}
 ): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {
@@ -69,11 +70,7 @@ export interface Round {
 }
 
 /** One round of the steady planner. It changes `before`. */
-export const planRound = (
-  snapshot: ClusterSnapshot,
-  settings: PlannerSettings,
-  before: Memory | undefined
-): Round => {
+export const planRound = (snapshot: ClusterSnapshot, settings: PlannerSettings, before: Memory | undefined): Round => {
   const ids = snapshot.nodes.map(({ id }) => id)
   const reading = makeLayout(snapshot)
   const memory = (before && carryOver(before, snapshot)) ?? beginMemory(reading, ids, snapshot.shards.names)
@@ -111,15 +108,17 @@ export const planRound = (
   }
 }
 
-/** Notes whether the plan balances, is unfinished, or searched in vain. `takers` are the new nodes that get runs of shards. */
+/**
+ * Notes whether the plan balances, is unfinished, or searched in vain. `takers` are the new nodes that get runs of
+ * shards.
+ */
 const remember = (
   memory: Memory,
   plan: ExplainedPlan,
   { standing, takers }: { readonly standing: Stuck; readonly takers: ReadonlyArray<string | undefined> }
 ): void => {
   const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
-  if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
-    memory.lastBalance = memory.round
+  if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to))) memory.lastBalance = memory.round
   // A plan that continues another has other thresholds, so its search says nothing about the next one.
   const wasContinued = memory.isUnfinished
   memory.isUnfinished = plan.moves.some(({ wave }) => wave > 0 || plan.remaining > 0)
@@ -130,12 +129,13 @@ const remember = (
 }
 
 /** A search says little about later ones while copies are on the move, or may not move. */
-const isInFlux = (
-  { pending = [], without = [] }: ClusterSnapshot,
-  { drops = [], moves }: ExplainedPlan
-): boolean => pending.length + drops.length + moves.length > 0 || without.includes("balancing")
+const isInFlux = ({ pending = [], without = [] }: ClusterSnapshot, { drops = [], moves }: ExplainedPlan): boolean =>
+  pending.length + drops.length + moves.length > 0 || without.includes("balancing")
 
-/** A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about that. */
+/**
+ * A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about
+ * that.
+ */
 const nameHotShards = (
   hot: ExplainedPlan["hot"],
   { hotFrom, layout, snapshot }: { layout: Layout; snapshot: ClusterSnapshot; hotFrom: number }
@@ -158,18 +158,15 @@ const nameHotShards = (
   return hot.map((found) => sure.get(found.node) ?? found)
 }
 
-/** One slow command stays in a shard's average for many rounds. The shard is blamed only while the latest reading shows its load too. */
-const doubtSpike = (
-  hot: HotNode,
-  { dimensions, nodes, shards }: ClusterSnapshot,
-  averaged: Layout
-): HotNode => {
+/**
+ * One slow command stays in a shard's average for many rounds. The shard is blamed only while the latest reading shows
+ * its load too.
+ */
+const doubtSpike = (hot: HotNode, { dimensions, nodes, shards }: ClusterSnapshot, averaged: Layout): HotNode => {
   if (hot.reason._tag !== "oneShard") return hot
   const index = hot.reason.shard * dimensions.length + dimensions.indexOf(hot.dimension)
   const leads = nodes[averaged.home[hot.reason.shard * averaged.copies]!]?.id === hot.node
-  const [latest, average] = leads
-    ? [shards.load, averaged.lead]
-    : [shards.followerLoad ?? shards.load, averaged.follow]
+  const [latest, average] = leads ? [shards.load, averaged.lead] : [shards.followerLoad ?? shards.load, averaged.follow]
   return latest[index]! < average[index]! / 2 ? { ...hot, reason: { _tag: "uncertain" } } : hot
 }
 
@@ -182,16 +179,10 @@ const isStillStuck = ({ lastArrival, round, stuck }: Memory, now: Stuck): boolea
   stuck !== undefined && !isMuchWorse(stuck, now) && lastArrival !== round
 
 /** The memory by this snapshot's shard ids. Undefined if the shards cannot be recognized. */
-const carryOver = (
-  memory: Memory,
-  { dimensions, shards: { count, names } }: ClusterSnapshot
-): Memory | undefined => {
+const carryOver = (memory: Memory, { dimensions, shards: { count, names } }: ClusterSnapshot): Memory | undefined => {
   const { arrivals, followers, owners, steadiness } = memory
   if (steadiness.observed.length !== dimensions.length) return undefined
-  if (
-    steadiness.readings.length === count &&
-    (names?.every((name, shard) => name === memory.names?.[shard]) ?? true)
-  )
+  if (steadiness.readings.length === count && (names?.every((name, shard) => name === memory.names?.[shard]) ?? true))
     return memory
   if (names === undefined || memory.names === undefined) return undefined
   const ids = new Map(memory.names.map((name, shard) => [name, shard]))
@@ -202,9 +193,7 @@ const carryOver = (
     steadiness: renumberHistory(steadiness, oldIds),
     followers: followers && renumberHistory(followers, oldIds),
     owners: renumberOwners(owners, oldIds),
-    arrivals: new Map(
-      oldIds.flatMap((old, shard) => (arrivals.has(old) ? [[shard, arrivals.get(old)!]] : []))
-    ),
+    arrivals: new Map(oldIds.flatMap((old, shard) => (arrivals.has(old) ? [[shard, arrivals.get(old)!]] : []))),
     stuck: undefined
   }
 }

@@ -1,4 +1,7 @@
-/** A search that found no better balance is not repeated until the cluster changes. Otherwise noise would sooner or later suggest a move. */
+/**
+ * A search that found no better balance is not repeated until the cluster changes. Otherwise noise would sooner or
+ * later suggest a move.
+ */
 import type { ClusterSnapshot } from "./snapshot.ts"
 
 /** The cluster in which a search was in vain. */
@@ -11,7 +14,10 @@ export interface Stuck {
   readonly unease: number
 }
 
-/** The search is repeated once nodes carry this part of a fair share more beyond their goal, or a limit has risen by this part. */
+/**
+ * The search is repeated once nodes carry this part of a fair share more beyond their goal, or a limit has risen by
+ * this part.
+ */
 const tolerance = 0.03
 
 export const stuckIn = (
@@ -19,13 +25,7 @@ export const stuckIn = (
   unease: number
 ): Stuck => ({
   constraints: JSON.stringify([
-    nodes.map(({ attributes, capacity, condition, domains, id }) => [
-      id,
-      condition,
-      attributes,
-      capacity,
-      domains
-    ]),
+    nodes.map(({ attributes, capacity, condition, domains, id }) => [id, condition, attributes, capacity, domains]),
     backoff,
     pins,
     resting,

@@ -35,7 +35,10 @@ export const tenantAllows = (layout: Layout, row: number, node: number): boolean
   )
 }
 
-/** Nodes that hold more of the tenant's other copies than this one. A tenant on too many nodes gathers where most of it is. */
+/**
+ * Nodes that hold more of the tenant's other copies than this one. A tenant on too many nodes gathers where most of it
+ * is.
+ */
 const nodesAhead = (
   { closing, home, nodes, tenantCopies }: Layout,
   tenant: number,

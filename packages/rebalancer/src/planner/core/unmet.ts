@@ -22,7 +22,10 @@ export const findStranded = (layout: Layout, snapshot: ClusterSnapshot): Explain
   return stranded
 }
 
-/** How many pins are not followed, and how many copies break a rule of their tenant or share a domain with too many others. */
+/**
+ * How many pins are not followed, and how many copies break a rule of their tenant or share a domain with too many
+ * others.
+ */
 export const countMisplaced = (layout: Layout): number => {
   const { copies, home, rules } = layout
   let count = [...rules.pins].filter(([shard, node]) => home[shard * copies] !== node).length
@@ -69,8 +72,7 @@ export const sayUnmet = (
     return `${node} is over its limit of ${dimension}, and none of its shards can move`
   }
   for (const [shard, node] of rules.pins)
-    if (home[shard * copies] !== node)
-      return `${named(shard)} is pinned to ${idOf(node)}, which cannot take it`
+    if (home[shard * copies] !== node) return `${named(shard)} is pinned to ${idOf(node)}, which cannot take it`
   for (const level of rules.levels) {
     const row = home.findIndex((node, copy) => node >= 0 && isCrowded(layout, level, copy, node))
     if (row >= 0)

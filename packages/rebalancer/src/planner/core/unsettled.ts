@@ -1,6 +1,6 @@
 /**
- * Finds the shards whose final placement is unknown. They are moving, or they drop their leader, and then any other copy may take over. Their moves wait
- * for a later plan, and their nodes keep room for either outcome.
+ * Finds the shards whose final placement is unknown. They are moving, or they drop their leader, and then any other
+ * copy may take over. Their moves wait for a later plan, and their nodes keep room for either outcome.
  */
 import type { Layout } from "./layout.ts"
 import { copiesOf } from "./pending.ts"
@@ -61,8 +61,7 @@ const withRoomKept = (
       if (node >= 0) keepRoom(shard, node, copy === 0 ? lead : follow)
     // The layout has no place for a copy that is added to a full row.
     const target = indexes.get(to)
-    if (target !== undefined && !copiesOf(shards, start, shard).includes(target))
-      keepRoom(shard, target, follow)
+    if (target !== undefined && !copiesOf(shards, start, shard).includes(target)) keepRoom(shard, target, follow)
   }
   for (const shard of leaderless) {
     for (const [copy, node] of copiesOf(shards, start, shard).entries())

@@ -1,6 +1,6 @@
 /**
- * This planner is incremental. It keeps its sums and indexes between plans, so the cost of a plan depends on what has changed. It needs one check per
- * node to prove that nothing has to move.
+ * This planner is incremental. It keeps its sums and indexes between plans, so the cost of a plan depends on what has
+ * changed. It needs one check per node to prove that nothing has to move.
  */
 import { lowerBounds } from "./bounds.ts"
 import { changeLoad, makeLayout, scaleFairShares } from "./layout.ts"
@@ -25,10 +25,7 @@ export interface WarmPlanner {
 }
 
 /** Indexes the snapshot once. Anything but loads that changes, such as a node or an owner, needs a new one. */
-export const makeWarmPlanner = (
-  snapshot: ClusterSnapshot,
-  changes: Partial<PlannerSettings> = {}
-): WarmPlanner => {
+export const makeWarmPlanner = (snapshot: ClusterSnapshot, changes: Partial<PlannerSettings> = {}): WarmPlanner => {
   const settings = withDefaults(changes)
   const current = { ...snapshot, shards: { ...snapshot.shards, load: snapshot.shards.load.slice() } }
   const layout = makeLayout(current)

@@ -1,4 +1,7 @@
-/** Chooses the wave of each move. The moves of one wave run concurrently, so none of them may need the room that another one frees. */
+/**
+ * Chooses the wave of each move. The moves of one wave run concurrently, so none of them may need the room that another
+ * one frees.
+ */
 import type { Layout } from "./layout.ts"
 import type { NetMoves } from "./netMoves.ts"
 import type { Unsettled } from "./unsettled.ts"
@@ -16,8 +19,9 @@ export interface WaveLimits {
 }
 
 /**
- * Returns a function that takes moves as they come, and gives each the first wave from `earliest` on in which both nodes have a turn left, and
- * which follows the moves that make room for it. It gives -1 to a move that would still break a limit.
+ * Returns a function that takes moves as they come, and gives each the first wave from `earliest` on in which both
+ * nodes have a turn left, and which follows the moves that make room for it. It gives -1 to a move that would still
+ * break a limit.
  */
 export const makeWaves = (
   layout: Layout,

@@ -12,10 +12,7 @@ export interface ClusterEdit {
 }
 
 /** Returns the snapshot with the changes applied; plan from it with `planShards`. Unknown ids are ignored. */
-export const whatIf = (
-  snapshot: ClusterSnapshot,
-  { add = 0, drain = [], lose = [] }: ClusterEdit
-): ClusterSnapshot => {
+export const whatIf = (snapshot: ClusterSnapshot, { add = 0, drain = [], lose = [] }: ClusterEdit): ClusterSnapshot => {
   const changed = snapshot.nodes.map((node): SnapshotNode => {
     if (lose.includes(node.id)) return Object.assign({}, node, { condition: "dead" })
     return drain.includes(node.id) ? Object.assign({}, node, { condition: "draining" }) : node

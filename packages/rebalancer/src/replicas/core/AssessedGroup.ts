@@ -1,4 +1,7 @@
-/** Combines the nodes' reports with the engine's reading, to find which member is on which node and which move is still wanted. */
+/**
+ * Combines the nodes' reports with the engine's reading, to find which member is on which node and which move is still
+ * wanted.
+ */
 import type { GroupMember, MembersReading } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/election/rules"
 
@@ -41,8 +44,7 @@ export interface AssessedGroup {
 
 export const assessGroup = (facts: GroupFacts, reading: MembersReading): AssessedGroup => {
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]))
-  const hostOf = (id: string): HostState =>
-    nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }
+  const hostOf = (id: string): HostState => nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }
   const known = [...facts.replicas, ...facts.admitted]
   const recorded = new Set([...[...known, ...facts.intents].map(({ name }) => name), ...facts.dead])
   const members = reading.members.map((member): PlacedMember => {
@@ -129,7 +131,6 @@ const lacksRoom = ({ member, node }: Move, { dead, facts, hostOf, voters }: Grou
 /** A drain may have been taken back, or a dead voter may have returned. */
 const isNeeded = ({ cause, member, old }: Move, { dead, facts, voters }: Group): boolean => {
   const surplus = voters.length - dead.length - facts.wanted
-  const mustLeave =
-    old !== undefined && (cause === "balance" || cause === "zone" || old.node?.isDrained === true)
+  const mustLeave = old !== undefined && (cause === "balance" || cause === "zone" || old.node?.isDrained === true)
   return member?.isVoter === true || surplus < 0 || (surplus === 0 && mustLeave)
 }

@@ -1,4 +1,7 @@
-/** These types hold what the nodes have reported to the coordinator about one group. The engine's own view comes from a fresh reading. */
+/**
+ * These types hold what the nodes have reported to the coordinator about one group. The engine's own view comes from a
+ * fresh reading.
+ */
 
 /** A replica is one member of a group. Its host runs it. */
 export interface Replica {
@@ -38,14 +41,20 @@ export interface ReplicaIntent {
   /** The member that leaves, if any. */
   readonly replaces?: string | undefined
   readonly cause: ReplicaMoveCause
-  /** `learner` and `voter`: it was started in that role, or promoted to it. `caughtUp`: it was stopped, to join again as a voter. */
+  /**
+   * `learner` and `voter`: it was started in that role, or promoted to it. `caughtUp`: it was stopped, to join again as
+   * a voter.
+   */
   readonly stage: "prepared" | "learner" | "caughtUp" | "voter"
 }
 
 /** A node as the coordinator sees it. */
 export interface HostState {
   readonly id: string
-  /** `failing`: its agent responds, but its host has failed lately. `unreachable`: it does not respond, and is not yet declared dead. */
+  /**
+   * `failing`: its agent responds, but its host has failed lately. `unreachable`: it does not respond, and is not yet
+   * declared dead.
+   */
   readonly state: "up" | "failing" | "unreachable" | "dead"
   /** An operator wants it empty. */
   readonly isDrained: boolean

@@ -18,7 +18,10 @@ export type HostOrder =
   | { readonly _tag: "StopLearner"; readonly name: string }
   /** Records that the engine has promoted the learner. */
   | { readonly _tag: "NoteVote"; readonly name: string }
-  /** Deletes the intent, and marks the replica for deletion. It stops nothing. With `hostFault`, another move to this node would end the same way. */
+  /**
+   * Deletes the intent, and marks the replica for deletion. It stops nothing. With `hostFault`, another move to this
+   * node would end the same way.
+   */
   | { readonly _tag: "Cancel"; readonly name: string; readonly hostFault?: string | undefined }
   /** `Finish` deletes the intent. `Retire` stops a replica that is no member, and `Destroy` deletes its data. */
   | { readonly _tag: "Finish" | "Retire" | "Destroy"; readonly name: string }

@@ -1,4 +1,7 @@
-/** A move admits a learner, starts it, waits until it has caught up, gives it a vote, and removes the old voter. This file chooses the next of those steps. */
+/**
+ * A move admits a learner, starts it, waits until it has caught up, gives it a vote, and removes the old voter. This
+ * file chooses the next of those steps.
+ */
 import { nextAdditionStep } from "@coterie/election/rules"
 
 import type { Move, PlacedMember, AssessedGroup } from "./AssessedGroup.ts"
@@ -8,8 +11,7 @@ import { atHost, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 
 export const moveStep = (move: Move, group: AssessedGroup): ReplicaStep => {
   const { cause, member, name, node, replaces, replica, stage } = move
-  if (member?.damage !== undefined)
-    return abandon(move, member.damage, `${name} is damaged: ${member.damage}`)
+  if (member?.damage !== undefined) return abandon(move, member.damage, `${name} is damaged: ${member.damage}`)
   if (member?.isVoter === true) return takeOver(member, move, group)
   if (replica === undefined) {
     return stage === "prepared"
@@ -72,11 +74,7 @@ const bringInLearner = (replica: HostedReplica, { member }: Move, group: Assesse
 }
 
 /** An engine that cannot promote: the learner leaves, and joins again with the data that it has. */
-const rejoinAsVoter = (
-  replica: HostedReplica,
-  { member, stage }: Move,
-  group: AssessedGroup
-): ReplicaStep => {
+const rejoinAsVoter = (replica: HostedReplica, { member, stage }: Move, group: AssessedGroup): ReplicaStep => {
   const { isRunning, isStarting, name } = replica
   if (member !== undefined) return change({ _tag: "Remove", member: member.id }, `remove the learner ${name}`)
   if (stage === "voter" && isRunning && isStarting) return waitFor(`${name} to join as a voter`)

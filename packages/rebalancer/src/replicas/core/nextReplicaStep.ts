@@ -1,6 +1,6 @@
 /**
- * Chooses a group's next step from the nodes' reports and one fresh reading. There is no other state, so any coordinator can resume after a
- * crash. The first rule that fits applies.
+ * Chooses a group's next step from the nodes' reports and one fresh reading. There is no other state, so any
+ * coordinator can resume after a crash. The first rule that fits applies.
  */
 import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
@@ -12,7 +12,10 @@ import { removeVoter, successorAmong, withoutSoundMajority } from "./removeVoter
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 import { clearNode, createdTwice, restartRetiredVoter, retireNewStray, strayStep } from "./strayStep.ts"
 
-/** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
+/**
+ * The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer
+ * than the facts.
+ */
 export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
   const group = assessGroup(facts, reading)
   return (
@@ -53,7 +56,10 @@ const removeAbandonedLearner: Rule = ({ members, move }) => {
   return learner && change({ _tag: "Remove", member: learner.id }, `remove the learner ${learner.name}`)
 }
 
-/** A dead voter keeps its seat until its successor has a place. It must go before that joins: etcd admits no learner while a voter is down. */
+/**
+ * A dead voter keeps its seat until its successor has a place. It must go before that joins: etcd admits no learner
+ * while a voter is down.
+ */
 const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, reading, voters }) => {
   // One that is distrusted may still be running, and be needed for the majority that removes the other.
   const voter = dead.find(({ name }) => facts.distrusted?.includes(name) !== true) ?? dead[0]

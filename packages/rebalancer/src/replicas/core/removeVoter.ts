@@ -21,7 +21,10 @@ export const removeVoter = (old: PlacedMember, group: AssessedGroup, heir?: Plac
   return asReplicaStep(nextRemovalStep(removal, { ...group.reading, members: group.members }))
 }
 
-/** The first of these voters that may take over as leader. One on a drained node comes last, and one whose node is being restarted never. */
+/**
+ * The first of these voters that may take over as leader. One on a drained node comes last, and one whose node is being
+ * restarted never.
+ */
 export const successorAmong = (voters: ReadonlyArray<PlacedMember>): PlacedMember | undefined => {
   const fit = voters.filter((voter) => isSound(voter) && voter.node?.hasTurn !== true)
   return fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
@@ -39,9 +42,7 @@ export const withoutSoundMajority = (
 }
 
 export const keptForDamage = (name: string, damaged: ReadonlyArray<PlacedMember>): ReplicaStep =>
-  blocked(
-    `${name} is kept, because ${damaged.map((one) => `${one.name} is damaged: ${one.damage}`).join("; ")}`
-  )
+  blocked(`${name} is kept, because ${damaged.map((one) => `${one.name} is damaged: ${one.damage}`).join("; ")}`)
 
 /** A blocker's remedy is left out, because it names the flags of `decommission`. */
 export const asReplicaStep = (step: RemovalStep): ReplicaStep => {

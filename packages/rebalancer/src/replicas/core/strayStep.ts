@@ -1,6 +1,7 @@
 /**
- * A stray is a replica that is not a member of its group. Deleting data cannot be undone, so a stray is first stopped and then destroyed, with a reading
- * before each step. A stopped replica cannot join, so the second reading cannot be out of date.
+ * A stray is a replica that is not a member of its group. Deleting data cannot be undone, so a stray is first stopped
+ * and then destroyed, with a reading before each step. A stopped replica cannot join, so the second reading cannot be
+ * out of date.
  */
 import { fewOf, nodeOfReplica } from "@coterie/election/rules"
 
@@ -9,26 +10,22 @@ import type { HostedReplica } from "./GroupFacts.ts"
 import { keptForDamage } from "./removeVoter.ts"
 import { atHost, blocked, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 
-export const strayStep = ({
-  facts,
-  hostOf,
-  members,
-  strays,
-  voters
-}: AssessedGroup): ReplicaStep | undefined => {
+export const strayStep = ({ facts, hostOf, members, strays, voters }: AssessedGroup): ReplicaStep | undefined => {
   const reachable = strays.filter(({ node }) => hostOf(node).state === "up" && !hostOf(node).hasTurn)
   const running = reachable.find(({ isRetired, isRunning }) => isRunning || !isRetired)
   if (running !== undefined) return retire(running, members)
   const [stopped] = reachable
-  if (stopped === undefined || voters.filter(({ isCaughtUp }) => isCaughtUp).length < facts.wanted)
-    return undefined
+  if (stopped === undefined || voters.filter(({ isCaughtUp }) => isCaughtUp).length < facts.wanted) return undefined
   const { name, node } = stopped
   const damaged = voters.filter(({ damage }) => damage !== undefined)
   if (voters.filter(isSound).length < facts.wanted) return keptForDamage(name, damaged)
   return whyKept(stopped, members) ?? atHost(node, { _tag: "Destroy", name }, `delete the data of ${name}`)
 }
 
-/** Comes before a node gets a new replica. An agent reads a group through its one running replica, and failed moves must not fill the disk. */
+/**
+ * Comes before a node gets a new replica. An agent reads a group through its one running replica, and failed moves must
+ * not fill the disk.
+ */
 export const clearNode = (node: string, group: AssessedGroup): ReplicaStep | undefined => {
   const strays = group.strays.filter((stray) => stray.node === node)
   const running = strays.find(({ isRunning }) => isRunning)
@@ -77,7 +74,10 @@ export const restartRetiredVoter = ({ facts, hostOf, voters }: AssessedGroup): R
   return atHost(node, { _tag: "Start", name, role: "voter" }, `start ${name} again`)
 }
 
-/** Without `confirmedVoters`, this is the only sign of a group that was bootstrapped twice: each cluster shows the other's members as strays. */
+/**
+ * Without `confirmedVoters`, this is the only sign of a group that was bootstrapped twice: each cluster shows the
+ * other's members as strays.
+ */
 export const createdTwice = ({ facts, members, strays, voters }: AssessedGroup): ReplicaStep | undefined => {
   if (facts.confirmedVoters !== undefined) return undefined
   const unexplained = strays.filter(({ isRetired }) => !isRetired)

@@ -1,13 +1,6 @@
 /** The routes that tell where shards are, as a contract: the server, `coterie shards` and its typed client come from it. */
 import { Schema } from "effect"
-import {
-  HttpApi,
-  HttpApiEndpoint,
-  HttpApiError,
-  HttpApiGroup,
-  HttpApiMiddleware,
-  OpenApi
-} from "effect/http-api"
+import { HttpApi, HttpApiEndpoint, HttpApiError, HttpApiGroup, HttpApiMiddleware, OpenApi } from "effect/http-api"
 
 import { ExplainedShard, ShardList, ShardSelection, ShardSpace } from "../shardReports.ts"
 
@@ -19,10 +12,11 @@ export class NoSuchShards extends HttpApiError.Problem<NoSuchShards>()("NoSuchSh
 }) {}
 
 /** There is no coordinator at the moment, or it is not responding. */
-export class CoordinatorUnavailable extends HttpApiError.Problem<CoordinatorUnavailable>()(
-  "CoordinatorUnavailable",
-  { type: "urn:coterie:coordinator-unavailable", status: 503, title: "No coordinator of shards answers" }
-) {}
+export class CoordinatorUnavailable extends HttpApiError.Problem<CoordinatorUnavailable>()("CoordinatorUnavailable", {
+  type: "urn:coterie:coordinator-unavailable",
+  status: 503,
+  title: "No coordinator of shards answers"
+}) {}
 
 /** Every name that processes run shards of. */
 export const ShardsReport = Schema.Struct({

@@ -40,9 +40,13 @@ const unavailable = ({ detail }: DirectoryUnavailable) => new CoordinatorUnavail
 const problemOf = (error: DirectoryUnavailable | ShardsUnknown) =>
   error._tag === "ShardsUnknown" ? new NoSuchShards({ detail: error.detail }) : unavailable(error)
 
-/** Adds the routes about shards to the `HttpRouter` of a process without an agent. They have no authentication, so protect them as you protect your metrics. */
-export const shardRoutes: Layer.Layer<never, never, HttpRouter.HttpRouter | ShardDirectory> =
-  HttpApiBuilder.layer(ShardsApi).pipe(
-    Layer.provide(shardsHandlers),
-    Layer.provide([HttpApiMiddleware.layerProblemDetails({ includeDetails: true }), HttpServer.layerServices])
-  )
+/**
+ * Adds the routes about shards to the `HttpRouter` of a process without an agent. They have no authentication, so
+ * protect them as you protect your metrics.
+ */
+export const shardRoutes: Layer.Layer<never, never, HttpRouter.HttpRouter | ShardDirectory> = HttpApiBuilder.layer(
+  ShardsApi
+).pipe(
+  Layer.provide(shardsHandlers),
+  Layer.provide([HttpApiMiddleware.layerProblemDetails({ includeDetails: true }), HttpServer.layerServices])
+)

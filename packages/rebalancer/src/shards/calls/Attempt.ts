@@ -1,7 +1,9 @@
 /**
- * One attempt to have a call handled by one process, and its reply. A call makes a further attempt only after the reply `Retry`.
+ * One attempt to have a call handled by one process, and its reply. A call makes a further attempt only after the reply
+ * `Retry`.
  *
- * The path of a call uses callbacks, not fibers: at 100,000 calls a second, each fiber and each race shows in the profile.
+ * The path of a call uses callbacks, not fibers: at 100,000 calls a second, each fiber and each race shows in the
+ * profile.
  */
 import type { NodeId } from "@coterie/membership"
 
@@ -27,7 +29,10 @@ export interface Attempt {
 
 /** Why there is no response. */
 export interface NoAnswer {
-  /** `Retry` and `NotRun`: the handler did not run and will not; after `Retry` another attempt may succeed. `Unknown`: it may have run. */
+  /**
+   * `Retry` and `NotRun`: the handler did not run and will not; after `Retry` another attempt may succeed. `Unknown`:
+   * it may have run.
+   */
   readonly _tag: "Retry" | "NotRun" | "Unknown"
   readonly code: NonNullable<ShardCallFailed["code"]>
   readonly detail: string
@@ -52,12 +57,14 @@ export const ownerLost: NoAnswer = {
   detail: "the shard left its owner during the call"
 }
 
-/** The reply to a stream or a connection for an owner that cannot carry it. The shard may move on, as in a rolling upgrade. */
+/**
+ * The reply to a stream or a connection for an owner that cannot carry it. The shard may move on, as in a rolling
+ * upgrade.
+ */
 export const noChannels: NoAnswer = {
   _tag: "Retry",
   code: "unsupported",
-  detail:
-    "its owner takes no streams or connections: it runs an earlier release, Bun, or a transport without streams"
+  detail: "its owner takes no streams or connections: it runs an earlier release, Bun, or a transport without streams"
 }
 
 /** Replies at once, without running anything. */

@@ -1,8 +1,9 @@
 /**
- * A call that stays open, and carries messages both ways until its reply. Streams and forwarded connections are channels.
+ * A call that stays open, and carries messages both ways until its reply. Streams and forwarded connections are
+ * channels.
  *
- * Each end sends only as much as the other has given it credit for. So a slow reader holds up its own channel alone, and the connection between
- * the two processes is always read.
+ * Each end sends only as much as the other has given it credit for. So a slow reader holds up its own channel alone,
+ * and the connection between the two processes is always read.
  */
 import { untilNextTurn } from "./turnTimer.ts"
 import type { Encoded } from "./values.ts"
@@ -60,7 +61,10 @@ export class ChannelEnd implements Peer {
     this.#credited = undefined
   }
 
-  /** Undefined when data may be sent now. Else wait for the promise, and ask again. It stays pending if the channel closes. */
+  /**
+   * Undefined when data may be sent now. Else wait for the promise, and ask again. It stays pending if the channel
+   * closes.
+   */
   untilRoom(): Promise<void> | undefined {
     if (this.#credit <= 0) return (this.#credited ??= Promise.withResolvers()).promise
     return this.peer?.backlog?.() ?? untilNextTurn()

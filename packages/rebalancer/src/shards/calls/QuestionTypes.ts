@@ -1,4 +1,7 @@
-/** The types of questions, answers and failures of `runShards` and `testShards`. `Answers` is `never` unless each kind of question has its own answer. */
+/**
+ * The types of questions, answers and failures of `runShards` and `testShards`. `Answers` is `never` unless each kind
+ * of question has its own answer.
+ */
 
 /** The option `types`. Only its type counts: write `{} as { question: ...; answers: ... }`. */
 export interface ShardTypes<Question, Answer, Failure, Answers> {

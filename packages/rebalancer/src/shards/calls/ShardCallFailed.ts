@@ -10,7 +10,10 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
   name: Schema.String,
   key: Schema.String,
   shard: Schema.Int,
-  /** `noOwner`: no owner accepted the request, so it is safe to repeat. `noAnswer`: the handler may have run, in part or in full. */
+  /**
+   * `noOwner`: no owner accepted the request, so it is safe to repeat. `noAnswer`: the handler may have run, in part or
+   * in full.
+   */
   reason: Schema.Literals(["noOwner", "noAnswer"]),
   /** The cause, for programs; docs/reference/shard-calls.md lists the codes. Every failure of a call has one. */
   code: Schema.optionalKey(
@@ -36,7 +39,10 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
   /** With the outcome `failed`: a copy of what the handler threw. */
   error: Schema.optionalKey(Schema.Unknown)
 }) {
-  /** `failed`: the handler threw `error`. `notRun`: no handler ran or will run, so the call is safe to repeat. `unknown`: a handler may have run, once. */
+  /**
+   * `failed`: the handler threw `error`. `notRun`: no handler ran or will run, so the call is safe to repeat.
+   * `unknown`: a handler may have run, once.
+   */
   readonly outcome: "failed" | "notRun" | "unknown" =
     this.code === "handlerFailed" ? "failed" : this.reason === "noOwner" ? "notRun" : "unknown"
 

@@ -9,7 +9,10 @@ import type { ShardCallFailure } from "./ShardCallFailed.ts"
 
 /** Sends and handles the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardCalls<Question, Answer, Failure = never, Asked = Question> {
-  /** Calls the owner of the key. When the handler fails or dies, the outcome is `failed`, and `error` is a copy of its error or defect. */
+  /**
+   * Calls the owner of the key. When the handler fails or dies, the outcome is `failed`, and `error` is a copy of its
+   * error or defect.
+   */
   readonly call: (
     key: string,
     question: Asked,

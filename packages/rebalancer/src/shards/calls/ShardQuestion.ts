@@ -14,15 +14,12 @@ export interface ShardQuestion<Question = Schema.Json> {
 }
 
 /** A subscription as the owner's generator gets it. When the shard moves, the next owner gets it again. */
-export interface ShardSubscription<
-  Question = Schema.Json,
-  Item = Schema.Json
-> extends ShardQuestion<Question> {
+export interface ShardSubscription<Question = Schema.Json, Item = Schema.Json> extends ShardQuestion<Question> {
   /** The last item that the reader took from an earlier owner, or `undefined` if it took none. */
   readonly last: Item | undefined
   /**
-   * Declares that the stream continues without a gap, so `onReopen` is not called. Call it before the first item, with the position at which a new
-   * stream starts. Returns the position at which this subscription first started.
+   * Declares that the stream continues without a gap, so `onReopen` is not called. Call it before the first item, with
+   * the position at which a new stream starts. Returns the position at which this subscription first started.
    */
   readonly resume: <Position>(start: Position) => Position
 }
@@ -31,6 +28,9 @@ export interface ShardSubscription<
 export interface ShardStreamOptions<OnReopen> {
   /** How long each opening may wait for an owner. Without it, the first waits 5 s, and each reopening 1 min. */
   readonly timeout?: TimeInput | undefined
-  /** Runs before the first item from each later owner, unless the generator calls `resume`. Reload there what you may have missed. */
+  /**
+   * Runs before the first item from each later owner, unless the generator calls `resume`. Reload there what you may
+   * have missed.
+   */
   readonly onReopen?: OnReopen | undefined
 }

@@ -1,8 +1,8 @@
 /**
  * The calls that are open, by a number that is used again.
  *
- * A `Map` or `Set` with such a turnover links each of its tables to the next. Every call then reaches the old generation of the heap, and collecting
- * it there costs more than the call.
+ * A `Map` or `Set` with such a turnover links each of its tables to the next. Every call then reaches the old
+ * generation of the heap, and collecting it there costs more than the call.
  */
 export class Slab<A> {
   readonly #values: Array<A | undefined> = []

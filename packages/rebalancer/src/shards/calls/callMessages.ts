@@ -1,8 +1,8 @@
 /**
  * A call and its reply as JSON, for `PeerCalls`.
  *
- * Earlier releases know only JSON values, and three replies. A caller of this release adds `waitMillis`; an owner of this release then replies
- * with a frame, so values and outcomes between those two are the same as over a stream.
+ * Earlier releases know only JSON values, and three replies. A caller of this release adds `waitMillis`; an owner of
+ * this release then replies with a frame, so values and outcomes between those two are the same as over a stream.
  */
 import type { NodeId } from "@coterie/membership"
 import { Option, Schema } from "effect"

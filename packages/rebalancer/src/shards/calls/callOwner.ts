@@ -1,17 +1,19 @@
 /**
  * The caller's side of a call: when it is retried, and what its outcome is.
  *
- * The caller's table of owners lags behind each move, so a call must be retried. But a handler may charge a card, so it must not run twice.
- * Suppose that a calls shard 7 at b, just after the shard has left for c. b replies `Retry`, which promises that the handler did not run
- * and will not. a asks for the new owners, pauses, and tries c. If instead the connection breaks after a has sent the call, b may have run
- * the handler. The call then ends as `unknown`, although c could take it and time remains.
+ * The caller's table of owners lags behind each move, so a call must be retried. But a handler may charge a card, so it
+ * must not run twice. Suppose that a calls shard 7 at b, just after the shard has left for c. b replies `Retry`, which
+ * promises that the handler did not run and will not. a asks for the new owners, pauses, and tries c. If instead the
+ * connection breaks after a has sent the call, b may have run the handler. The call then ends as `unknown`, although c
+ * could take it and time remains.
  *
- * What must hold: one attempt is open at a time, and only `Retry` leads to another. A call ends once, and as `notRun` only if that is
- * certain. At a timeout or an abort, the attempt is withdrawn, and the outcome is `unknown` if it has already been sent to another process
- * or its handler has started. A stream or a connection is also retried after a lost owner, but only until it opens (`channelReply`).
+ * What must hold: one attempt is open at a time, and only `Retry` leads to another. A call ends once, and as `notRun`
+ * only if that is certain. At a timeout or an abort, the attempt is withdrawn, and the outcome is `unknown` if it has
+ * already been sent to another process or its handler has started. A stream or a connection is also retried after a
+ * lost owner, but only until it opens (`channelReply`).
  *
- * `Attempt.ts` has the replies. The owner gives them in `host/requestHandler.ts`, and `outboundConnection.ts`, `connectionPool.ts` and
- * `messageCalls.ts` turn network failures into them.
+ * `Attempt.ts` has the replies. The owner gives them in `host/requestHandler.ts`, and `outboundConnection.ts`,
+ * `connectionPool.ts` and `messageCalls.ts` turn network failures into them.
  */
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
@@ -58,9 +60,15 @@ export type CallResult<Answer = unknown> = Result.Result<Answer, ShardCallFailed
 export interface CallerOptions extends ShardCallOptions {
   /** The call is refused if this is aborted already. Later it is not looked at. */
   readonly signal?: AbortSignal | undefined
-  /** Makes the call a stream or a connection. `timeout` then ends when the channel opens, and a stop does not wait for it. */
+  /**
+   * Makes the call a stream or a connection. `timeout` then ends when the channel opens, and a stop does not wait for
+   * it.
+   */
   readonly channel?: Channel
-  /** Called in place of `onResult` when the owner is lost. Thousands of streams reopen together, and an error for each would cost more than that. */
+  /**
+   * Called in place of `onResult` when the owner is lost. Thousands of streams reopen together, and an error for each
+   * would cost more than that.
+   */
   readonly onOwnerLost?: () => void
   /** The key of the handler that makes this call. */
   readonly held?: HeldKey | undefined
@@ -79,7 +87,10 @@ export interface Caller extends Finishing {
   readonly holdStop: () => () => void
 }
 
-/** No further attempt starts in this last part of a call's time, so that the owner's "not run" arrives before the timeout. */
+/**
+ * No further attempt starts in this last part of a call's time, so that the owner's "not run" arrives before the
+ * timeout.
+ */
 const reserveMillisMax = 250
 
 /** An owner holds an attempt at most this long while its shard starts. */
@@ -114,8 +125,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     requests: makeOpenRequests("calls"),
     channels: makeOpenRequests("streams and connections"),
     needsOwners,
-    count: (outcome) =>
-      (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
+    count: (outcome) => (outcome === "answered" ? answered : callsMade(route.name, outcome)).updateUnsafe(1, context)
   }
   // One request for the new owners serves all waiting calls.
   yield* needsOwners.await.pipe(
@@ -251,9 +261,7 @@ const refusalOf = (calls: Calls, recipient: Recipient): Unsent | undefined => {
   const { held, signal } = recipient.options ?? {}
   if (signal?.aborted === true) return { code: "aborted", detail: abortedDetail }
   if (held?.isHeld === true && held.key === recipient.key && held.name === calls.route.name) return ownKey
-  return (
-    requestsOf(calls, recipient).refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
-  )
+  return requestsOf(calls, recipient).refusal() ?? (calls.openBytes >= openBytesMax ? tooManyBytes : undefined)
 }
 
 const prepare = (calls: Calls, request: Request): Pick<Call, "question" | "timeoutMillis"> | Unsent => {
@@ -276,22 +284,18 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   const { name, self, send } = calls.route
   const { key, question, shard } = call
   const waitMillis = Math.floor(Math.max(0, Math.min(call.lastAttemptMillis - nowMillis, waitMillisMax)))
-  const timeoutMillis =
-    call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
+  const timeoutMillis = call.timeoutMillis === undefined ? defaultTimeoutMillis : call.deadlineMillis - nowMillis
   wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
   const channel = call.options?.channel && watchOpening(call, call.options.channel)
-  const withdraw = send(
-    { name, shard, key, from: self, question, waitMillis, timeoutMillis, channel },
-    (given) => {
-      hasReply = true
-      if (!isOpen(calls, call)) return
-      call.withdraw = undefined
-      const reply = channel === undefined ? given : channelReply(call, given)
-      if (reply._tag === "Retry") retryLater(calls, call, reply)
-      else end(calls, call, reply)
-    }
-  )
+  const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis, channel }, (given) => {
+    hasReply = true
+    if (!isOpen(calls, call)) return
+    call.withdraw = undefined
+    const reply = channel === undefined ? given : channelReply(call, given)
+    if (reply._tag === "Retry") retryLater(calls, call, reply)
+    else end(calls, call, reply)
+  })
   if (!hasReply) call.withdraw = withdraw
 }
 
@@ -304,7 +308,10 @@ const watchOpening = (call: Call, { kind, open }: Channel): Channel => ({
   }
 })
 
-/** The user's code gets a channel only after it has opened. So until then any attempt may be repeated, and afterwards none. */
+/**
+ * The user's code gets a channel only after it has opened. So until then any attempt may be repeated, and afterwards
+ * none.
+ */
 const channelReply = ({ isOpened }: Call, reply: Reply): Reply => {
   if ("value" in reply) return reply
   if (isOpened) return reply._tag === "Retry" ? ownerLost : reply

@@ -1,5 +1,6 @@
 /**
- * The connections for calls at one port: one to each owner that is called, and one from each caller. All kinds of shards on the port share them.
+ * The connections for calls at one port: one to each owner that is called, and one from each caller. All kinds of
+ * shards on the port share them.
  *
  * A connection carries only the calls of shards whose membership has the key that the connection was opened under.
  */
@@ -43,8 +44,9 @@ type Accept = Parameters<PeerStreams["accept"]>[0]
 const acceptors = new WeakMap<PeerStreams, Accept>()
 
 /**
- * Accepts for as long as the membership lasts, so that a late caller gets a goodbye. A refusal would look like a release without streams, and the
- * caller would send its calls as messages, which a process that ends loses without a word.
+ * Accepts for as long as the membership lasts, so that a late caller gets a goodbye. A refusal would look like a
+ * release without streams, and the caller would send its calls as messages, which a process that ends loses without a
+ * word.
  */
 const acceptWith = (streams: PeerStreams, accept: Accept): Effect.Effect<void> =>
   Effect.suspend(() => {

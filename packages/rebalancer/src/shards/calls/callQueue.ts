@@ -1,8 +1,8 @@
 /**
  * Calls from one source, a connection or this process, wait here for their turn.
  *
- * Handlers start in small batches, at most two per turn of the event loop. However many calls arrive at once, timers and sockets get their turn in between,
- * so leases are renewed in time.
+ * Handlers start in small batches, at most two per turn of the event loop. However many calls arrive at once, timers
+ * and sockets get their turn in between, so leases are renewed in time.
  */
 import { AsyncResource } from "node:async_hooks"
 import { performance } from "node:perf_hooks"
@@ -19,7 +19,10 @@ const batchCalls = 64
 /** A queue in front of the shards of a process. */
 export interface CallQueue {
   readonly send: Send
-  /** Starts a batch now, unless one was started so in this turn. For a source whose calls arrive outside any user's code. */
+  /**
+   * Starts a batch now, unless one was started so in this turn. For a source whose calls arrive outside any user's
+   * code.
+   */
   readonly startNow: () => void
   /** Goes on after `isPaused` has become false. */
   readonly resume: () => void

@@ -13,10 +13,7 @@ const issuesMax = 5
 const detailLengthMax = 1000
 
 /** Returns a promise only when the schema does. Never throws or rejects. */
-export const checkQuestion = (
-  encoded: Encoded,
-  schema: StandardSchemaV1 | undefined
-): Checked | Promise<Checked> => {
+export const checkQuestion = (encoded: Encoded, schema: StandardSchemaV1 | undefined): Checked | Promise<Checked> => {
   try {
     const question = decodeValue(encoded)
     if (schema === undefined) return { _tag: "Valid", question }

@@ -1,8 +1,8 @@
 /**
  * The time that handlers compute, without the time that they await.
  *
- * The thread works for at most one account at a time. A promise belongs to the account under which it was made, and so does the code that runs when
- * it continues. Callbacks of timers and sockets belong to no account.
+ * The thread works for at most one account at a time. A promise belongs to the account under which it was made, and so
+ * does the code that runs when it continues. Callbacks of timers and sockets belong to no account.
  */
 import { performance } from "node:perf_hooks"
 import process from "node:process"
@@ -37,7 +37,10 @@ type Owned = Promise<unknown> & { [owner]?: Account }
 let followers = 0
 let stopHooks: Function | undefined
 
-/** Charges what runs after an `await` too, until the returned function is called. This slows down all promises of the process a little. */
+/**
+ * Charges what runs after an `await` too, until the returned function is called. This slows down all promises of the
+ * process a little.
+ */
 export const followPromises = (): (() => void) => {
   followers += 1
   stopHooks ??= startHooks()

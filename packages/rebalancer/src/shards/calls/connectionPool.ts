@@ -1,4 +1,7 @@
-/** The connections from one port to owners. Each is opened at the first call to its owner, and lasts until either process stops. */
+/**
+ * The connections from one port to owners. Each is opened at the first call to its owner, and lasts until either
+ * process stops.
+ */
 import { type CallFailed, monotonicMillisOf, type NodeId, type PeerStreams } from "@coterie/membership"
 import { Clock, Effect, FiberSet } from "effect"
 
@@ -71,8 +74,7 @@ export const makeConnectionPool = Effect.gen(function* () {
   return (user: PoolUser, owner: NodeId, address: string): Send | undefined => {
     const keyId = user.streams.keyId()
     const link =
-      links.get(address)?.find((link) => link.keyId === keyId && isCurrent(link)) ??
-      open(user, owner, address)
+      links.get(address)?.find((link) => link.keyId === keyId && isCurrent(link)) ?? open(user, owner, address)
     return link.failure === undefined ? link.connection.send : link.failure.send
   }
 })

@@ -1,4 +1,7 @@
-/** One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end has gone silent. */
+/**
+ * One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end has gone
+ * silent.
+ */
 import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
 
@@ -26,7 +29,10 @@ export interface FramedStream {
   readonly send: (frame: Frame) => void
   /** Whether so much waits to be sent that more should be held back. */
   readonly isBackedUp: () => boolean
-  /** The other end of the channel with this id. Once it is no longer `isOpen`, messages are dropped: another call may have the id. */
+  /**
+   * The other end of the channel with this id. Once it is no longer `isOpen`, messages are dropped: another call may
+   * have the id.
+   */
   readonly peerOf: (id: number, isOpen: () => boolean) => Peer
   /** Sends what waits, and then nothing more. The connection closes when the other end has closed it too. */
   readonly end: () => void
@@ -84,7 +90,10 @@ export const makeFramedStream = (
   return { ...writer, destroy: () => void stream.destroy() }
 }
 
-/** The first frames go out when the running code and its promises have ended. Later ones gather until that write is done, in the next turn at the earliest. */
+/**
+ * The first frames go out when the running code and its promises have ended. Later ones gather until that write is
+ * done, in the next turn at the earliest.
+ */
 const makeWriter = (stream: Duplex, onDrain: () => void): Omit<FramedStream, "destroy"> => {
   let batch: Batch = { parts: [], bytesMax: 0 }
   const flush = (): void => {

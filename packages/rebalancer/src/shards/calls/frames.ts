@@ -1,8 +1,9 @@
 /**
  * The messages of a connection for calls, and their bytes.
  *
- * A frame is the length of its head (4 bytes), the length of its value (4), the value's format (1), the head, and the value. The head is a JSON
- * array that begins with the kind of message. Readers skip kinds that they don't know, and further elements of a head.
+ * A frame is the length of its head (4 bytes), the length of its value (4), the value's format (1), the head, and the
+ * value. The head is a JSON array that begins with the kind of message. Readers skip kinds that they don't know, and
+ * further elements of a head.
  */
 import { Schema } from "effect"
 
@@ -175,6 +176,4 @@ const number = (value: unknown): number => {
   throw new TypeError("the head of a frame lacks a number")
 }
 
-const code: (value: unknown) => NoAnswer["code"] = Schema.decodeUnknownSync(
-  ShardCallFailed.fields.code.schema
-)
+const code: (value: unknown) => NoAnswer["code"] = Schema.decodeUnknownSync(ShardCallFailed.fields.code.schema)

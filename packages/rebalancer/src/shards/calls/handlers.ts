@@ -117,9 +117,7 @@ const charging = <R>(services: Context.Context<R>, account: Account): Context.Co
     context: (step, fiber) => {
       const previous = switchAccount(account)
       try {
-        return tracer.context === undefined
-          ? step["~effect/Effect/evaluate"](fiber)
-          : tracer.context(step, fiber)
+        return tracer.context === undefined ? step["~effect/Effect/evaluate"](fiber) : tracer.context(step, fiber)
       } finally {
         switchAccount(previous)
       }

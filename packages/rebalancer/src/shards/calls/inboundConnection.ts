@@ -58,9 +58,7 @@ export const serveConnection = (
   const call = ({ attempt, id, kind }: Extract<Frame, { _tag: "Call" }>): void => {
     if (!admits(attempt)) return stream.send({ _tag: "Reconnect", id })
     const asked =
-      kind === undefined
-        ? attempt
-        : { ...attempt, channel: { kind, open: (owner: Peer) => openChannel(id, owner) } }
+      kind === undefined ? attempt : { ...attempt, channel: { kind, open: (owner: Peer) => openChannel(id, owner) } }
     const onReply = (reply: Reply): void => {
       delete open[id]
       stream.send({ _tag: "Reply", id, reply })

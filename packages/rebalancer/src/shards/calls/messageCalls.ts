@@ -1,7 +1,8 @@
 /**
  * Calls as messages of `PeerCalls`: for processes of earlier releases, and for transports without streams.
  *
- * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are in progress between two processes.
+ * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are in
+ * progress between two processes.
  */
 import { type CallFailed, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"
@@ -23,7 +24,10 @@ const questionCall = PeerCall.make({
   isSlow: true
 })
 
-/** SWIM cannot withdraw a message, so the owner works on one until its timeout. That ends just after the caller's own, and after a day at most. */
+/**
+ * SWIM cannot withdraw a message, so the owner works on one until its timeout. That ends just after the caller's own,
+ * and after a day at most.
+ */
 const timeoutOf = ({ timeoutMillis = Infinity }: Attempt): Duration.Duration =>
   Duration.min(Duration.millis(Math.ceil(timeoutMillis) + 100), Duration.days(1))
 
@@ -79,9 +83,7 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
         isSent = true
         return Effect.map(ask(owner, attempt, payload), onReply)
       })
-      const fiber = run(
-        Effect.scoped(Effect.flatMap(RcMap.get(turns, owner), (turn) => turn.withPermit(asking)))
-      )
+      const fiber = run(Effect.scoped(Effect.flatMap(RcMap.get(turns, owner), (turn) => turn.withPermit(asking))))
       return () => {
         fiber.interruptUnsafe()
         return !isSent
@@ -92,8 +94,7 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
 const tooLarge: NoAnswer = {
   _tag: "NotRun",
   code: "invalidQuestion",
-  detail:
-    "the request exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
+  detail: "the request exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
 }
 
 /** Kinds of `CallFailed` after which no handler has run. */

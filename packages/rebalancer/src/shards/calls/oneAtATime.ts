@@ -42,11 +42,7 @@ export const oneAtATime = (handler: Handler, queues: KeyQueues): Handler => {
   }
 }
 
-const holdKey = (
-  run: HandlerRun,
-  release: () => void,
-  handle: (run: HandlerRun) => () => void
-): (() => void) => {
+const holdKey = (run: HandlerRun, release: () => void, handle: (run: HandlerRun) => () => void): (() => void) => {
   const held = { name: run.attempt.name, key: run.attempt.key, isHeld: true }
   const releasing =
     <A>(finish: (value: A) => void) =>

@@ -1,4 +1,7 @@
-/** What calls and reads have in common at the caller: the checks of key and timeout, the limit, and the wait for open requests at a stop. */
+/**
+ * What calls and reads have in common at the caller: the checks of key and timeout, the limit, and the wait for open
+ * requests at a stop.
+ */
 import { readTime, type TimeInput } from "@coterie/membership/options"
 import { Duration, Effect, Latch, Option } from "effect"
 
@@ -32,12 +35,8 @@ export const locateKey = (key: string, count: number): { readonly key: string; r
   isKey(key) ? { key, shard: shardOfKey(key, count) } : { key: describeThrown(key), shard: -1 }
 
 /** The timeout in ms, or what is wrong with the request. Callers in plain JavaScript can pass anything. */
-export const checkRequest = (
-  key: string,
-  timeout: TimeInput = defaultTimeoutMillis
-): number | RequestRefusal => {
-  if (!isKey(key))
-    return { code: "invalidQuestion", detail: `a key is a string of at most ${keyLengthMax} characters` }
+export const checkRequest = (key: string, timeout: TimeInput = defaultTimeoutMillis): number | RequestRefusal => {
+  if (!isKey(key)) return { code: "invalidQuestion", detail: `a key is a string of at most ${keyLengthMax} characters` }
   const millis =
     typeof timeout === "number"
       ? timeout
@@ -88,8 +87,7 @@ export const makeOpenRequests = (kind: string) => {
   }
   return {
     /** Why no request may begin now, if so. */
-    refusal: (): RequestRefusal | undefined =>
-      isStopped ? hasStopped : open >= openMax ? overloaded : undefined,
+    refusal: (): RequestRefusal | undefined => (isStopped ? hasStopped : open >= openMax ? overloaded : undefined),
     begin,
     end,
     /** Counts as a request until the returned function is first called. */

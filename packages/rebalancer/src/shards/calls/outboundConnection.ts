@@ -36,10 +36,16 @@ interface Connection {
   readonly waiting: Set<Open>
   /** Calls that have been written and have no reply yet. */
   readonly sent: Slab<Open>
-  /** How many calls were cancelled. It is part of every later id, so that a late reply fits no other call in the same slot. */
+  /**
+   * How many calls were cancelled. It is part of every later id, so that a late reply fits no other call in the same
+   * slot.
+   */
   cancelled: number
   stream: FramedStream | undefined
-  /** The kind of the owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes it without a goodbye. */
+  /**
+   * The kind of the owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes
+   * it without a goodbye.
+   */
   greeting: Frame["_tag"] | undefined
   isRetired: boolean
 }
@@ -104,8 +110,7 @@ export const makeOutboundConnection = (timing: {
   }
 }
 
-const canWrite = ({ greeting, stream }: Connection): boolean =>
-  greeting !== undefined && stream?.isBackedUp() === false
+const canWrite = ({ greeting, stream }: Connection): boolean => greeting !== undefined && stream?.isBackedUp() === false
 
 const write = ({ cancelled, greeting, sent, stream }: Connection, open: Open): void => {
   const { attempt } = open

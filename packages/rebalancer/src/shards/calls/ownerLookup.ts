@@ -6,7 +6,10 @@ import { Effect, Stream } from "effect"
 import { ownerOf, type OwnerTable } from "../core/ownerTable.ts"
 import type { ShardOwner } from "../ShardsService.ts"
 
-/** A lookup that follows the table and the members' addresses until the scope closes. An answer is made once and then read from an array. */
+/**
+ * A lookup that follows the table and the members' addresses until the scope closes. An answer is made once and then
+ * read from an array.
+ */
 export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {
   const membership = yield* Membership
   const addresses = new Map<NodeId, string | undefined>()

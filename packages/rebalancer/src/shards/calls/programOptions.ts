@@ -1,4 +1,7 @@
-/** The options of `runShards` and `testShards` that hold the program's own objects, and checks for callers that have no compiler. */
+/**
+ * The options of `runShards` and `testShards` that hold the program's own objects, and checks for callers that have no
+ * compiler.
+ */
 import { checkOptions, OptionInvalid, type OptionsInput } from "@coterie/membership/options"
 import { checkLogger, type LoggerOption } from "@coterie/membership/programLogger"
 import { Effect, Predicate, type Schema } from "effect"
@@ -16,10 +19,7 @@ export interface ProgramOptions<Question, Asked> extends LoggerOption {
 export type ObjectOption = readonly [fits: (value: unknown) => boolean, expected: string]
 
 const programOptions: Readonly<Record<string, ObjectOption>> = {
-  state: [
-    isStateOptions,
-    "an object with the functions open and catchUp, and optionally fence, read and close"
-  ],
+  state: [isStateOptions, "an object with the functions open and catchUp, and optionally fence, read and close"],
   types: [Predicate.isObject, "an object, of which only the type counts"],
   run: [Predicate.isFunction, "a function"],
   schema: [
@@ -39,8 +39,7 @@ export const checkProgramOptions = <S extends Schema.Top & { readonly fields: ob
   const known = [...Object.keys(schema.fields), ...Object.keys(objects), "logger"].toSorted()
   for (const [option, value] of Object.entries(input)) {
     const refused = (detail: string) => new OptionInvalid({ of, option, detail })
-    if (!known.includes(option))
-      throw refused(`${option} is not an option; the options are ${known.join(", ")}`)
+    if (!known.includes(option)) throw refused(`${option} is not an option; the options are ${known.join(", ")}`)
     const [fits, expected] = objects[option] ?? []
     if (value !== undefined && fits?.(value) === false) throw refused(`${option} must be ${expected}`)
   }

@@ -25,17 +25,26 @@ type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => Asyn
 
 /** One period in which this process owns a shard. */
 export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
-  /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should respond then. */
+  /**
+   * Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should
+   * respond then.
+   */
   readonly leaving: AbortSignal
-  /** Fires when the work must end. Pass it to everything that waits, because the next owner waits up to `handOver` for `run` to return. */
+  /**
+   * Fires when the work must end. Pass it to everything that waits, because the next owner waits up to `handOver` for
+   * `run` to return.
+   */
   readonly signal: AbortSignal
   /** The fencing token, which is higher than that of every earlier owner. */
   readonly token: number
-  /** Throws `ShardLost` unless this process still owns the shard. Call it right before you use a resource that cannot compare tokens. */
+  /**
+   * Throws `ShardLost` unless this process still owns the shard. Call it right before you use a resource that cannot
+   * compare tokens.
+   */
   readonly check: () => void
   /**
-   * Registers the handler for `call`: one function, or one for each `type` of request. With `{ oneAtATime: true }`, the calls of each key
-   * run one by one, in the order of arrival.
+   * Registers the handler for `call`: one function, or one for each `type` of request. With `{ oneAtATime: true }`, the
+   * calls of each key run one by one, in the order of arrival.
    */
   readonly answer: (
     handler: [Answers] extends [never]
@@ -72,9 +81,9 @@ interface Gives<Answer, Failure> {
 }
 
 /** The type of a method. With `Answers`, the request's `type` selects the type of the response. */
-type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [
-  Answers
-] extends [never]
+type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [Answers] extends [
+  never
+]
   ? (key: string, question: Question, options?: Options) => Gives<Answer, Failure>[Method]
   : <Type extends keyof Answers>(
       key: string,
@@ -84,13 +93,22 @@ type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer,
 
 /** The ways to reach the owner of a key. */
 export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
-  /** Calls the owner of a key, and returns its response. Rejects with `ShardCallFailed`, whose `outcome` says whether the handler ran. */
+  /**
+   * Calls the owner of a key, and returns its response. Rejects with `ShardCallFailed`, whose `outcome` says whether
+   * the handler ran.
+   */
   readonly call: Asking<"call", CallOptions, Question, Answer, Failure, Answers>
   /** Like `call`, but never rejects. Returns `{ outcome: "answered", answer }` or the error. */
   readonly tryCall: Asking<"tryCall", CallOptions, Question, Answer, Failure, Answers>
-  /** Returns the items that the owner of a key yields, in order. When the shard moves, the stream reopens at the next owner. Throws `ShardCallFailed`. */
+  /**
+   * Returns the items that the owner of a key yields, in order. When the shard moves, the stream reopens at the next
+   * owner. Throws `ShardCallFailed`.
+   */
   readonly subscribe: Asking<"subscribe", SubscribeOptions, Question, Answer, Failure, Answers>
-  /** Sends an HTTP request or a WebSocket upgrade to the owner of a key. The client gets status 503 if no owner takes it within 5 s. */
+  /**
+   * Sends an HTTP request or a WebSocket upgrade to the owner of a key. The client gets status 503 if no owner takes it
+   * within 5 s.
+   */
   readonly forward: Forward
 }
 
@@ -143,7 +161,10 @@ const handlerOf = <F extends Function>(
     ? toHandler(given)
     : handlerByType(new Map(Object.entries(given).map(([type, one]) => [type, toHandler(one)])))
 
-/** An async function as the work of a shard. Once `ended` has resolved, a function that ignores its signal is no longer waited for. */
+/**
+ * An async function as the work of a shard. Once `ended` has resolved, a function that ignores its signal is no longer
+ * waited for.
+ */
 export const promiseShard = <Question, Answer>(
   run: (shard: number, owned: OwnedShard<Question, Answer>) => unknown,
   { ended, schema }: { readonly schema: StandardSchemaV1 | undefined; readonly ended: Promise<void> }
@@ -174,8 +195,7 @@ export const promiseShard = <Question, Answer>(
           schema,
           oneAtATime: options?.oneAtATime
         }),
-      stream: (generators) =>
-        offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
+      stream: (generators) => offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
       serve: (server) => offer({ kind: "connection", handler: connectionHandler(server) })
     }
     yield* promiseWork(
@@ -188,7 +208,10 @@ export const promiseShard = <Question, Answer>(
     ).pipe(Effect.annotateLogs({ shard }))
   })
 
-/** The handlers and signals of one run. Each signal aborts before the run's scope closes, so `Effect.abortSignal` does not fit. */
+/**
+ * The handlers and signals of one run. Each signal aborts before the run's scope closes, so `Effect.abortSignal` does
+ * not fit.
+ */
 const makeOffering = (requests: RequestHandler["Service"]) => {
   const [leaving, left] = [new AbortController(), new AbortController()]
   // Thousands of calls may wait for it.

@@ -18,12 +18,7 @@ export interface RoutedShards {
 }
 
 /** Takes calls until the scope closes. Returns the way to a process, this one included. */
-export const routeCalls = Effect.fnUntraced(function* ({
-  deliver,
-  leaseMillis,
-  name,
-  addressOf
-}: RoutedShards) {
+export const routeCalls = Effect.fnUntraced(function* ({ deliver, leaseMillis, name, addressOf }: RoutedShards) {
   const { self } = yield* Membership
   const { streams } = yield* PeerCalls
   const local = makeCallQueue(deliver)

@@ -1,4 +1,7 @@
-/** Loops of promises that need no socket would keep the event loop, and leases would not be renewed. They ask here before each step. */
+/**
+ * Loops of promises that need no socket would keep the event loop, and leases would not be renewed. They ask here
+ * before each step.
+ */
 import { performance } from "node:perf_hooks"
 import { setImmediate } from "node:timers"
 
@@ -22,7 +25,10 @@ export const hasTimeInTurn = (): boolean => {
   return true
 }
 
-/** Wakes one loop after the other while there is time. Waking thousands at once would use up the turn, and most would only wait again. */
+/**
+ * Wakes one loop after the other while there is time. Waking thousands at once would use up the turn, and most would
+ * only wait again.
+ */
 const beginTurn = async (): Promise<void> => {
   endMillis = undefined
   let woken = 0

@@ -1,7 +1,8 @@
 /**
  * Questions, answers and errors as they travel. Every call copies them this way, also within one process.
  *
- * The format is V8's, that of `structuredClone`. A small value that JSON keeps exactly goes as JSON, which is several times as fast.
+ * The format is V8's, that of `structuredClone`. A small value that JSON keeps exactly goes as JSON, which is several
+ * times as fast.
  */
 import { inspect } from "node:util"
 import { deserialize, serialize } from "node:v8"

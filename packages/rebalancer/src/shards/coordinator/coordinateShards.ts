@@ -1,7 +1,8 @@
 /**
  * Coordinates the shards of the whole cluster while this node leads.
  *
- * It decides nothing itself: the core does. What the core decided is sent only if leadership still lasts right after the decision.
+ * It decides nothing itself: the core does. What the core decided is sent only if leadership still lasts right after
+ * the decision.
  */
 import type { LeaderLease } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
@@ -12,18 +13,8 @@ import { Clock, Deferred, Effect, Exit, Random, type Scope } from "effect"
 import type { Plan } from "../../planner/core/plan.ts"
 import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { countDropped } from "../shardMessages.ts"
-import {
-  coordinatorDeadlineMillis,
-  mayResign,
-  startCoordinator,
-  stepCoordinator
-} from "./core/coordinator.ts"
-import type {
-  CoordinatorEffect,
-  CoordinatorEvent,
-  CoordinatorState,
-  ShardTiming
-} from "./core/coordinatorState.ts"
+import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator } from "./core/coordinator.ts"
+import type { CoordinatorEffect, CoordinatorEvent, CoordinatorState, ShardTiming } from "./core/coordinatorState.ts"
 import { reportOwners } from "./ownerMetrics.ts"
 import { type PlanShardSet, planShardSets } from "./planShardSets.ts"
 import { takeTerms, type Term } from "./takeTerms.ts"
@@ -32,7 +23,10 @@ import { watchCluster } from "./watchCluster.ts"
 export interface ShardCoordinator {
   /** Answers a renewal; undefined while this node does not lead. */
   readonly renew: (from: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
-  /** Returns once this node can stop and leave no shard waiting for the next coordinator; at once while it does not lead. */
+  /**
+   * Returns once this node can stop and leave no shard waiting for the next coordinator; at once while it does not
+   * lead.
+   */
   readonly mayStop: Effect.Effect<void>
   /** Reads what the coordinator knows, as of now; undefined while this node does not lead. */
   readonly read: <A>(look: (state: CoordinatorState, nowMillis: number) => A) => Effect.Effect<A | undefined>
@@ -47,7 +41,10 @@ interface Leading {
   readonly outranked: Deferred.Deferred<number>
 }
 
-/** Coordinates whenever this node leads, until the scope closes. `requestRenewal` asks a node to renew, without waiting for it. */
+/**
+ * Coordinates whenever this node leads, until the scope closes. `requestRenewal` asks a node to renew, without waiting
+ * for it.
+ */
 export const coordinateShards = Effect.fnUntraced(function* (
   timing: ShardTiming,
   requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
@@ -96,8 +93,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
       return decided?._tag === "Answer" && (yield* holds(lease)) ? decided.answer : undefined
     }),
     mayStop: driver.until(() => !isLeading || latest === undefined || mayResign(latest.state)),
-    read: (look) =>
-      Effect.map(nowMillis, (now) => (isLeading && latest ? look(latest.state, now) : undefined))
+    read: (look) => Effect.map(nowMillis, (now) => (isLeading && latest ? look(latest.state, now) : undefined))
   } satisfies ShardCoordinator
 })
 

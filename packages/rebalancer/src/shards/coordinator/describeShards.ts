@@ -97,9 +97,7 @@ interface Together {
 }
 
 const cameTogether = (one: ShardStanding, other: ShardStanding): boolean =>
-  one.owner?.node === other.owner?.node &&
-  one.cause === other.cause &&
-  other.ageMillis - one.ageMillis < togetherMillis
+  one.owner?.node === other.owner?.node && one.cause === other.cause && other.ageMillis - one.ageMillis < togetherMillis
 
 /** The latest changes of owners, newest first. */
 const groupArrivals = (shards: ReadonlyArray<ShardStanding>): ReadonlyArray<ShardArrival> => {
@@ -150,9 +148,7 @@ const sortByHeat = (
   shards: ReadonlyArray<ShardStanding>,
   { dimensions, processes }: ShardSpace
 ): ReadonlyArray<ShardStanding> => {
-  const totals = dimensions.map((_, index) =>
-    processes.reduce((sum, { loads }) => sum + (loads[index] ?? 0), 0)
-  )
+  const totals = dimensions.map((_, index) => processes.reduce((sum, { loads }) => sum + (loads[index] ?? 0), 0))
   const heat = new Map(
     shards.map(({ loads, shard }) => [
       shard,

@@ -12,8 +12,8 @@ const withoutWarmStandby = Metric.gauge("shards_without_warm_standby", {
 })
 
 /**
- * Makes what to pass the result of every change through: it then reports the figures that are new. Without a state, as another node leads, it takes
- * them back.
+ * Makes what to pass the result of every change through: it then reports the figures that are new. Without a state, as
+ * another node leads, it takes them back.
  */
 export const reportOwners = (state: () => CoordinatorState | undefined): Effect.Effect<<A>(result: A) => A> =>
   Effect.contextWith((context: Context.Context<never>) =>

@@ -7,7 +7,10 @@ import type { Plan } from "../../planner/core/plan.ts"
 import { planShards } from "../../planner/core/planShards.ts"
 import type { ClusterSnapshot } from "../../planner/core/snapshot.ts"
 
-/** The coordinator limits how many shards move at once, and a shard moves within milliseconds: plans are whole, and no shard has to rest. */
+/**
+ * The coordinator limits how many shards move at once, and a shard moves within milliseconds: plans are whole, and no
+ * shard has to rest.
+ */
 const settings = { maxMoves: Number.POSITIVE_INFINITY, rest: 0 }
 
 export type PlanShardSet = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
@@ -25,9 +28,7 @@ export const planShardSets = Effect.gen(function* () {
   const plan: PlanShardSet = (name, snapshot) =>
     plannerOf(name).pipe(
       Effect.flatMap((planner) => planner.plan(snapshot)),
-      Effect.catchCause((cause) =>
-        Effect.as(reportDefect("shard_planner", cause), planShards(snapshot, settings))
-      )
+      Effect.catchCause((cause) => Effect.as(reportDefect("shard_planner", cause), planShards(snapshot, settings)))
     )
   return plan
 })

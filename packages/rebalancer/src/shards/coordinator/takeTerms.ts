@@ -1,7 +1,9 @@
 /**
- * Gives the coordinator of shards a term above all that this node or its hosts have seen, also when the election's store was emptied or restored.
+ * Gives the coordinator of shards a term above all that this node or its hosts have seen, also when the election's
+ * store was emptied or restored.
  *
- * A leader that the store has forgotten may not know yet, and still give out leases. Its successor starts only when that is over.
+ * A leader that the store has forgotten may not know yet, and still give out leases. Its successor starts only when
+ * that is over.
  */
 import { Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/driveCore"
@@ -18,7 +20,10 @@ export interface Term {
   readonly vacancyMillis: number
 }
 
-/** Runs `coordinate` whenever this node leads. When `coordinate` returns the term of a host that outranks it, it runs again with a higher term. */
+/**
+ * Runs `coordinate` whenever this node leads. When `coordinate` returns the term of a host that outranks it, it runs
+ * again with a higher term.
+ */
 export const takeTerms = Effect.fnUntraced(function* (
   coordinate: (term: Term) => Effect.Effect<number, never, Scope.Scope>
 ) {
@@ -34,9 +39,7 @@ export const takeTerms = Effect.fnUntraced(function* (
     let { overlap = Duration.zero } = lease
     // Under a leadership that began before this call, an earlier layer of this process may have coordinated. So may a run that a defect ended.
     let vacancyMillis =
-      lease.term > termAtStart && lease.term !== lastTerm
-        ? Duration.toMillis(lease.vacancy ?? Duration.zero)
-        : 0
+      lease.term > termAtStart && lease.term !== lastTerm ? Duration.toMillis(lease.vacancy ?? Duration.zero) : 0
     lastTerm = lease.term
     // A new store has no lease either.
     const isLong = Duration.isGreaterThan(overlap, election.failOver ?? Duration.zero)
@@ -66,7 +69,6 @@ const forgotten =
 
 /** Where the election cannot record a higher term, the next coordinator learns it from the hosts. */
 const drawTerm = ({ smallTerm, smallTermAbove, term }: LeaderLease["Service"], floor: number) =>
-  smallTermAbove?.(floor) ??
-  Effect.map(smallTerm ?? Effect.succeed(term), (drawn) => Math.max(drawn, floor + 1))
+  smallTermAbove?.(floor) ?? Effect.map(smallTerm ?? Effect.succeed(term), (drawn) => Math.max(drawn, floor + 1))
 
 const isLost = Schema.is(LeadershipLost)

@@ -6,7 +6,10 @@ import { Effect, Option, Stream } from "effect"
 import { Decisions } from "../../overrides/Decisions.ts"
 import type { CoordinatorEvent } from "./core/coordinatorState.ts"
 
-/** Tells both, now and whenever they change, until it is interrupted. Nothing is decided where the program has no `Decisions`. */
+/**
+ * Tells both, now and whenever they change, until it is interrupted. Nothing is decided where the program has no
+ * `Decisions`.
+ */
 export const watchCluster = Effect.gen(function* () {
   const membership = yield* Membership
   const decisions = yield* Effect.serviceOption(Decisions)

@@ -1,8 +1,9 @@
 /**
- * What hosts and the coordinator say about copies of shards' state. These are optional fields of renewals and their responses, which
- * earlier releases drop.
+ * What hosts and the coordinator say about copies of shards' state. These are optional fields of renewals and their
+ * responses, which earlier releases drop.
  *
- * Both sides send their whole list each time, as one letter per shard. So a lost, late or duplicated message needs no repair.
+ * Both sides send their whole list each time, as one letter per shard. So a lost, late or duplicated message needs no
+ * repair.
  */
 
 /** The most shards that a space with state may have: its lists must fit into one message beside the leases. */
@@ -12,8 +13,8 @@ export const statefulShardsMax = 4096
 export const copyState = { none: ".", loading: "l", failing: "f", behind: "b", warm: "w" } as const
 
 /**
- * Why a host is to have a copy. The `next` owner loads at once, a `learner` when the host has room, and a `standby` after the learners. The `owner`
- * and a `spare` only keep what they have.
+ * Why a host is to have a copy. The `next` owner loads at once, a `learner` when the host has room, and a `standby`
+ * after the learners. The `owner` and a `spare` only keep what they have.
  */
 export const copyRole = { none: ".", owner: "o", next: "n", learner: "l", standby: "s", spare: "x" } as const
 

@@ -1,7 +1,8 @@
 /**
  * Fencing tokens of shards: the term in the upper bits, the number of the assignment within the term in the lower 20.
  *
- * A shard's token therefore rises with every assignment, whoever coordinates, and fits a JavaScript integer and an SQL bigint.
+ * A shard's token therefore rises with every assignment, whoever coordinates, and fits a JavaScript integer and an SQL
+ * bigint.
  */
 
 const assignmentsMax = 2 ** 20
@@ -12,9 +13,7 @@ export const termEnd = 2 ** 33
 /** The term whose coordinator gave the token out. */
 export const termOf = (token: number): number => Math.floor(token / assignmentsMax)
 
-/**
- * The token of a shard's next assignment; undefined when the term has no token left that is above the last one.
- */
+/** The token of a shard's next assignment; undefined when the term has no token left that is above the last one. */
 export const nextToken = (term: number, last: number): number | undefined => {
   const token = Math.max(term * assignmentsMax, last) + 1
   return term < termEnd && termOf(token) === term ? token : undefined

@@ -1,8 +1,9 @@
 /**
  * The messages between hosts and the coordinator: plain JSON, in parts that fit a peer call.
  *
- * There are three. A host sends a `Renewal` and gets an `Answer`. With an `Ask`, the coordinator tells a process to renew immediately.
- * Orders to start and stop travel only in an `Answer`, so there is only one place where they can be delayed, lost or duplicated.
+ * There are three. A host sends a `Renewal` and gets an `Answer`. With an `Ask`, the coordinator tells a process to
+ * renew immediately. Orders to start and stop travel only in an `Answer`, so there is only one place where they can be
+ * delayed, lost or duplicated.
  */
 import type { CopiesReport, HostCopies } from "./copyMessages.ts"
 
@@ -14,7 +15,10 @@ export interface SpaceSettings {
   readonly name: string
   /** Number of shards; ids are 0 to `shards - 1`. A host with another number is refused. */
   readonly shards: number
-  /** Most shards that may be on the move at the same time; those without an owner do not count. Default a tenth of them, at least 1. */
+  /**
+   * Most shards that may be on the move at the same time; those without an owner do not count. Default a tenth of them,
+   * at least 1.
+   */
   readonly movesAtOnce?: number
   /** How many hosts the first placement waits for; default: it waits for two intervals. */
   readonly expect?: number
@@ -110,11 +114,17 @@ export interface Renewal {
   readonly sentAtMillis: number
   /** The highest term that the host has heard of; it obeys no lower one from here on. 0 for none. */
   readonly term: number
-  /** The coordinator that gave out this term, by its `by`; empty when it had none. Undefined from hosts of earlier releases. */
+  /**
+   * The coordinator that gave out this term, by its `by`; empty when it had none. Undefined from hosts of earlier
+   * releases.
+   */
   readonly termBy?: string
   /** Undefined until a coordinator of this term answered. */
   readonly heard?: HeardAnswer
-  /** Shards that run here and that the coordinator of this term may not know of. A shard that is missing here may run all the same. */
+  /**
+   * Shards that run here and that the coordinator of this term may not know of. A shard that is missing here may run
+   * all the same.
+   */
   readonly owned: TokenList
   /** Shards that this run no longer owns under these tokens, and never will again. */
   readonly letGo: TokenList
@@ -149,7 +159,8 @@ export interface TableVersion {
 }
 
 /**
- * The shards that a run is leased, as the difference to an earlier listing. What was listed before and is not named here stays as it was.
+ * The shards that a run is leased, as the difference to an earlier listing. What was listed before and is not named
+ * here stays as it was.
  */
 export interface Listing {
   /** The listing that this one continues; 0 begins again, so that nothing is leased but what is named from here on. */
@@ -191,11 +202,14 @@ export interface Leases {
   readonly leaseMillis: number
   /** How often to renew. */
   readonly intervalMillis: number
-  /** Undefined: nothing is leased, as this host has not heard the latest answers. The next renewal will be answered in full. */
+  /**
+   * Undefined: nothing is leased, as this host has not heard the latest answers. The next renewal will be answered in
+   * full.
+   */
   readonly listing?: Listing
   /**
-   * From a new coordinator: the shards that the host has not reported yet go to no other host for this long, counted like `leaseMillis`.
-   * Undefined from coordinators of earlier releases.
+   * From a new coordinator: the shards that the host has not reported yet go to no other host for this long, counted
+   * like `leaseMillis`. Undefined from coordinators of earlier releases.
    */
   readonly graceMillis?: number
   readonly table: TableChanges
@@ -209,7 +223,10 @@ export interface Leases {
   readonly rolloutMillis?: number
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
-  /** Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies, and from coordinators of earlier releases. */
+  /**
+   * Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies, and from
+   * coordinators of earlier releases.
+   */
   readonly roles?: string
 }
 
@@ -235,7 +252,10 @@ export type Answer = Leases | RenewalRefusal
 /** The coordinator wants a process to renew all its spaces at once; it also tells who coordinates. */
 export interface Ask {
   readonly term: number
-  /** Names the coordinator, because a store that forgets gives a term out twice. Undefined from coordinators of earlier releases. */
+  /**
+   * Names the coordinator, because a store that forgets gives a term out twice. Undefined from coordinators of earlier
+   * releases.
+   */
   readonly by?: string
 }
 

@@ -1,8 +1,8 @@
 /** Which shard a key belongs to. */
 
 /**
- * Returns the shard of a key, which is the same in every process. It hashes the key's UTF-16 units with FNV-1a and the final mix of MurmurHash3, so keys
- * that differ only in their last digit still spread evenly.
+ * Returns the shard of a key, which is the same in every process. It hashes the key's UTF-16 units with FNV-1a and the
+ * final mix of MurmurHash3, so keys that differ only in their last digit still spread evenly.
  */
 export const shardOfKey = (key: string, shards: number): number => {
   let hash = 0x811c9dc5

@@ -1,6 +1,7 @@
 /**
- * Counts the calls, streams and forwarded requests that this process's handlers end, and warns of those that fail.
- * A call or a stream fails if its handler throws or gives a value that cannot be sent; a request, if its listener throws or its status is 500 or above.
+ * Counts the calls, streams and forwarded requests that this process's handlers end, and warns of those that fail. A
+ * call or a stream fails if its handler throws or gives a value that cannot be sent; a request, if its listener throws
+ * or its status is 500 or above.
  */
 import { type Cause, Effect, Latch } from "effect"
 
@@ -26,11 +27,7 @@ export const countHandled = Effect.fnUntraced(function* (name: string) {
     const fields = { name, shard: latest?.shard, failures: totals.failed - warnedOf }
     warnedOf = totals.failed
     hasFailed.closeUnsafe()
-    return Effect.logWarning(
-      "a handler failed; this is logged at most once a minute",
-      fields,
-      latest?.failure
-    )
+    return Effect.logWarning("a handler failed; this is logged at most once a minute", fields, latest?.failure)
   })
   yield* hasFailed.await.pipe(
     Effect.andThen(warn),

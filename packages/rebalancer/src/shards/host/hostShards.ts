@@ -1,7 +1,8 @@
 /**
  * Runs this process's part of the shards of one name, as the coordinator leases them.
  *
- * It decides nothing itself: the core does. This file gives it the time, starts and stops the work, and carries its renewals.
+ * It decides nothing itself: the core does. This file gives it the time, starts and stops the work, and carries its
+ * renewals.
  */
 import { leaseTimeReader } from "@coterie/election"
 import { type CoreDriver, driveCore } from "@coterie/election/driveCore"
@@ -42,7 +43,10 @@ export const hostShards = Effect.fnUntraced(function* (options: HostOptions, dep
   const context = yield* Effect.context()
   const readMillis = yield* leaseTimeReader
   const state = startHost(options, readMillis())
-  /** News of the work waits here for the next step. As steps of their own, thousands would queue up before the coordinator's answer. */
+  /**
+   * News of the work waits here for the next step. As steps of their own, thousands would queue up before the
+   * coordinator's answer.
+   */
   const news: Array<HostEvent> = []
   const hasNews = Latch.makeUnsafe()
   const host: Performer = {
@@ -131,9 +135,7 @@ const perform = (host: Performer, effect: HostEffect): Effect.Effect<unknown> =>
       const { reason, shard, token } = effect
       const interrupting = Effect.sync(() => tell({ _tag: "WorkInterrupted", shard, token }))
       return (
-        reason === "leaseRanOut"
-          ? Effect.andThen(work.cut(shard), logExpiry(name))
-          : work.handOver(shard, interrupting)
+        reason === "leaseRanOut" ? Effect.andThen(work.cut(shard), logExpiry(name)) : work.handOver(shard, interrupting)
       ).pipe(
         Effect.map(() => tell({ _tag: "WorkEnded", shard, token })),
         Effect.forkIn(scope)
@@ -150,8 +152,7 @@ const changesOwned = ({ _tag }: HostEvent | HostEffect): boolean =>
   _tag === "Start" || _tag === "Stop" || _tag === "WorkEnded"
 
 /** A list takes time in proportion to its length, and so does the pause after it: 1 ms for 1,000 shards. */
-const pauseFor = (shards: number): Effect.Effect<void> =>
-  shards < 1000 ? Effect.void : Effect.sleep(shards / 1000)
+const pauseFor = (shards: number): Effect.Effect<void> => (shards < 1000 ? Effect.void : Effect.sleep(shards / 1000))
 
 const logExpiry = (name: string): Effect.Effect<void> =>
   Effect.logWarning(

@@ -1,4 +1,7 @@
-/** Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners of the others. */
+/**
+ * Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners
+ * of the others.
+ */
 import { Election } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
 import { keepRunning } from "@coterie/membership/keepRunning"

@@ -1,4 +1,7 @@
-/** How a process stops running shards: gently while others can take them, and at once when nobody can. Every wait here has a limit. */
+/**
+ * How a process stops running shards: gently while others can take them, and at once when nobody can. Every wait here
+ * has a limit.
+ */
 import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Duration, Effect, Option } from "effect"
 
@@ -6,12 +9,15 @@ import type { ShardHost } from "./hostShards.ts"
 import { callsFirstShare } from "./shardWork.ts"
 
 /**
- * A stop in multiples of `handOver`. The coordinator has `drain` to move the shards one by one; then all that are left stop together. `end` is
- * below 2, so that connections and files can still be closed within twice `handOver`.
+ * A stop in multiples of `handOver`. The coordinator has `drain` to move the shards one by one; then all that are left
+ * stop together. `end` is below 2, so that connections and files can still be closed within twice `handOver`.
  */
 const stopShare = { drain: 0.4, end: 1.9 }
 
-/** How long a cluster may be without a leader before a process that stops gives up on it: one that resigns is followed within moments. */
+/**
+ * How long a cluster may be without a leader before a process that stops gives up on it: one that resigns is followed
+ * within moments.
+ */
 const coordinatorTimeout = Duration.seconds(2)
 
 /** Leases are renewed between two steps, so the shards that stop last keep theirs. */
@@ -22,12 +28,12 @@ export const handOverTime = (handOver: Duration.Duration): Duration.Duration =>
   Duration.times(handOver, callsFirstShare + 1)
 
 /** The longest time that a stop waits for shards and calls. */
-export const stopTime = (handOver: Duration.Duration): Duration.Duration =>
-  Duration.times(handOver, stopShare.end)
+export const stopTime = (handOver: Duration.Duration): Duration.Duration => Duration.times(handOver, stopShare.end)
 
 /**
- * Has every shard moved elsewhere, and returns when the last one is handed over. When no other process can take them, or the coordinator moves
- * none for too long, they are stopped instead. `warmUp` is how long the next owner of a shard may load before it moves.
+ * Has every shard moved elsewhere, and returns when the last one is handed over. When no other process can take them,
+ * or the coordinator moves none for too long, they are stopped instead. `warmUp` is how long the next owner of a shard
+ * may load before it moves.
  */
 export const drainShards = Effect.fnUntraced(function* (
   host: ShardHost,
@@ -40,7 +46,10 @@ export const drainShards = Effect.fnUntraced(function* (
   if (!isHandedOver(host)) yield* stopShards(host)
 })
 
-/** Hands over or stops all shards, then waits for `endCalls` and `closeCopies`, all in less than twice `handOver`. A process that coordinates stays until `mayStop` returns. */
+/**
+ * Hands over or stops all shards, then waits for `endCalls` and `closeCopies`, all in less than twice `handOver`. A
+ * process that coordinates stays until `mayStop` returns.
+ */
 export const leaveShards = (
   host: ShardHost,
   {
@@ -59,9 +68,7 @@ export const leaveShards = (
     Effect.timeoutOption(Duration.times(handOver, stopShare.drain)),
     Effect.andThen(stopShards(host)),
     Effect.andThen(mayStop),
-    Effect.andThen(
-      Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(coordinatorTimeout)))
-    ),
+    Effect.andThen(Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(coordinatorTimeout)))),
     Effect.andThen(closeCopies),
     closingTimeout(stopTime(handOver))
   )

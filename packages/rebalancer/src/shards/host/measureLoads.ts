@@ -41,12 +41,8 @@ export const makeMeasureLoads = (measure: MeasureLoad) => {
         reason: String(failed.failure)
       })
     wasFailing = failed !== undefined
-    const loads = results.map(
-      (result) => new Map(Result.isSuccess(result) ? Object.entries(result.success) : [])
-    )
-    const dimensions = [...new Set(loads.flatMap((load) => [...load.keys()]))]
-      .toSorted()
-      .slice(0, dimensionsMax)
+    const loads = results.map((result) => new Map(Result.isSuccess(result) ? Object.entries(result.success) : []))
+    const dimensions = [...new Set(loads.flatMap((load) => [...load.keys()]))].toSorted().slice(0, dimensionsMax)
     return {
       dimensions,
       shards: shards.map((shard, index) => ({

@@ -1,4 +1,7 @@
-/** Reports how this process's shards are doing, once per interval: their load and their failures, to the coordinator and as metrics. */
+/**
+ * Reports how this process's shards are doing, once per interval: their load and their failures, to the coordinator and
+ * as metrics.
+ */
 import { performance } from "node:perf_hooks"
 
 import { monotonicMillis } from "@coterie/membership"
@@ -46,8 +49,7 @@ export const reportShards = Effect.fnUntraced(function* (
   const connections = Metric.withAttributes(connectionsGauge, { space: options.name })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      for (const gauge of [owned, failingNow, failedCalls, streams, connections])
-        Metric.removeUnsafe(gauge, context)
+      for (const gauge of [owned, failingNow, failedCalls, streams, connections]) Metric.removeUnsafe(gauge, context)
     })
   )
   const measure = yield* chooseMeasure(options, host, work)
@@ -125,9 +127,7 @@ const measureUsage = Effect.fnUntraced(function* (
     })
     before = now
     return {
-      ...summarize(
-        measureLoads === undefined ? withChannels(calls, work.channels()) : yield* measureLoads(shards)
-      ),
+      ...summarize(measureLoads === undefined ? withChannels(calls, work.channels()) : yield* measureLoads(shards)),
       // A load of the user's, such as memory, need not show in the processor.
       level: measureLoads === undefined ? levelAt(meter.cpu, backpressureCpu) : "busy",
       hasRoom: meter.cpu <= backpressureCpu

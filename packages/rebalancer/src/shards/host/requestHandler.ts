@@ -1,4 +1,7 @@
-/** Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply, and runs the handler at most once. */
+/**
+ * Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply,
+ * and runs the handler at most once.
+ */
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { Cause, type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -43,7 +46,10 @@ export class RequestHandler extends Context.Service<
     readonly add: (offer: Offer) => () => void
     /** While there is no handler, calls get this reply at once. With undefined they wait for one. */
     readonly refuseWith: (reply: NoAnswer | undefined) => void
-    /** Says why there is no handler yet, for the calls that wait for one in vain. With undefined, the work has not offered one. */
+    /**
+     * Says why there is no handler yet, for the calls that wait for one in vain. With undefined, the work has not
+     * offered one.
+     */
     readonly explainWait: (why: (() => string) | undefined) => void
     /** How many of each kind wait or run. */
     readonly open: Readonly<Record<Kind, number>>
@@ -64,11 +70,17 @@ export interface RequestHandlerOptions {
   readonly clock: Clock.Clock
   /** Asked at the moment when a handler is to start. */
   readonly isMine: () => boolean
-  /** How long a handler may go on when the shard leaves, and how long it still counts as running after its caller gave up, in ms. */
+  /**
+   * How long a handler may go on when the shard leaves, and how long it still counts as running after its caller gave
+   * up, in ms.
+   */
   readonly handOverMillis: number
   /** Called at most once for each call, stream and forwarded request. */
   readonly onHandled: (failure: Cause.Cause<unknown> | undefined) => void
-  /** Called with true when the work has offered no handler for `stuckMillis` since a call came, and with false when it then does. */
+  /**
+   * Called with true when the work has offered no handler for `stuckMillis` since a call came, and with false when it
+   * then does.
+   */
   readonly onStuck?: (isStuck: boolean) => void
   /** Who wants to know the compute time of a call that starts now, if anybody. */
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
@@ -203,7 +215,10 @@ const removeOffer = (state: State, offer: Offer): void => {
   for (const call of state.running.values()) if (call.kind === offer.kind) call.onLeaving?.("workFailed")
 }
 
-/** The calls that waited are asked again through a queue, so that thousands of them take turns with the rest of the process. */
+/**
+ * The calls that waited are asked again through a queue, so that thousands of them take turns with the rest of the
+ * process.
+ */
 const admitWaiting = (state: State, kind: Kind): void => {
   if (state.waiting.size === 0) return
   const queue = makeCallQueue((attempt, onReply) => ask(state, attempt, onReply))
@@ -244,12 +259,7 @@ const wait = (state: State, call: Call): void => {
   call.alarm = makeAlarm(state.clock, () => end(state, call, starting(state, call)))
   call.alarm.setIn(call.attempt.waitMillis)
   // A shard that is loading its state says so itself.
-  if (
-    state.stuckAlarm !== undefined ||
-    state.whyWaiting !== undefined ||
-    Object.keys(state.offers).length > 0
-  )
-    return
+  if (state.stuckAlarm !== undefined || state.whyWaiting !== undefined || Object.keys(state.offers).length > 0) return
   state.stuckAlarm = makeAlarm(state.clock, () => state.onStuck?.(true))
   state.stuckAlarm.setIn(stuckMillis)
 }
@@ -267,8 +277,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   }
   const handle = (checked: Checked): void => {
     if (checked._tag !== "Valid") return finish(checked)
-    if (call.onReply === undefined || state.isClosed.isOpen() || !state.isMine())
-      return end(state, call, notMine)
+    if (call.onReply === undefined || state.isClosed.isOpen() || !state.isMine()) return end(state, call, notMine)
     run(state, call, handler, { question: checked.question, account, finish })
   }
   const previous = switchAccount(account)
@@ -283,8 +292,7 @@ const countAtEnd = (state: State, call: Call, reply: Reply): void => {
   if (call.kind === "connection") return
   // A handler whose caller has given up usually throws because of its signal.
   if (call.kind === "call" && call.onReply === undefined) return
-  if ("value" in reply)
-    count(state, call, reply._tag === "Threw" ? Cause.fail(decodeThrown(reply.value)) : undefined)
+  if ("value" in reply) count(state, call, reply._tag === "Threw" ? Cause.fail(decodeThrown(reply.value)) : undefined)
   else if (reply.code === "invalidAnswer") count(state, call, Cause.fail(reply.detail))
   // Most streams end this way: their reader goes, or their shard leaves.
   else if (call.kind === "stream" && reply.code === "ownerLost") count(state, call)
@@ -299,11 +307,7 @@ const run = (
   state: State,
   call: Call,
   handler: Handler,
-  {
-    account,
-    finish,
-    question
-  }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
+  { account, finish, question }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
 ): void => {
   const { clock, handOverMillis, isMine } = state
   const { attempt } = call

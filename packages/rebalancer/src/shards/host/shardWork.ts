@@ -1,17 +1,8 @@
-/** Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes from outside. */
-import {
-  Cause,
-  Clock,
-  Context,
-  Duration,
-  Effect,
-  Fiber,
-  Metric,
-  Random,
-  type Schema,
-  type Scope,
-  Stream
-} from "effect"
+/**
+ * Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes
+ * from outside.
+ */
+import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, type Scope, Stream } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { followPromises } from "../calls/computeTime.ts"
@@ -75,8 +66,8 @@ export interface ShardWork {
   /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins again when it fails. */
   readonly start: (grant: Grant) => Effect.Effect<void>
   /**
-   * Takes no more calls, and gives those in progress `handOver` to end. After them, or after half of that time, it runs `interrupting` and interrupts
-   * the work. Returns when calls and finalizers have ended.
+   * Takes no more calls, and gives those in progress `handOver` to end. After them, or after half of that time, it runs
+   * `interrupting` and interrupts the work. Returns when calls and finalizers have ended.
    */
   readonly handOver: (shard: number, interrupting?: Effect.Effect<unknown>) => Effect.Effect<void>
   /** Interrupts the work and its calls at once, and returns when the finalizers ended. */
@@ -131,8 +122,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
 
   return {
     start: (grant) => Effect.map(startWork(context, grant), (work) => void running.set(grant.shard, work)),
-    handOver: (shard, interrupting = Effect.void) =>
-      end(shard, (work) => endInOrder(work, handOver, interrupting)),
+    handOver: (shard, interrupting = Effect.void) => end(shard, (work) => endInOrder(work, handOver, interrupting)),
     cut: (shard) =>
       end(shard, ({ requests, fiber }) => Effect.andThen(Effect.sync(requests.cut), Fiber.interrupt(fiber))),
     deliver: (attempt, onReply) =>
@@ -148,10 +138,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
 })
 
 /** Runs over all shards once per interval, so it allocates only for what it finds. */
-const collect = <A>(
-  running: ReadonlyMap<number, Running>,
-  find: (work: Running) => A | undefined
-): Array<A> => {
+const collect = <A>(running: ReadonlyMap<number, Running>, find: (work: Running) => A | undefined): Array<A> => {
   const all: Array<A> = []
   for (const work of running.values()) {
     const found = find(work)
@@ -161,9 +148,7 @@ const collect = <A>(
 }
 
 const openChannels = ({ grant: { shard }, requests: { open } }: Running): OpenChannels | undefined =>
-  open.stream + open.connection > 0
-    ? { shard, streams: open.stream, connections: open.connection }
-    : undefined
+  open.stream + open.connection > 0 ? { shard, streams: open.stream, connections: open.connection } : undefined
 
 /** What the work of all shards shares. */
 interface WorkContext {
@@ -212,8 +197,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
   const onStuck = (isStuck: boolean): void => {
     // Work that keeps failing has no handler either, and is reported already.
-    state.stuck =
-      isStuck && state.failing === undefined ? { shard, failures: 0, lastError: stuck } : undefined
+    state.stuck = isStuck && state.failing === undefined ? { shard, failures: 0, lastError: stuck } : undefined
     if (state.stuck !== undefined)
       Effect.runForkWith(services)(Effect.logError(`a shard answers no calls: ${stuck}`, { name, shard }))
   }
@@ -265,9 +249,7 @@ const runAndPause = Effect.fnUntraced(function* (
     onChange: Grant["onChange"]
   }
 ) {
-  const cause = yield* state.failing === undefined
-    ? untilFailure
-    : Effect.raceFirst(untilFailure, recover(state))
+  const cause = yield* state.failing === undefined ? untilFailure : Effect.raceFirst(untilFailure, recover(state))
   const failures = (state.failing?.failures ?? 0) + 1
   const lastError = describeThrown(Cause.squash(cause))
   state.failing = { shard, failures, lastError }
@@ -286,10 +268,7 @@ const runAndPause = Effect.fnUntraced(function* (
 })
 
 const recover = (state: WorkState): Effect.Effect<never> =>
-  Effect.sync(() => (state.failing = undefined)).pipe(
-    Effect.delay(healthyMillis),
-    Effect.andThen(Effect.never)
-  )
+  Effect.sync(() => (state.failing = undefined)).pipe(Effect.delay(healthyMillis), Effect.andThen(Effect.never))
 
 const endInOrder = (
   { requests, fiber, grant }: Running,
@@ -313,13 +292,8 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
     shard,
     token,
     remaining: Effect.sync(() => Duration.millis(leftMillis())),
-    check: Effect.suspend(() =>
-      leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token }))
-    ),
-    answer: <R>(
-      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
-      options?: AnswerOptions
-    ) =>
+    check: Effect.suspend(() => (leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token })))),
+    answer: <R>(handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>, options?: AnswerOptions) =>
       Effect.contextWith((services: Context.Context<R>) =>
         requests.offer({ ...options, kind: "call", handler: effectHandler(handler, services) })
       ),

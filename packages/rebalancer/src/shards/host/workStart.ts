@@ -2,12 +2,9 @@
 import { Context, Effect, Fiber } from "effect"
 
 /** Tells the host that the work of this shard has started. */
-export const WorkStarted = Context.Reference<Effect.Effect<unknown>>(
-  "@coterie/rebalancer/shards/WorkStarted",
-  {
-    defaultValue: () => Effect.void
-  }
-)
+export const WorkStarted = Context.Reference<Effect.Effect<unknown>>("@coterie/rebalancer/shards/WorkStarted", {
+  defaultValue: () => Effect.void
+})
 
 /** Work may run for as long as the shard is owned, so it cannot be waited for. */
 const startTime = "3 seconds"

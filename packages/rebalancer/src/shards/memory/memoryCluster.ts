@@ -56,10 +56,7 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
       return yield* Effect.die(new OptionInvalid({ of: "testShards", option: "hosts", detail }))
     }
     const scope = yield* Scope.make()
-    const { caller, host, reader } = yield* Scope.provide(
-      startHost(options, { ...routes, self }, code),
-      scope
-    )
+    const { caller, host, reader } = yield* Scope.provide(startHost(options, { ...routes, self }, code), scope)
     running.set(self, host)
     takers.add(host)
     const isRunning = () => running.get(self) === host

@@ -22,7 +22,10 @@ export interface TestHost<
 > extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers> {
   /** The name of this host. */
   readonly self: string
-  /** Simulates a crash, after which the other hosts take over at once. Open calls end as `unknown`, `check` throws, and the work's `signal` fires. */
+  /**
+   * Simulates a crash, after which the other hosts take over at once. Open calls end as `unknown`, `check` throws, and
+   * the work's `signal` fires.
+   */
   readonly kill: () => Promise<void>
 }
 
@@ -33,10 +36,7 @@ export type RunEffect = <A>(effect: Effect.Effect<A>) => Promise<A>
 export const startTestHost = async <Question, Answer, Failure, State, ReadQuestion, ReadAnswer, Answers>(
   cluster: ReturnType<typeof makeMemoryCluster>,
   run: RunEffect,
-  {
-    self,
-    work
-  }: { readonly self: string; readonly work: (ended: Promise<void>) => ShardCode<State, ShardOwn, never> }
+  { self, work }: { readonly self: string; readonly work: (ended: Promise<void>) => ShardCode<State, ShardOwn, never> }
 ): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
@@ -44,10 +44,7 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
   const drain = Effect.andThen(cordon, cluster.rebalance)
   const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
   const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
-  const stop = Effect.andThen(drain, endCalls).pipe(
-    Effect.timeoutOption(stopTime(handOver)),
-    Effect.andThen(kill)
-  )
+  const stop = Effect.andThen(drain, endCalls).pipe(Effect.timeoutOption(stopTime(handOver)), Effect.andThen(kill))
   return {
     ...promiseCalls<Question, Answer, Failure, Answers>(caller),
     ...promiseReads(reader),

@@ -15,32 +15,16 @@ import { ShardsOptions } from "../ShardsOptions.ts"
 import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
 import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
 
-const {
-  backpressureCpu,
-  capacity,
-  expect,
-  handOver,
-  load,
-  loadsAtOnce,
-  name,
-  shards,
-  standbys,
-  warmUp,
-  zone
-} = ShardsOptions.fields
+const { backpressureCpu, capacity, expect, handOver, load, loadsAtOnce, name, shards, standbys, warmUp, zone } =
+  ShardsOptions.fields
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
 /** An address as the transport takes it: port 0 stands for the port at which this process listens. */
-const withPort = (address: string): string =>
-  isIP(address) > 0 ? formatHostPort({ host: address, port: 0 }) : address
+const withPort = (address: string): string => (isIP(address) > 0 ? formatHostPort({ host: address, port: 0 }) : address)
 
 /** A database keeps the secret itself, and a Lease must not. */
-const secretProblem = (options: {
-  readonly store?: Store
-  readonly secret?: string
-  readonly sealed?: boolean
-}) => {
+const secretProblem = (options: { readonly store?: Store; readonly secret?: string; readonly sealed?: boolean }) => {
   const { sealed, secret, store } = options
   if (!isKubernetes(store))
     return secret === undefined
@@ -65,29 +49,34 @@ const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolea
 export const RunOptions = Schema.Struct({
   ...placeOptions,
   /**
-   * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A dead process's shards start elsewhere after
-   * about twice this time. Default 4 s, and 15 s with `kubernetes:`.
+   * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A dead
+   * process's shards start elsewhere after about twice this time. Default 4 s, and 15 s with `kubernetes:`.
    */
   lease: Schema.optionalKey(Time),
   /**
-   * How long shards keep running while the store is down, above `lease` and up to 1 day. It must be the same in every process. **After all processes
-   * have crashed, no shard runs for this long.** Without it, shards stop after about twice `lease`.
+   * How long shards keep running while the store is down, above `lease` and up to 1 day. It must be the same in every
+   * process. **After all processes have crashed, no shard runs for this long.** Without it, shards stop after about
+   * twice `lease`.
    */
   storeOutage: Schema.optionalKey(Time),
   /** With a store: the old number of shards, when you change `shards`. Stop all processes first. */
   previousShards: Schema.optionalKey(shards),
-  /** With a store: the IP address at which this process listens. Required with every store but `sqlite:`, where it is 127.0.0.1. */
+  /**
+   * With a store: the IP address at which this process listens. Required with every store but `sqlite:`, where it is
+   * 127.0.0.1.
+   */
   host: Schema.optionalKey(
-    Schema.String.check(
-      Schema.makeFilter((text) => isIP(text) > 0 || "expected an IP address such as 10.0.0.1")
-    )
+    Schema.String.check(Schema.makeFilter((text) => isIP(text) > 0 || "expected an IP address such as 10.0.0.1"))
   ),
   /**
-   * With a store: the port for UDP and TCP. Kinds of shards in one process can share it if they have the same `self`, `host` and `advertise`.
-   * Default: a free port.
+   * With a store: the port for UDP and TCP. Kinds of shards in one process can share it if they have the same `self`,
+   * `host` and `advertise`. Default: a free port.
    */
   port: Schema.optionalKey(Port),
-  /** With a store: the address of this process behind NAT, such as `203.0.113.7` or `203.0.113.7:7946`. `host` may then be `0.0.0.0`. */
+  /**
+   * With a store: the address of this process behind NAT, such as `203.0.113.7` or `203.0.113.7:7946`. `host` may then
+   * be `0.0.0.0`.
+   */
   advertise: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter(
@@ -98,13 +87,13 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * With a store: `true` turns encryption on for a cluster that has none, and `false` starts a new cluster without encryption.
-   * If it is unset, a new cluster is encrypted, and an existing cluster stays as it is.
+   * With a store: `true` turns encryption on for a cluster that has none, and `false` starts a new cluster without
+   * encryption. If it is unset, a new cluster is encrypted, and an existing cluster stays as it is.
    */
   sealed: Schema.optionalKey(Schema.Boolean),
   /**
-   * With `peers` or `kubernetes:`, a random text of 16 characters or more that encrypts all traffic. It must be the same in every process. Among
-   * `peers` without a secret, any process can take part.
+   * With `peers` or `kubernetes:`, a random text of 16 characters or more that encrypts all traffic. It must be the
+   * same in every process. Among `peers` without a secret, any process can take part.
    */
   secret: Schema.optionalKey(
     Schema.String.check(
@@ -114,8 +103,8 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * A port on 127.0.0.1 for `coterie shards`, `/metrics` and the web page. `coterie` asks at 7480 unless you give it `--endpoint`. Processes and
-   * kinds of shards may share the port; one process then answers.
+   * A port on 127.0.0.1 for `coterie shards`, `/metrics` and the web page. `coterie` asks at 7480 unless you give it
+   * `--endpoint`. Processes and kinds of shards may share the port; one process then answers.
    */
   ops: Schema.optionalKey(Port),
   /** A port on `host`, or on this peer's address, for `/health/live` and `/health/ready`. Kinds of shards may share it. */
@@ -138,8 +127,7 @@ export const RunOptions = Schema.Struct({
     const { host, store, storeOutage } = options
     if (store === undefined) {
       const needsStore = (["storeOutage", "previousShards"] as const).find((option) => option in options)
-      if (needsStore !== undefined)
-        return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
+      if (needsStore !== undefined) return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
       const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
       return (
         misplaced && {
@@ -152,8 +140,7 @@ export const RunOptions = Schema.Struct({
       return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
     const aboutSecret = secretProblem(options)
     if (aboutSecret !== undefined) return aboutSecret
-    if ((typeof store === "string" && store.trim().startsWith("sqlite:")) || host !== undefined)
-      return undefined
+    if ((typeof store === "string" && store.trim().startsWith("sqlite:")) || host !== undefined) return undefined
     return {
       path: ["host"],
       issue: "host is needed with this store: the IP address at which the other processes reach this one"
@@ -176,9 +163,7 @@ export const leaseOf = ({
 export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers | typeof bootstrapAtStore>>
 
 /** Meets the other processes. */
-export const bootstrap = (
-  options: RunOptions
-): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
+export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
   Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(
     // Merged, because the leases of shards and the ages of copies must count a suspension too.
     Layer.provideMerge(layerSuspendClock)

@@ -1,4 +1,7 @@
-/** What `Shards` stands on when the processes elect among themselves. Kinds of shards with the same own address share its port. */
+/**
+ * What `Shards` stands on when the processes elect among themselves. Kinds of shards with the same own address share
+ * its port.
+ */
 import { resolve } from "node:path"
 
 import { electionOver, listenAt } from "@coterie/election/lead/electionAmong"

@@ -1,6 +1,6 @@
 /**
- * What `Shards` stands on when processes share nothing but a database: the holder of the lease in it leads, the lease names the address at
- * which the others find the holder, and a secret beside the lease seals all that they say.
+ * What `Shards` stands on when processes share nothing but a database: the holder of the lease in it leads, the lease
+ * names the address at which the others find the holder, and a secret beside the lease seals all that they say.
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
 import { openStore, type Store } from "@coterie/election/lead/openStore"
@@ -41,8 +41,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
       const checkCount = checkShardCount(store, options)
-      const secret =
-        options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
+      const secret = options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
       // A store that is down does not hold up the start. The number is checked again before this process coordinates.
       yield* checkCount.pipe(
         // Before membership answers: the others may still be calling an earlier process at this address.
@@ -71,9 +70,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
             Effect.map(waitForName(lease), ({ mayTake }) => ({
               ...store,
               takeOver: (name, claim) =>
-                Effect.flatMap(mayTake(claim.epochMin), (may) =>
-                  may ? takeOver(name, claim) : Effect.undefined
-                )
+                Effect.flatMap(mayTake(claim.epochMin), (may) => (may ? takeOver(name, claim) : Effect.undefined))
             }))
           )
         )
@@ -91,8 +88,9 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
   ).pipe(Layer.provideMerge(Layer.unwrap(openStore(options.store, options.lease))))
 
 /**
- * The election, which at its end also tells the others that this process leaves. Neither waits for the other: the goodbye is slow when a member
- * is gone, and the release when the store is. After `lease`, the others have missed this process anyway.
+ * The election, which at its end also tells the others that this process leaves. Neither waits for the other: the
+ * goodbye is slow when a member is gone, and the release when the store is. After `lease`, the others have missed this
+ * process anyway.
  */
 const leavingBeside = <R>(election: Layer.Layer<Election, never, R>, lease: Duration.Duration) =>
   Layer.effectContext(

@@ -1,4 +1,7 @@
-/** Makes an election of nodes from that of the lease's holders, and joins the holder that this process sees renewing in its own store. */
+/**
+ * Makes an election of nodes from that of the lease's holders, and joins the holder that this process sees renewing in
+ * its own store.
+ */
 import { Election, type Leadership } from "@coterie/election"
 import { holderAddress, nameTaken } from "@coterie/election/lead/holderAddress"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
@@ -49,8 +52,7 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
   if (Option.exists(first, isOfLead)) {
     // Its process may have died long ago.
     const living = yield* firstLeader(confirmed)
-    if (Option.isSome(living) && isOfLead(living.value))
-      return yield* nameTaken("runShards", name, living.value)
+    if (Option.isSome(living) && isOfLead(living.value)) return yield* nameTaken("runShards", name, living.value)
   }
   return Election.of({
     ...holders,
@@ -88,8 +90,7 @@ const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, sec
   return yield* join.pipe(Effect.catch(warn), Effect.repeat(Schedule.spaced(retryAfter)))
 })
 
-const sameName =
-  "another process uses this process's name, so this one gets no shards. Give each process its own self"
+const sameName = "another process uses this process's name, so this one gets no shards. Give each process its own self"
 
 const cannotJoin =
   "this process gets no shards, because it cannot join their coordinator. Its address must be reachable over UDP and TCP, and a cluster with sealed: true needs this release in all processes"

@@ -3,5 +3,4 @@ import { Context } from "effect"
 import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
 
 /** All metrics in Prometheus's text format, named as an agent names them. */
-export const metricsText = (): string =>
-  PrometheusMetrics.formatUnsafe(Context.empty(), { prefix: "coterie" })
+export const metricsText = (): string => PrometheusMetrics.formatUnsafe(Context.empty(), { prefix: "coterie" })

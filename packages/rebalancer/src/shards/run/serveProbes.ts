@@ -12,7 +12,8 @@ import { sharedByProcess } from "./sharedByProcess.ts"
 /**
  * Answers until the scope closes. Fails with `OptionInvalid` when the port cannot be opened.
  *
- * Once ready, a process stays ready until it withdraws. If readiness followed the whole cluster, one death would make every process unready.
+ * Once ready, a process stays ready until it withdraws. If readiness followed the whole cluster, one death would make
+ * every process unready.
  */
 export const serveProbes = (options: RunOptions): Layer.Layer<never, OptionInvalid, ClusterShards> =>
   Layer.effectDiscard(
@@ -65,8 +66,6 @@ const answer = (kinds: Kinds, method: string, path: string): readonly [status: n
   const isReading = ["GET", "HEAD", "OPTIONS"].includes(method)
   if (isReading && path === "/health/live") return [200, "live"]
   if (isReading && path === "/health/ready")
-    return kinds.size > 0 && [...kinds.values()].every((isReady) => isReady())
-      ? [200, "ready"]
-      : [503, "not ready"]
+    return kinds.size > 0 && [...kinds.values()].every((isReady) => isReady()) ? [200, "ready"] : [503, "not ready"]
   return [404, "this port answers only /health/live and /health/ready"]
 }

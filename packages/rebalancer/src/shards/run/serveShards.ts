@@ -18,8 +18,8 @@ import { sharedByProcess } from "./sharedByProcess.ts"
 const lookAgain = "1 second"
 
 /**
- * Answers on this port of the loopback interface until the scope closes. Any process can answer for all, so several may name the same port: one
- * has it, and when that one stops another takes it. Kinds of shards in one process share it.
+ * Answers on this port of the loopback interface until the scope closes. Any process can answer for all, so several may
+ * name the same port: one has it, and when that one stops another takes it. Kinds of shards in one process share it.
  */
 export const serveShards = (port: number): Layer.Layer<never, never, Shards | ShardDirectory> =>
   Layer.effectDiscard(

@@ -1,4 +1,7 @@
-/** The store remembers the number of shards, in a note beside the lease. With another number, keys would be looked for in the wrong shards. */
+/**
+ * The store remembers the number of shards, in a note beside the lease. With another number, keys would be looked for
+ * in the wrong shards.
+ */
 import { Election, LeaderLease, LeaseStore, type LeaseStoreError } from "@coterie/election"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
@@ -26,11 +29,11 @@ export const checkShardCount = (
     return Effect.fail(new OptionInvalid({ of: "runShards", option: "shards", detail }))
   })
 
-/** Stores the number whenever this process coordinates shards with it. A process that the others refuse for its number stores nothing. */
-export const rememberShardCount = ({
-  name,
-  shards
-}: ShardCount): Layer.Layer<never, never, ClusterShards | Election> =>
+/**
+ * Stores the number whenever this process coordinates shards with it. A process that the others refuse for its number
+ * stores nothing.
+ */
+export const rememberShardCount = ({ name, shards }: ShardCount): Layer.Layer<never, never, ClusterShards | Election> =>
   Layer.effectDiscard(
     Effect.gen(function* () {
       const store = Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))

@@ -24,12 +24,10 @@ export const shardsAt = <State>(
     ...code,
     interval: Duration.divideUnsafe(leaseOf(options), 4)
   })
-  const asked =
-    ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
-  return Layer.provideMerge(
-    Layer.mergeAll(asked, serveProbes(options), rememberShardCount(options)),
-    running
-  ).pipe(Layer.provideMerge(bootstrap(options)))
+  const asked = ops === undefined ? Layer.empty : Layer.provide(serving(ops), [ShardDirectory.layer(), asShards])
+  return Layer.provideMerge(Layer.mergeAll(asked, serveProbes(options), rememberShardCount(options)), running).pipe(
+    Layer.provideMerge(bootstrap(options))
+  )
 }
 
 const asShards = Layer.effect(

@@ -10,18 +10,14 @@ interface Shared<A> {
 }
 
 /**
- * Makes a function that gives shards the resource of a key until their scope closes. The first to ask opens it, and the last to leave closes it.
- * Shards of the same name never share one.
+ * Makes a function that gives shards the resource of a key until their scope closes. The first to ask opens it, and the
+ * last to leave closes it. Shards of the same name never share one.
  */
 export const sharedByProcess = <A>() => {
   const all = new Set<Shared<A>>()
   const turn = Semaphore.makeUnsafe(1)
 
-  const join = Effect.fnUntraced(function* <E>(
-    key: string,
-    name: string,
-    open: Effect.Effect<A, E, Scope.Scope>
-  ) {
+  const join = Effect.fnUntraced(function* <E>(key: string, name: string, open: Effect.Effect<A, E, Scope.Scope>) {
     let shared = [...all].find((one) => one.key === key && !one.names.has(name))
     if (shared === undefined) {
       const scope = yield* Scope.make()
@@ -40,11 +36,7 @@ export const sharedByProcess = <A>() => {
     yield* Scope.close(shared.scope, Exit.void)
   })
 
-  return <E>(
-    key: string,
-    name: string,
-    open: Effect.Effect<A, E, Scope.Scope>
-  ): Effect.Effect<A, E, Scope.Scope> =>
+  return <E>(key: string, name: string, open: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E, Scope.Scope> =>
     Effect.acquireRelease(turn.withPermit(join(key, name, open)), (shared) =>
       turn.withPermit(leave(shared, name))
     ).pipe(Effect.map(({ value }) => value))

@@ -1,9 +1,15 @@
-/** A process that stops lets the others lead. If it took the lead, it would soon resign, and shards without an owner would wait another lease. */
+/**
+ * A process that stops lets the others lead. If it took the lead, it would soon resign, and shards without an owner
+ * would wait another lease.
+ */
 import { Election, type LeaseStore } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
-/** From now on this process leads only if no other can. A coordinator must hand its shards over first, so it stands aside only if it loses the lead meanwhile. */
+/**
+ * From now on this process leads only if no other can. A coordinator must hand its shards over first, so it stands
+ * aside only if it loses the lead meanwhile.
+ */
 export const standAside: Effect.Effect<void, never, Election> = Election.use((election) =>
   election.changes.pipe(
     Stream.filter(({ leader }) => leader !== election.self),
@@ -14,7 +20,10 @@ export const standAside: Effect.Effect<void, never, Election> = Election.use((el
   )
 )
 
-/** The store for a contender that can stand aside. It then leaves a free lease to the others for a quarter of `lease`, in which each reads it several times. */
+/**
+ * The store for a contender that can stand aside. It then leaves a free lease to the others for a quarter of `lease`,
+ * in which each reads it several times.
+ */
 export const withStandAside = (
   store: LeaseStore["Service"],
   lease: Duration.Duration

@@ -1,9 +1,10 @@
 /**
- * The secret of the processes that meet at a store. The first process makes it, and a process that remembers it writes it back when the store
- * has lost it.
+ * The secret of the processes that meet at a store. The first process makes it, and a process that remembers it writes
+ * it back when the store has lost it.
  *
- * Two records hold it: `#secret` for the whole store, so that kinds of shards can share connections, and `NAME#sealing` for each kind. They have
- * the form of leases, because any process may write a lease by compare-and-set, but only the leader may write a note.
+ * Two records hold it: `#secret` for the whole store, so that kinds of shards can share connections, and `NAME#sealing`
+ * for each kind. They have the form of leases, because any process may write a lease by compare-and-set, but only the
+ * leader may write a note.
  */
 import { randomBytes } from "node:crypto"
 
@@ -43,8 +44,7 @@ export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted
     const decided = yield* agree(store, `${name}#sealing`, (stored) =>
       decideSealing({ stored, remembered: sealing, wanted, isOfEarlierRelease })
     )
-    const agreed =
-      decided === "sealed" ? yield* agree(store, "#secret", (stored) => stored ?? secret) : secret
+    const agreed = decided === "sealed" ? yield* agree(store, "#secret", (stored) => stored ?? secret) : secret
     if (decided === sealing && agreed === secret) return
     if (decided !== sealing) yield* report(name, decided, wanted)
     sealing = decided

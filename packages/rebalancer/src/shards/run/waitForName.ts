@@ -1,9 +1,15 @@
-/** A second process with one name is no member of the cluster. It waits until the first is gone, and must not lead meanwhile: no process could reach it. */
+/**
+ * A second process with one name is no member of the cluster. It waits until the first is gone, and must not lead
+ * meanwhile: no process could reach it.
+ */
 import { Membership, monotonicMillis, Swim } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { Duration, Effect, Schedule } from "effect"
 
-/** While another process has this one's name, tries to join every second, until the scope closes. `mayTake` says whether it may claim an epoch now. */
+/**
+ * While another process has this one's name, tries to join every second, until the scope closes. `mayTake` says whether
+ * it may claim an epoch now.
+ */
 export const waitForName = Effect.fnUntraced(function* (lease: Duration.Duration) {
   const membership = yield* Membership
   const { health } = yield* Swim

@@ -6,7 +6,10 @@ import { Schema } from "effect"
 
 /** How fresh the result must be, and how long the read may take. */
 export interface ShardReadOptions {
-  /** How fresh the result must be: `"strong"`, `"bounded_staleness:N"` with N in seconds, or `"eventual"`. Default `"strong"`. */
+  /**
+   * How fresh the result must be: `"strong"`, `"bounded_staleness:N"` with N in seconds, or `"eventual"`. Default
+   * `"strong"`.
+   */
   readonly level?: ReadLevel | undefined
   /** A position that the copy must have applied, such as that of your own write. */
   readonly after?: number | undefined

@@ -1,12 +1,15 @@
 /**
  * State that a shard keeps in memory, and that other processes keep copies of.
  *
- * The user's database is the only source of truth. Every copy follows the database through `catchUp`, even the owner's, so a copy holds
- * only committed data.
+ * The user's database is the only source of truth. Every copy follows the database through `catchUp`, even the owner's,
+ * so a copy holds only committed data.
  */
 import { type Effect, Schema, type Scope } from "effect"
 
-/** A copy could not catch up: `catchUp` failed or hung, or the copy was dropped meanwhile. A write before it stays committed. */
+/**
+ * A copy could not catch up: `catchUp` failed or hung, or the copy was dropped meanwhile. A write before it stays
+ * committed.
+ */
 export class CatchUpFailed extends Schema.TaggedError<CatchUpFailed>()("CatchUpFailed", {
   /** Name of the shards. */
   name: Schema.String,
@@ -30,8 +33,8 @@ export interface ShardState<State, R = never> {
   /** Loads the state. It may take minutes, but must not block the event loop. The scope closes when the copy is dropped. */
   open(shard: number): Effect.Effect<State, unknown, R | Scope.Scope>
   /**
-   * Applies everything that was committed before this call, and returns the position, a number that never decreases. The state changes
-   * nowhere else. `"reopen"` drops the state and opens it again.
+   * Applies everything that was committed before this call, and returns the position, a number that never decreases.
+   * The state changes nowhere else. `"reopen"` drops the state and opens it again.
    */
   catchUp(state: State, shard: number): Effect.Effect<number | "reopen", unknown, R>
   /** Makes the database refuse writes with a lower token. A new owner runs it before its last `catchUp`. */

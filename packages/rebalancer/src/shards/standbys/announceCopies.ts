@@ -19,10 +19,5 @@ export const announceCopies = Effect.fnUntraced(function* (
     return host.apply({ _tag: "CopiesChanged", copies })
   })
   yield* announce
-  yield* hasChanged.await.pipe(
-    Effect.andThen(announce),
-    Effect.forever,
-    keepRunning("shards"),
-    Effect.forkScoped
-  )
+  yield* hasChanged.await.pipe(Effect.andThen(announce), Effect.forever, keepRunning("shards"), Effect.forkScoped)
 })

@@ -55,8 +55,6 @@ export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, 
   return {
     state: promiseState(state),
     run:
-      run &&
-      ((shard, owned) =>
-        runWith({ state: owned.state, catchUp: () => Effect.runPromise(owned.catchUp) })(shard))
+      run && ((shard, owned) => runWith({ state: owned.state, catchUp: () => Effect.runPromise(owned.catchUp) })(shard))
   }
 }

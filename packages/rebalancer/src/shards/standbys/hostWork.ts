@@ -4,13 +4,7 @@ import { Context, Duration, Effect, Scope } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { copyRole, statefulShardsMax } from "../core/copyMessages.ts"
-import {
-  makeShardWork,
-  type RunShard,
-  type ShardOwn,
-  type ShardWork,
-  type WorkNeeds
-} from "../host/shardWork.ts"
+import { makeShardWork, type RunShard, type ShardOwn, type ShardWork, type WorkNeeds } from "../host/shardWork.ts"
 import { reportingStart } from "../host/workStart.ts"
 import { ShardsOptions } from "../ShardsOptions.ts"
 import { type Copies, keepCopies } from "./keepCopies.ts"
@@ -74,16 +68,9 @@ export const hostWork = Effect.fnUntraced(function* <State, R, R2>(
       "shards",
       `with state, shards must be at most ${statefulShardsMax}: each copy asks the database once per interval`
     )
-  const [intervalMillis, warmUpMillis] = [
-    Duration.toMillis(options.interval),
-    Duration.toMillis(options.warmUp)
-  ]
+  const [intervalMillis, warmUpMillis] = [Duration.toMillis(options.interval), Duration.toMillis(options.warmUp)]
   const source = provideState(code.state, yield* Effect.context<R2>())
-  const copies = yield* keepCopies(
-    name,
-    { shards, intervalMillis, leaseMillis, warmUpMillis, loadsAtOnce },
-    source
-  )
+  const copies = yield* keepCopies(name, { shards, intervalMillis, leaseMillis, warmUpMillis, loadsAtOnce }, source)
   const work = yield* makeShardWork<R | ShardOwn>(name, promoteThen(copies, code.run), handOver)
   const dropUnowned = copies.apply({ _tag: "Assigned", roles: copyRole.none.repeat(shards) })
   return {
@@ -93,8 +80,7 @@ export const hostWork = Effect.fnUntraced(function* <State, R, R2>(
   }
 })
 
-const invalid = (option: string, detail: string) =>
-  Effect.die(new OptionInvalid({ of: "Shards", option, detail }))
+const invalid = (option: string, detail: string) => Effect.die(new OptionInvalid({ of: "Shards", option, detail }))
 
 /** The copy of a shard stays from before its work starts until that work has ended. */
 const holdingCopies = (
@@ -102,8 +88,7 @@ const holdingCopies = (
   { apply }: Pick<Copies, "apply">,
   released: Effect.Effect<unknown>
 ): ShardWork => {
-  const release = (shard: number) =>
-    Effect.asVoid(Effect.andThen(apply({ _tag: "Released", shard }), released))
+  const release = (shard: number) => Effect.asVoid(Effect.andThen(apply({ _tag: "Released", shard }), released))
   return {
     ...work,
     start: (grant) => Effect.andThen(apply({ _tag: "Owned", shard: grant.shard }), work.start(grant)),
@@ -112,10 +97,7 @@ const holdingCopies = (
   }
 }
 
-const provideState = <State, R>(
-  state: ShardState<State, R>,
-  services: Context.Context<R>
-): ShardState<State> => ({
+const provideState = <State, R>(state: ShardState<State, R>, services: Context.Context<R>): ShardState<State> => ({
   // The layer has a scope as well: the copy's own goes before it.
   open: (shard) =>
     Effect.flatMap(Effect.scope, (scope) =>

@@ -1,7 +1,8 @@
 /**
  * Keeps the copies of shards' state in this process.
  *
- * It decides nothing itself: the core does. This file runs the user's `open` and `catchUp`, holds what they made, and wakes those who wait.
+ * It decides nothing itself: the core does. This file runs the user's `open` and `catchUp`, holds what they made, and
+ * wakes those who wait.
  */
 import { driveCore, leaseClock } from "@coterie/election/driveCore"
 import { closingTimeout } from "@coterie/membership/closingTimeout"
@@ -135,10 +136,7 @@ const perform = <State>(keeper: Keeper<State>, effect: CopiesEffect): Effect.Eff
     case "Failed":
       return Effect.andThen(
         keeper.events.failed(shard, effect.error, held?.cause),
-        failWaiting(
-          [held?.current],
-          () => new CatchUpFailed({ name: keeper.name, shard, detail: effect.error })
-        )
+        failWaiting([held?.current], () => new CatchUpFailed({ name: keeper.name, shard, detail: effect.error }))
       )
     case "Close":
       return close(keeper, shard, effect.reason)
@@ -163,9 +161,7 @@ const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: Co
   yield* keeper.events.opening
   // The state before this one may hold a resource of the shard, such as a file.
   const before = keeper.closing.get(shard)
-  const opening = (
-    before === undefined ? Effect.void : Effect.timeoutOption(Fiber.await(before), closeTime)
-  ).pipe(
+  const opening = (before === undefined ? Effect.void : Effect.timeoutOption(Fiber.await(before), closeTime)).pipe(
     Effect.andThen(() => keeper.source.open(shard)),
     Scope.provide(held.scope),
     Effect.map((state): StepResult => {
@@ -236,9 +232,7 @@ const close = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, shard: 
   const closing = (held.step === undefined ? Effect.void : Fiber.interrupt(held.step)).pipe(
     Effect.andThen(held.isUnused.await),
     Effect.andThen(Scope.close(held.scope, Exit.void)),
-    Effect.catchCause((cause) =>
-      Effect.logWarning("the state of a shard could not be closed", { shard }, cause)
-    )
+    Effect.catchCause((cause) => Effect.logWarning("the state of a shard could not be closed", { shard }, cause))
   )
   const fiber = yield* Effect.forkDetach(closing)
   // An `open` that hangs has no state to wait for.

@@ -13,20 +13,25 @@ interface Abortable {
 
 /** These functions load a shard's state, keep it current and read it. */
 export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Json> {
-  /** Loads the state. It may take minutes, but must not block the event loop. Its `signal` fires when the copy is dropped. */
+  /**
+   * Loads the state. It may take minutes, but must not block the event loop. Its `signal` fires when the copy is
+   * dropped.
+   */
   readonly open: (shard: number, options: Abortable) => Promise<State> | State
   /**
-   * Applies everything that was committed before this call, and returns the position, or `"reopen"` to load the state again. It runs every quarter of
-   * `lease`, and when a read or the owner needs it.
+   * Applies everything that was committed before this call, and returns the position, or `"reopen"` to load the state
+   * again. It runs every quarter of `lease`, and when a read or the owner needs it.
    */
-  readonly catchUp: (
-    state: State,
-    shard: number,
-    options: Abortable
-  ) => Promise<number | "reopen"> | number | "reopen"
-  /** Makes the database refuse writes with a lower token. Without it, a new owner can miss a late write of the old owner. */
+  readonly catchUp: (state: State, shard: number, options: Abortable) => Promise<number | "reopen"> | number | "reopen"
+  /**
+   * Makes the database refuse writes with a lower token. Without it, a new owner can miss a late write of the old
+   * owner.
+   */
   readonly fence?: ((shard: number, token: number, options: Abortable) => unknown) | undefined
-  /** Serves `read` at any copy. It must be synchronous, and must not change the state. `schema` does not check its requests. */
+  /**
+   * Serves `read` at any copy. It must be synchronous, and must not change the state. `schema` does not check its
+   * requests.
+   */
   readonly read?: ((state: State, asked: StateQuestion<Question>) => Answer) | undefined
   /** Frees what `open` made, when the copy is dropped. `stop()` waits for it. */
   readonly close?: ((state: State, shard: number) => unknown) | undefined
@@ -40,15 +45,18 @@ export interface ReadOptions extends ShardReadOptions {
 
 export interface PromiseReads<Question, Answer> {
   /**
-   * Reads from the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and `state`. Rejects
-   * with `ShardReadFailed`.
+   * Reads from the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and
+   * `state`. Rejects with `ShardReadFailed`.
    */
   readonly read: (key: string, question: Question, options?: ReadOptions) => Promise<ShardRead<Answer>>
 }
 
 const functions = { required: ["open", "catchUp"], optional: ["fence", "read", "close"] }
 
-/** Whether a value has the functions of `StateOptions`. A misspelt `fence` would lose writes, so a plain object may have nothing else. */
+/**
+ * Whether a value has the functions of `StateOptions`. A misspelt `fence` would lose writes, so a plain object may have
+ * nothing else.
+ */
 export const isStateOptions = (value: unknown): boolean =>
   Predicate.isObject(value) &&
   functions.required.every((name) => Predicate.isFunction(value[name])) &&
@@ -100,9 +108,7 @@ export const promiseReads = <Question, Answer>(reader: Reader): PromiseReads<Que
     const signal = options?.signal
     const result =
       (signal?.aborted === true ? undefined : reader.readNow(key, question, options)) ??
-      (await Effect.runPromise(
-        Effect.result(reader.read(key, question, options, signal && untilAborted(signal)))
-      ))
+      (await Effect.runPromise(Effect.result(reader.read(key, question, options, signal && untilAborted(signal)))))
     if (Result.isFailure(result)) throw result.failure
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
     return result.success as ShardRead<Answer>

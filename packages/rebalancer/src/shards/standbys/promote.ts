@@ -1,7 +1,9 @@
 /**
- * What a new owner does before its work starts: it opens the state unless it has a copy, fences off earlier owners, and then catches up.
+ * What a new owner does before its work starts: it opens the state unless it has a copy, fences off earlier owners, and
+ * then catches up.
  *
- * The order matters. A catch-up that began before the fence could miss a write that the previous owner commits in between.
+ * The order matters. A catch-up that began before the fence could miss a write that the previous owner commits in
+ * between.
  */
 import { Duration, Effect } from "effect"
 
@@ -13,16 +15,10 @@ import type { Copies } from "./keepCopies.ts"
 import type { OwnedState } from "./ShardState.ts"
 
 /** The work of a shard that has state. */
-export type RunWithState<State, R> = (
-  shard: number,
-  owned: OwnedState<State>
-) => Effect.Effect<unknown, unknown, R>
+export type RunWithState<State, R> = (shard: number, owned: OwnedState<State>) => Effect.Effect<unknown, unknown, R>
 
 /** The work with these steps before it. It fails, and so starts again, when the state is thrown away. */
-export const promoteThen = <State, R>(
-  copies: Copies<State>,
-  run: RunWithState<State, R>
-): RunShard<R | ShardOwn> =>
+export const promoteThen = <State, R>(copies: Copies<State>, run: RunWithState<State, R>): RunShard<R | ShardOwn> =>
   Effect.fnUntraced(function* (shard) {
     const { token } = yield* ShardLease
     const requests = yield* RequestHandler

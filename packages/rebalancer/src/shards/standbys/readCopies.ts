@@ -1,6 +1,6 @@
 /**
- * The caller's side of a read: it asks the nearest copy, and the next one when that refuses or is slow. A read changes nothing, so several copies may
- * work on it at once.
+ * The caller's side of a read: it asks the nearest copy, and the next one when that refuses or is slow. A read changes
+ * nothing, so several copies may work on it at once.
  */
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
@@ -16,14 +16,7 @@ import {
   unsendableQuestion
 } from "../calls/openRequests.ts"
 import { hasTimeInTurn } from "../calls/turnTimer.ts"
-import {
-  copyValue,
-  decodeThrown,
-  decodeValue,
-  describeThrown,
-  encodeThrown,
-  encodeValue
-} from "../calls/values.ts"
+import { copyValue, decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import type { ShardsService } from "../ShardsService.ts"
 import { type ReadRefusal, ReadReply, type ReadRequest, readsOf } from "./readMessages.ts"
@@ -50,11 +43,7 @@ export type ReadResult = Result.Result<ShardRead<unknown>, ShardReadFailed>
 /** The reads that one process makes at the shards of one name. */
 export interface Reader extends Finishing {
   /** The result if this process's own copy can give it at once; else undefined. */
-  readonly readNow: (
-    key: string,
-    question: unknown,
-    options: ShardReadOptions | undefined
-  ) => ReadResult | undefined
+  readonly readNow: (key: string, question: unknown, options: ShardReadOptions | undefined) => ReadResult | undefined
   /** Reads at any copy. It fails with the code `aborted` when `aborted` returns. */
   readonly read: (
     key: string,
@@ -92,9 +81,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   const stopped = yield* Deferred.make<Outcome>()
   const reads = makeOpenRequests("reads")
 
-  yield* Effect.addFinalizer(() =>
-    Effect.andThen(Deferred.succeed(stopped, hasStopped), reads.finishing.finish)
-  )
+  yield* Effect.addFinalizer(() => Effect.andThen(Deferred.succeed(stopped, hasStopped), reads.finishing.finish))
 
   const resultOf = (key: string, outcome: Outcome): ReadResult => {
     ;("code" in outcome ? readsMade(name, outcome.code) : answered).updateUnsafe(1, context)
@@ -195,12 +182,7 @@ const readHere = (
 const threwHere = (thrown: unknown): Failure => threw(decodeThrown(encodeThrown(thrown)))
 
 /** Asks all copies in turn, and again while none of them has anything to say about the read itself. */
-const askCopies = (
-  route: ReadRoute,
-  key: string,
-  question: unknown,
-  checked: Checked
-): Effect.Effect<Outcome> => {
+const askCopies = (route: ReadRoute, key: string, question: unknown, checked: Checked): Effect.Effect<Outcome> => {
   const { after = null, stalenessMillis, timeoutMillis } = checked
   const request: ReadRequest = {
     question,

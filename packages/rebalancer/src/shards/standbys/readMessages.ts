@@ -1,6 +1,6 @@
 /**
- * A read and its reply as they travel. They go the way of calls, under a name of their own: a process of an earlier release knows no such shards
- * and refuses, so a read never reaches a handler that writes.
+ * A read and its reply as they travel. They go the way of calls, under a name of their own: a process of an earlier
+ * release knows no such shards and refuses, so a read never reaches a handler that writes.
  */
 import { Schema } from "effect"
 

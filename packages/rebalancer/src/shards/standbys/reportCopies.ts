@@ -37,11 +37,7 @@ export const makeCopyEvents = Effect.fnUntraced(function* (name: string) {
   let logged = { atMillis: -Infinity, since: 0 }
   return {
     opening: Metric.update(loads, 1),
-    failed: Effect.fnUntraced(function* (
-      shard: number,
-      error: string,
-      cause: Cause.Cause<unknown> = Cause.empty
-    ) {
+    failed: Effect.fnUntraced(function* (shard: number, error: string, cause: Cause.Cause<unknown> = Cause.empty) {
       yield* Metric.update(failures, 1)
       const now = yield* nowMillis
       if (now - logged.atMillis < logEveryMillis) return void logged.since++

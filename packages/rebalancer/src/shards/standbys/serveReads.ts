@@ -129,9 +129,7 @@ const answer = <State>(server: Server<State>, shard: number, request: Request): 
   try {
     const read = readCopy(server, shard, { key, question }, askedAtMillis)
     // A catch-up that this read waited for began after it arrived, though its timestamp was taken a moment earlier.
-    return read === undefined
-      ? noCopy
-      : encodeAnswer({ ...read, age: Math.min(read.age, stalenessMillis / 1000) })
+    return read === undefined ? noCopy : encodeAnswer({ ...read, age: Math.min(read.age, stalenessMillis / 1000) })
   } catch (thrown) {
     return { _tag: "Threw", value: encodeThrown(thrown) }
   }

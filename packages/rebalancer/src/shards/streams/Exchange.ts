@@ -1,10 +1,5 @@
 /** One forwarded request at the front, from the call to its owner until the channel closes. */
-import {
-  type ClientRequest,
-  type IncomingMessage,
-  request as httpRequest,
-  type ServerResponse
-} from "node:http"
+import { type ClientRequest, type IncomingMessage, request as httpRequest, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
 import { finished } from "node:stream"
 import { clearTimeout, setImmediate, setTimeout } from "node:timers"
@@ -28,7 +23,10 @@ interface Forwarded {
   readonly isUpgrade: boolean
 }
 
-/** The owner closes when its handler is done. A handler that never ends a complete response, and an earlier release, are told to after this time. */
+/**
+ * The owner closes when its handler is done. A handler that never ends a complete response, and an earlier release, are
+ * told to after this time.
+ */
 const lingerMillis = 1000
 
 /** A process that is stopping waits for the response to a repeated request, and this long for its body. */
@@ -158,8 +156,7 @@ export class Exchange {
   #endWhenDone(): void {
     if (!this.#isRequestSent || this.#outcome !== undefined || this.#reply === "tunnel") return
     if (this.#client.readableEnded) this.#owner?.end()
-    else if (this.#reply === "ended")
-      this.#linger ??= setTimeout(() => this.#owner?.end(), lingerMillis).unref()
+    else if (this.#reply === "ended") this.#linger ??= setTimeout(() => this.#owner?.end(), lingerMillis).unref()
   }
 
   /** A client that has sent and received everything may go while the owner is still reading. */
@@ -219,5 +216,4 @@ const responseParser = ({ method }: RequestHead, owner: ChannelSocket): ClientRe
   })
 }
 
-const closeAfterLastByte = (client: Socket): void =>
-  void finished(client, { readable: false }, () => client.destroy())
+const closeAfterLastByte = (client: Socket): void => void finished(client, { readable: false }, () => client.destroy())

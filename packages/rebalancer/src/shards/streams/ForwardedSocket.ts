@@ -8,8 +8,7 @@ import { ChannelSocket } from "./ChannelSocket.ts"
 import type { ConnectionAnswer, ConnectionQuestion } from "./connectionMessages.ts"
 
 /** NaN if the bytes do not begin with a status line. */
-const statusOf = (bytes: Buffer): number =>
-  Number(/^HTTP\/1\.\d (\d{3})/.exec(bytes.toString("latin1", 0, 12))?.[1])
+const statusOf = (bytes: Buffer): number => Number(/^HTTP\/1\.\d (\d{3})/.exec(bytes.toString("latin1", 0, 12))?.[1])
 
 /** A status of 1xx announces the response, except for 101, which is the response. */
 const isInterim = (status: number): boolean => status < 200 && status !== 101
@@ -18,8 +17,7 @@ const isInterim = (status: number): boolean => status < 200 && status !== 101
 const lastBytesMillis = 5000
 
 /** The error that Node gives when the client has gone. */
-export const connectionReset = (message: string): Error =>
-  Object.assign(new Error(message), { code: "ECONNRESET" })
+export const connectionReset = (message: string): Error => Object.assign(new Error(message), { code: "ECONNRESET" })
 
 /** What a socket asks and tells the handler of connections. */
 interface Owner {

@@ -7,15 +7,24 @@ import type { ShardCallFailure } from "../calls/ShardCallFailed.ts"
 import type { ShardStreamOptions, ShardSubscription } from "../calls/ShardQuestion.ts"
 import { ShardLease } from "../ShardLease.ts"
 
-/** Opens and serves the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
+/**
+ * Opens and serves the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms
+ * requests.
+ */
 export interface ShardStreams<Question, Item, Failure = never, Asked = Question> {
-  /** The items of the key's owner, in order. When the shard moves, the stream opens again at the next owner. It fails as a call does. */
+  /**
+   * The items of the key's owner, in order. When the shard moves, the stream opens again at the next owner. It fails as
+   * a call does.
+   */
   readonly subscribe: (
     key: string,
     question: Asked,
     options?: ShardStreamOptions<Effect.Effect<void>>
   ) => Stream.Stream<Item, ShardCallFailure<Failure | Error>, Shards>
-  /** Serves the subscriptions to this shard until the scope closes. A stream is interrupted when its reader has gone or the shard is leaving. */
+  /**
+   * Serves the subscriptions to this shard until the scope closes. A stream is interrupted when its reader has gone or
+   * the shard is leaving.
+   */
   readonly stream: <R>(
     handler: (asked: ShardSubscription<Question, Item>) => Stream.Stream<Item, Failure, R>
   ) => Effect.Effect<void, never, R | ShardLease | Scope.Scope>
@@ -32,9 +41,7 @@ export const ShardStreams = {
     const untyped: unknown = {
       subscribe: (key: string, question: unknown, given?: ShardStreamOptions<Effect.Effect<void>>) =>
         Stream.unwrap(
-          Shards.useSync(
-            (shards) => shards.subscribe?.(key, question, given) ?? Stream.fromEffect(unsupported)
-          )
+          Shards.useSync((shards) => shards.subscribe?.(key, question, given) ?? Stream.fromEffect(unsupported))
         ),
       stream: (handler: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown>) =>
         ShardLease.use((lease) => lease.stream?.(handler, options) ?? unsupported)

@@ -33,8 +33,7 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
     const socket = new ForwardedSocket(key, client, {
       isMine: run.isMine,
       // Express and Fastify turn what a handler throws into such a status.
-      onStatus: (status) =>
-        run.count(status >= 500 ? Cause.fail(`it responded with status ${status}`) : undefined),
+      onStatus: (status) => run.count(status >= 500 ? Cause.fail(`it responded with status ${status}`) : undefined),
       onThrown: (thrown) => run.count(Cause.fail(thrown))
     })
     const answer: (value: ConnectionAnswer) => void = run.answer
@@ -51,7 +50,10 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
   }
 }
 
-/** The error is thrown on, so it reaches the process as it would from a plain server. A process that survives it never responds. */
+/**
+ * The error is thrown on, so it reaches the process as it would from a plain server. A process that survives it never
+ * responds.
+ */
 const reportingThrown = (listener: (...args: Parameters<RequestListener>) => unknown): RequestListener =>
   function (this: Server, request, response) {
     const { socket } = request
@@ -68,7 +70,10 @@ const reportingThrown = (listener: (...args: Parameters<RequestListener>) => unk
     }
   }
 
-/** A request is waited for like a call, until it has its response and its body. One that is still unanswered at `repeatMillis` is given back. */
+/**
+ * A request is waited for like a call, until it has its response and its body. One that is still unanswered at
+ * `repeatMillis` is given back.
+ */
 const closeForMove = (socket: ForwardedSocket, repeatMillis: number, giveBack: () => void): void => {
   const check = (): void => {
     if (socket.destroyed) return
@@ -84,7 +89,10 @@ const closeForMove = (socket: ForwardedSocket, repeatMillis: number, giveBack: (
 
 let isWatching = false
 
-/** Unlike a listener on the user's server, Node's diagnostics also report the responses to `checkContinue`, and those of Node itself. */
+/**
+ * Unlike a listener on the user's server, Node's diagnostics also report the responses to `checkContinue`, and those of
+ * Node itself.
+ */
 const watchResponses = (): void => {
   if (isWatching) return
   isWatching = true

@@ -1,4 +1,7 @@
-/** The question and the answer of the call that carries a forwarded connection. The front is the process that the client is connected to. */
+/**
+ * The question and the answer of the call that carries a forwarded connection. The front is the process that the client
+ * is connected to.
+ */
 
 /** What the front tells the owner. An earlier release copies every field onto the owner's socket. */
 export interface ConnectionQuestion {

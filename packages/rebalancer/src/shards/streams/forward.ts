@@ -1,4 +1,7 @@
-/** Has the owner of a key serve an HTTP request or an upgrade: a reverse proxy whose connection to the owner is a channel. */
+/**
+ * Has the owner of a key serve an HTTP request or an upgrade: a reverse proxy whose connection to the owner is a
+ * channel.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http"
 import type { Duplex } from "node:stream"
 
@@ -12,9 +15,10 @@ import { hasContinued, refuse, responseOn } from "./writeResponse.ts"
 /**
  * Forwards what the events `request` and `upgrade` of an HTTP server give, or `checkContinue` and `connect`.
  *
- * Pipelined requests may start in any order. The limits on headers of both servers apply, and the owner's `rawHeaders` lacks the repetitions
- * that Node drops from `headers`. Until the owner has accepted an upgrade, it gets only the request, and a body that has a `Content-Length`.
- * A refused upgrade closes the connection. If the connection breaks after the response, a body that is still being read fails with `ECONNRESET`.
+ * Pipelined requests may start in any order. The limits on headers of both servers apply, and the owner's `rawHeaders`
+ * lacks the repetitions that Node drops from `headers`. Until the owner has accepted an upgrade, it gets only the
+ * request, and a body that has a `Content-Length`. A refused upgrade closes the connection. If the connection breaks
+ * after the response, a body that is still being read fails with `ECONNRESET`.
  */
 export interface Forward {
   (key: string, request: IncomingMessage, response: ServerResponse): void
@@ -42,14 +46,16 @@ export const makeForward =
 
 const mistakeIn = (key: string, request: IncomingMessage): string | undefined => {
   if (request.httpVersionMajor !== 1) return "forward takes only HTTP/1"
-  if (request.readableDidRead)
-    return "the body was read before forward; forward first, and parse it at the owner"
+  if (request.readableDidRead) return "the body was read before forward; forward first, and parse it at the owner"
   if (request.socket instanceof ForwardedSocket && request.socket.shardKey === key)
     return "the owner forwarded the request again; give serve a server of its own"
   return undefined
 }
 
-/** The headers that the owner must not act on: an upgrade that the front's server has declined, and an expectation that it has answered. */
+/**
+ * The headers that the owner must not act on: an upgrade that the front's server has declined, and an expectation that
+ * it has answered.
+ */
 const settledAtFront = ({ headers }: IncomingMessage, response: ServerResponse): ReadonlyArray<string> => [
   ...(/upgrade/i.test(headers.connection ?? "") ? ["upgrade"] : []),
   ...(hasContinued(response) ? ["expect"] : [])

@@ -27,7 +27,10 @@ export const subscribe = <Item>(
   [Symbol.asyncIterator]: () => new Subscription<Item>(caller, { key, question: asAsked(question), options })
 })
 
-/** A copy for later owners, because the reader may change its object. A question that cannot be copied is left for the call to refuse. */
+/**
+ * A copy for later owners, because the reader may change its object. A question that cannot be copied is left for the
+ * call to refuse.
+ */
 const asAsked = (question: unknown): unknown =>
   Result.getOrElse(
     Result.try(() => copyValue(question)),
@@ -69,7 +72,10 @@ interface Progress {
   untoldReopenings: number
 }
 
-/** `items` have arrived, and the reader has not taken them. Opening leads to Open, and Open to Reopening and back; any of them can end. */
+/**
+ * `items` have arrived, and the reader has not taken them. Opening leads to Open, and Open to Reopening and back; any
+ * of them can end.
+ */
 type State = { readonly progress: Progress } & (
   | { readonly _tag: "Opening" | "Reopening"; abort?: () => void }
   | {

@@ -28,13 +28,11 @@ const listenTo = (client: Socket): Set<ClientWatcher> => {
 }
 
 /**
- * Node's server ends a connection as soon as the client has, which would drop a request that is still on its way to the owner. The owner's server
- * must decide that. Node's only switch is on the whole server, so it is set just while the server's own listener runs.
+ * Node's server ends a connection as soon as the client has, which would drop a request that is still on its way to the
+ * owner. The owner's server must decide that. Node's only switch is on the whole server, so it is set just while the
+ * server's own listener runs.
  */
-const keepHalfOpen = (
-  client: Socket & { server?: { httpAllowHalfOpen?: boolean } },
-  isWanted: () => boolean
-): void => {
+const keepHalfOpen = (client: Socket & { server?: { httpAllowHalfOpen?: boolean } }, isWanted: () => boolean): void => {
   const { server } = client
   if (server?.httpAllowHalfOpen !== false) return
   client.prependOnceListener("end", () => (server.httpAllowHalfOpen = isWanted()))

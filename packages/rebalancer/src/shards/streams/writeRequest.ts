@@ -1,4 +1,7 @@
-/** A client's request as bytes for the owner. Node's client would change its version and add headers, so it is written here. */
+/**
+ * A client's request as bytes for the owner. Node's client would change its version and add headers, so it is written
+ * here.
+ */
 import { type IncomingMessage, validateHeaderName, validateHeaderValue } from "node:http"
 import type { Writable } from "node:stream"
 
@@ -13,7 +16,10 @@ export interface RequestHead {
   readonly body: number | "chunked"
 }
 
-/** The head as the front's middleware has left it, without the headers in `leftOut`. Throws when HTTP cannot carry the URL or a header. */
+/**
+ * The head as the front's middleware has left it, without the headers in `leftOut`. Throws when HTTP cannot carry the
+ * URL or a header.
+ */
 export const headOf = (request: IncomingMessage, leftOut: ReadonlyArray<string>): RequestHead => {
   const { httpVersion, method = "GET", url = "/" } = request
   const sent = pairsOf(request.rawHeaders)
@@ -79,14 +85,10 @@ export const writeBody = (
 }
 
 /**
- * Node leaves the body of an upgrade on the socket. Passes on just that many bytes: until the owner has agreed to the upgrade, its server would take
- * further ones for a request that the front has not seen. Returns how to stop.
+ * Node leaves the body of an upgrade on the socket. Passes on just that many bytes: until the owner has agreed to the
+ * upgrade, its server would take further ones for a request that the front has not seen. Returns how to stop.
  */
-export const writeUpgradeBody = (
-  { socket }: IncomingMessage,
-  { body }: RequestHead,
-  owner: Writable
-): (() => void) => {
+export const writeUpgradeBody = ({ socket }: IncomingMessage, { body }: RequestHead, owner: Writable): (() => void) => {
   if (body === 0 || body === "chunked") return () => undefined
   let left = body
   const resume = () => socket.resume()

@@ -29,12 +29,12 @@ export const hangUp = (response: ServerResponse): void =>
     response.destroy()
   })
 
-/** Whether the end of the connection ends the body, as in HTTP/1.0. An ordinary close would then pass a cut response off as complete. */
+/**
+ * Whether the end of the connection ends the body, as in HTTP/1.0. An ordinary close would then pass a cut response off
+ * as complete.
+ */
 const endsByClosing = (response: ServerResponse): boolean =>
-  response.headersSent &&
-  hasBody(response) &&
-  !response.chunkedEncoding &&
-  !response.hasHeader("content-length")
+  response.headersSent && hasBody(response) && !response.chunkedEncoding && !response.hasHeader("content-length")
 
 const hasBody = ({ req, statusCode }: ServerResponse): boolean =>
   req.method !== "HEAD" && statusCode !== 204 && statusCode !== 304
@@ -47,7 +47,10 @@ const reset = (socket: Socket): void => {
   if (connection.remotePort !== undefined) connection.resetAndDestroy()
 }
 
-/** Whether the front's server has answered `Expect: 100-continue`. Node does that itself unless it has a listener for `checkContinue`. */
+/**
+ * Whether the front's server has answered `Expect: 100-continue`. Node does that itself unless it has a listener for
+ * `checkContinue`.
+ */
 export const hasContinued = (response: ServerResponse): boolean => Reflect.get(response, "_sent100") === true
 
 /** The status line and the headers. Each character is one byte. */
@@ -65,12 +68,11 @@ export const writeInterim = (interim: InformationEvent, response: ServerResponse
   else response.socket?.write(responseHead(interim), "latin1")
 }
 
-/** Passes on the response as fast as the client reads it. `isCut` says whether the owner's connection closed before the owner had finished. */
-export const writeResponse = (
-  incoming: IncomingMessage,
-  response: ServerResponse,
-  isCut: () => boolean
-): void => {
+/**
+ * Passes on the response as fast as the client reads it. `isCut` says whether the owner's connection closed before the
+ * owner had finished.
+ */
+export const writeResponse = (incoming: IncomingMessage, response: ServerResponse, isCut: () => boolean): void => {
   const { statusCode = 502, statusMessage } = incoming
   incoming.on("error", () => hangUp(response))
   // If the front ends the response itself, the owner's next bytes are an error that would end the process.
@@ -112,8 +114,7 @@ const mergeHeaders = ({ headers, rawHeaders }: IncomingMessage, response: Server
   // Without this header or a length, the end of the connection ends the body.
   response.removeHeader("transfer-encoding")
   response.sendDate = false
-  for (const [name, value] of pairsOf(rawHeaders))
-    if (passes(name.toLowerCase())) response.appendHeader(name, value)
+  for (const [name, value] of pairsOf(rawHeaders)) if (passes(name.toLowerCase())) response.appendHeader(name, value)
   // Last, because Node decodes a `content-disposition` that follows it as UTF-8.
   if (length !== undefined) response.setHeader(nameIn(rawHeaders, "content-length"), length)
 }

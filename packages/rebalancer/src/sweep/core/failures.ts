@@ -1,14 +1,16 @@
 /**
  * Remembers the steps that failed, and decides what the loop backs off from. Time is counted in sweeps.
  *
- * The planner would choose the same step again after a failure. If n4 is empty because its disk is broken, it is the best target for every
- * shard, and a drain would retry there forever while n2 and n3 have room.
+ * The planner would choose the same step again after a failure. If n4 is empty because its disk is broken, it is the
+ * best target for every shard, and a drain would retry there forever while n2 and n3 have room.
  *
- * One failure does not show whether the shard or the target is at fault, so it only sends the shard to the end of the line. If shard 7 fails
- * at n4 again, it avoids n4. If it fails at n3 too, the shard is the likely cause, and it waits. If shard 9 also fails at n4, the node is the
- * likely cause, and it gets nothing. A backoff doubles with each failure, up to a limit, and a success ends it.
+ * One failure does not show whether the shard or the target is at fault, so it only sends the shard to the end of the
+ * line. If shard 7 fails at n4 again, it avoids n4. If it fails at n3 too, the shard is the likely cause, and it waits.
+ * If shard 9 also fails at n4, the node is the likely cause, and it gets nothing. A backoff doubles with each failure,
+ * up to a limit, and a success ends it.
  *
- * A step that keeps failing must not hold up the steps that can succeed, and every backoff must end, because the guess may be wrong.
+ * A step that keeps failing must not hold up the steps that can succeed, and every backoff must end, because the guess
+ * may be wrong.
  */
 import { fewOf } from "@coterie/election/rules"
 
@@ -53,14 +55,16 @@ const isWaiting = ({ count, lastSweep }: Streak, sweep: number, part = 1): boole
 export const noteSweep = (failures: Failures): void => {
   failures.sweep += 1
   const forgetOld = <Key>(streaks: Map<Key, Streak>): void => {
-    for (const [key, { lastSweep }] of streaks)
-      if (failures.sweep - lastSweep > rememberedSweeps) streaks.delete(key)
+    for (const [key, { lastSweep }] of streaks) if (failures.sweep - lastSweep > rememberedSweeps) streaks.delete(key)
   }
   forgetOld(failures.shards)
   forgetOld(failures.targets)
 }
 
-/** A failing source makes healthy targets look broken. So when another node must be emptied, all targets get a new chance. */
+/**
+ * A failing source makes healthy targets look broken. So when another node must be emptied, all targets get a new
+ * chance.
+ */
 export const noteLeavingNodes = (failures: Failures, { nodes }: ClusterSnapshot): void => {
   const leaving = nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
   if (leaving.some((id) => !failures.leaving.has(id))) failures.targets.clear()

@@ -5,8 +5,9 @@ import { groupIds, type RoutingTable, setLeader } from "../../compat/nodedb/core
 export type Liveness = "alive" | "suspect" | "dead" | "left"
 
 /**
- * Whether a transition changes who can carry load, so that the next sweep should not wait: a member that is new or back, died, or left. A
- * suspicion and its refutation are too common to react to. `previous` is undefined for a member not known before.
+ * Whether a transition changes who can carry load, so that the next sweep should not wait: a member that is new or
+ * back, died, or left. A suspicion and its refutation are too common to react to. `previous` is undefined for a member
+ * not known before.
  */
 export const shouldKick = (previous: Liveness | undefined, next: Liveness): boolean => {
   if (next === "alive") return previous === undefined || previous === "dead" || previous === "left"
@@ -14,8 +15,8 @@ export const shouldKick = (previous: Liveness | undefined, next: Liveness): bool
 }
 
 /**
- * Forgets the leader of every group that a doubted member leads, so that clients ask around instead of waiting for it. A member that is
- * alive again gets nothing back: whoever leads now says so.
+ * Forgets the leader of every group that a doubted member leads, so that clients ask around instead of waiting for it.
+ * A member that is alive again gets nothing back: whoever leads now says so.
  */
 export const forgetLeader = (table: RoutingTable, member: string, state: Liveness): RoutingTable =>
   state === "alive"
@@ -25,8 +26,9 @@ export const forgetLeader = (table: RoutingTable, member: string, state: Livenes
         .reduce((current, group) => setLeader(current, group, undefined), table)
 
 /**
- * Takes over a newer table and keeps what was learned locally: a leader hint survives until the store itself names another leader than it
- * did before. Without this rule any unrelated change of the store would bring a dead leader back.
+ * Takes over a newer table and keeps what was learned locally: a leader hint survives until the store itself names
+ * another leader than it did before. Without this rule any unrelated change of the store would bring a dead leader
+ * back.
  */
 export const carryHints = (hinted: RoutingTable, before: RoutingTable, after: RoutingTable): RoutingTable =>
   groupIds(after).reduce((current, group) => {

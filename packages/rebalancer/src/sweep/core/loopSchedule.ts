@@ -28,11 +28,9 @@ export const nextLoopEvent = (signals: LoopSignals): LoopEvent => {
 const lateMillis = 5
 
 /**
- * The deadline after the one that fires now. On time, deadlines stay on the grid of the first; a late tick (the sweep before took too long)
- * has fired at once, and the next comes one interval after it. Missed ticks are never made up for.
+ * The deadline after the one that fires now. On time, deadlines stay on the grid of the first; a late tick (the sweep
+ * before took too long) has fired at once, and the next comes one interval after it. Missed ticks are never made up
+ * for.
  */
-export const nextDeadlineMillis = (
-  deadlineMillis: number,
-  nowMillis: number,
-  intervalMillis: number
-): number => (nowMillis - deadlineMillis > lateMillis ? nowMillis : deadlineMillis) + intervalMillis
+export const nextDeadlineMillis = (deadlineMillis: number, nowMillis: number, intervalMillis: number): number =>
+  (nowMillis - deadlineMillis > lateMillis ? nowMillis : deadlineMillis) + intervalMillis

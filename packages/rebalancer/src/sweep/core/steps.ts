@@ -58,7 +58,10 @@ export const pendingWith = (
   return [...pending, ...unlisted]
 }
 
-/** The plan's drops, and the moves of its first wave that need no other step to end first. Later sweeps plan the rest again. */
+/**
+ * The plan's drops, and the moves of its first wave that need no other step to end first. Later sweeps plan the rest
+ * again.
+ */
 export const readySteps = (
   snapshot: ClusterSnapshot,
   plan: Plan,
@@ -96,7 +99,10 @@ const firstWave = (
     return kind === "replica" ? [{ ...named, kind: "add", node: to }] : []
   })
 
-/** Drops go first, unless one has failed. Then the steps take turns, or that drop would use up a small limit in every sweep. */
+/**
+ * Drops go first, unless one has failed. Then the steps take turns, or that drop would use up a small limit in every
+ * sweep.
+ */
 const inTurn = (
   drops: ReadonlyArray<Step>,
   moves: ReadonlyArray<Step>,

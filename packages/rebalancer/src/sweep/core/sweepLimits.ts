@@ -8,10 +8,12 @@ export const ownCpuOf = ({ cpu }: SnapshotNode): number | undefined =>
   cpu !== undefined && Number.isFinite(cpu) && cpu >= 0 ? cpu : undefined
 
 /** A node that is dead or removed uses no CPU, whatever it reported last. */
-export const isRunning = ({ condition }: SnapshotNode): boolean =>
-  condition !== "dead" && condition !== "removed"
+export const isRunning = ({ condition }: SnapshotNode): boolean => condition !== "dead" && condition !== "removed"
 
-/** The first node whose CPU is above the threshold. With `hasShardCpu`, a node that reports none is judged by its shards. */
+/**
+ * The first node whose CPU is above the threshold. With `hasShardCpu`, a node that reports none is judged by its
+ * shards.
+ */
 export const findBusyNode = (snapshot: ClusterSnapshot, threshold: number, hasShardCpu: boolean) => {
   const ofShards = hasShardCpu ? cpuOfShards(snapshot) : []
   for (const [index, node] of snapshot.nodes.entries()) {

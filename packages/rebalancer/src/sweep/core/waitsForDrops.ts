@@ -1,18 +1,22 @@
 /**
  * Holds back the moves that depend on a drop.
  *
- * A plan counts its drops as done, but a drop may hang or fail. Suppose that n1 is at its limit, and the plan drops shard 7 there and moves
- * shard 9 in. If both started together and the drop failed, n1 would be over its limit. But if all moves waited for all drops, one hung drop
- * would stop a drain elsewhere.
+ * A plan counts its drops as done, but a drop may hang or fail. Suppose that n1 is at its limit, and the plan drops
+ * shard 7 there and moves shard 9 in. If both started together and the drop failed, n1 would be over its limit. But if
+ * all moves waited for all drops, one hung drop would stop a drain elsewhere.
  *
- * So a move starts only if it is safe however the drops end. It waits if its own shard is dropping a copy, if its tenant may be losing a copy
- * on its target, or if a node would exceed a limit while the dropped copies are still there.
+ * So a move starts only if it is safe however the drops end. It waits if its own shard is dropping a copy, if its
+ * tenant may be losing a copy on its target, or if a node would exceed a limit while the dropped copies are still
+ * there.
  */
 import { makeLayout } from "../../planner/core/layout.ts"
 import { copiesOf } from "../../planner/core/pending.ts"
 import type { ClusterSnapshot, PendingMove } from "../../planner/core/snapshot.ts"
 
-/** Returns whether a move must wait for the shards in `dropping`. It counts the moves that it has let through as started. */
+/**
+ * Returns whether a move must wait for the shards in `dropping`. It counts the moves that it has let through as
+ * started.
+ */
 export const waitsForDrops = (
   snapshot: ClusterSnapshot,
   dropping: ReadonlySet<number>,
@@ -21,11 +25,7 @@ export const waitsForDrops = (
   if (dropping.size === 0) return () => false
   const { nodes, shards, tenants = [] } = snapshot
   const holdersOf = (listed: ReadonlyArray<number>) =>
-    new Set(
-      listed.flatMap((shard) =>
-        Array.from(copiesOf(shards, shards.replicas, shard), (node) => nodes[node]?.id)
-      )
-    )
+    new Set(listed.flatMap((shard) => Array.from(copiesOf(shards, shards.replicas, shard), (node) => nodes[node]?.id)))
   /** By shard: the nodes on which its tenant may be about to lose a copy. */
   const contested = new Map<number, ReadonlySet<string | undefined>>()
   for (const tenant of tenants) {
@@ -35,8 +35,7 @@ export const waitsForDrops = (
   const reserve = nodes.some(({ limit }) => limit !== undefined)
     ? makeReserve(withUnknownLoads(snapshot, catchingUp), dropping, holdersOf([...dropping]))
     : () => true
-  return (move) =>
-    dropping.has(move.shard) || contested.get(move.shard)?.has(move.to) === true || !reserve(move)
+  return (move) => dropping.has(move.shard) || contested.get(move.shard)?.has(move.to) === true || !reserve(move)
 }
 
 /** Above any limit, but still a load that can be read and added up. */
@@ -48,12 +47,14 @@ const withUnknownLoads = (snapshot: ClusterSnapshot, unknown: ReadonlyArray<numb
   const { dimensions, shards } = snapshot
   const [load, followerLoad] = [shards.load.slice(), (shards.followerLoad ?? shards.load).slice()]
   for (const column of [load, followerLoad])
-    for (const shard of unknown)
-      column.fill(unknownLoad, shard * dimensions.length, (shard + 1) * dimensions.length)
+    for (const shard of unknown) column.fill(unknownLoad, shard * dimensions.length, (shard + 1) * dimensions.length)
   return { ...snapshot, shards: { ...shards, followerLoad, load } }
 }
 
-/** Returns a function that reserves a move's room on the `uncertain` nodes, if they have it whichever copies stay and lead. */
+/**
+ * Returns a function that reserves a move's room on the `uncertain` nodes, if they have it whichever copies stay and
+ * lead.
+ */
 const makeReserve = (
   snapshot: ClusterSnapshot,
   dropping: ReadonlySet<number>,

@@ -24,11 +24,7 @@ describe("LoadMetrics.layerFrom", () => {
     ["a load in words", [{ ...load("1"), queriesPerSecond: "many" }], "queriesPerSecond"],
     ["a node id with spaces", [load("node one")], "node id"],
     ["two records of one node", [load("1"), load("1")], "one record per node"],
-    [
-      "more records than any cluster has nodes",
-      Array.from({ length: 10_001 }, (_, i) => load(`n${i}`)),
-      "10000"
-    ],
+    ["more records than any cluster has nodes", Array.from({ length: 10_001 }, (_, i) => load(`n${i}`)), "10000"],
     ["something else", "<html>502</html>", "array"],
     ["nothing", undefined, "array"]
   ]

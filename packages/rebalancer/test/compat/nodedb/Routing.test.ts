@@ -9,15 +9,13 @@ import { threeNodes } from "../../support/world.ts"
 const makeRouting = Effect.fnUntraced(function* (members: Parameters<typeof makeMembership>[0] = {}) {
   const membership = yield* makeMembership(members)
   const context = yield* Layer.build(
-    Routing.layer.pipe(
-      Layer.provide(membership.layer),
-      Layer.provideMerge(ControlStore.layerMemory(threeNodes))
-    )
+    Routing.layer.pipe(Layer.provide(membership.layer), Layer.provideMerge(ControlStore.layerMemory(threeNodes)))
   )
   const elect = (group: number, leader: string) =>
-    updateControlState((state) =>
-      Effect.succeed({ ...state, routing: setLeader(state.routing, group, leader) })
-    ).pipe(Effect.provide(context), Effect.andThen(Effect.repeat(Effect.yieldNow, { times: 20 })))
+    updateControlState((state) => Effect.succeed({ ...state, routing: setLeader(state.routing, group, leader) })).pipe(
+      Effect.provide(context),
+      Effect.andThen(Effect.repeat(Effect.yieldNow, { times: 20 }))
+    )
   return {
     ...membership,
     elect,

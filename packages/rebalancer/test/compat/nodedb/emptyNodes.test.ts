@@ -32,12 +32,7 @@ const ledAfterSweeps = Effect.fnUntraced(function* (
   const store = yield* Layer.build(ControlStore.layerMemory(state))
   const membership = yield* makeMembership({ a: "alive", e: gone })
   const rebalancer = Rebalancer.layer({ maxMovesTotal: 5 }).pipe(
-    Layer.provide([
-      loads,
-      ElectionGate.layerAlwaysReady,
-      MigrationDispatcher.layerControlStore,
-      membership.layer
-    ]),
+    Layer.provide([loads, ElectionGate.layerAlwaysReady, MigrationDispatcher.layerControlStore, membership.layer]),
     Layer.provideMerge(Layer.succeedContext(store))
   )
   return yield* Effect.gen(function* () {

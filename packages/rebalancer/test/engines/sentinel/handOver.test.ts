@@ -59,9 +59,7 @@ const run = Effect.fnUntraced(function* (
     refuses.includes(command)
       ? Effect.fail(new ValkeyCommandFailed({ address, command, isRefusal: true, detail: "ERR no" }))
       : Effect.sync(() => commands[command]?.(address))
-  const fiber = yield* Effect.forkChild(
-    Effect.result(handOver({ toServer: send, toSentinel: send }, plan, method))
-  )
+  const fiber = yield* Effect.forkChild(Effect.result(handOver({ toServer: send, toSentinel: send }, plan, method)))
   yield* TestClock.adjust("30 seconds")
   const { failure, success } = yield* Fiber.join(fiber)
   return { ...failure, ...success, ...state }
@@ -110,9 +108,7 @@ describe("a handover", () => {
 
   it.effect("ends a pause that the Sentinel leaves after the promotion", () =>
     Effect.map(
-      run(coordinated, (state) =>
-        Object.assign(state, { named: "b", primaries: new Set(["b:1"]), isPaused: true })
-      ),
+      run(coordinated, (state) => Object.assign(state, { named: "b", primaries: new Set(["b:1"]), isPaused: true })),
       ({ isPaused, leader }) => assert.deepStrictEqual([leader, isPaused], ["b:1", false])
     )
   )

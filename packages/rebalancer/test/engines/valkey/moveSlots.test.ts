@@ -31,9 +31,6 @@ it.effect("a move gives up when its patience ends, though the time of day is set
     yield* TestClock.adjust("19 seconds")
     assert.isUndefined(moving.pollUnsafe())
     yield* TestClock.adjust("2 seconds")
-    assert.deepStrictEqual(
-      moving.pollUnsafe(),
-      Exit.succeed([{ move, reason: silence.message, kind: "stuck" }])
-    )
+    assert.deepStrictEqual(moving.pollUnsafe(), Exit.succeed([{ move, reason: silence.message, kind: "stuck" }]))
   })
 )

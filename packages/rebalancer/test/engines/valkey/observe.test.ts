@@ -47,10 +47,7 @@ describe("finding the shards", () => {
       yield* TestClock.adjust("1 second")
       assert.strictEqual((yield* Fiber.join(finding))[0].id, "a")
       // Once they are all gone, the configured address decides.
-      assert.strictEqual(
-        (yield* findShards({ isTls: false, send }, ["b:6379"], known.slice(1)))[0].id,
-        "other"
-      )
+      assert.strictEqual((yield* findShards({ isTls: false, send }, ["b:6379"], known.slice(1)))[0].id, "other")
     })
   )
 

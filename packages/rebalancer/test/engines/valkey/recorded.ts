@@ -1,4 +1,7 @@
-/** Answers of real servers, recorded on loopback: a Valkey 9.1.2 cluster of three primaries with a replica each, and one Redis 7.0.15. */
+/**
+ * Answers of real servers, recorded on loopback: a Valkey 9.1.2 cluster of three primaries with a replica each, and one
+ * Redis 7.0.15.
+ */
 import { readFileSync } from "node:fs"
 
 const read = (name: string): unknown =>

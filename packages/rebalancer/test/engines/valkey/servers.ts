@@ -45,6 +45,5 @@ export const movesOf = Effect.fn(function* (from: number, to: number, count: num
 export const dispatchAll = (moves: ReadonlyArray<PlannedMove>) =>
   Effect.flatMap(
     MigrationDispatcher,
-    (dispatcher) =>
-      dispatcher.dispatchAll?.(moves) ?? Effect.die("this engine moves many slots by one command")
+    (dispatcher) => dispatcher.dispatchAll?.(moves) ?? Effect.die("this engine moves many slots by one command")
   )

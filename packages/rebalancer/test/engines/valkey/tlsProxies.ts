@@ -9,19 +9,12 @@ import { createServer } from "node:tls"
 
 import { Effect } from "effect"
 
-const request = [
-  "req",
-  "-x509",
-  "-newkey",
-  "ec",
-  "-pkeyopt",
-  "ec_paramgen_curve:prime256v1",
-  "-nodes",
-  "-days",
-  "1"
-]
+const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "1"]
 
-/** Takes TLS on both loopback addresses at each `from` and passes it on to `to` on ::1. Returns the authority of the certificate. */
+/**
+ * Takes TLS on both loopback addresses at each `from` and passes it on to `to` on ::1. Returns the authority of the
+ * certificate.
+ */
 export const tlsProxies = (ports: ReadonlyArray<{ readonly from: number; readonly to: number }>) =>
   Effect.gen(function* () {
     const folder = mkdtempSync(join(tmpdir(), "coterie-tls-"))

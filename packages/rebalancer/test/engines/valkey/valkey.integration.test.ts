@@ -98,10 +98,7 @@ describe.skipIf(!available)("Valkey Cluster", () => {
 
         assert.deepStrictEqual(yield* ownersOf(moves), new Set([moves[0]?.target]))
         assert.isUndefined(yield* (yield* ElectionGate).anyGroupElecting)
-        assert.deepStrictEqual(
-          yield* Effect.promise(() => Promise.all(names.map((name) => redis.get(name)))),
-          names
-        )
+        assert.deepStrictEqual(yield* Effect.promise(() => Promise.all(names.map((name) => redis.get(name)))), names)
         const counts = yield* Effect.promise(() =>
           Promise.all(Array.from({ length: 500 }, (_, index) => redis.get(`key-count-${index}`)))
         )
@@ -153,9 +150,7 @@ describe.skipIf(!available)("Valkey Cluster", () => {
         const [there, back] = [yield* movesOf(0, 1, 100), yield* movesOf(1, 0, 100)]
         const lines = yield* (yield* ValkeyCluster).commands([...there, ...back])
         assert.lengthOf(lines, 2)
-        const script = lines
-          .join("\n")
-          .replaceAll("valkey-cli", locateCompanion("valkey", "valkey-cli") ?? "")
+        const script = lines.join("\n").replaceAll("valkey-cli", locateCompanion("valkey", "valkey-cli") ?? "")
         yield* Effect.promise(() => promisify(execFile)("sh", ["-c", script]))
         assert.deepStrictEqual(yield* ownersOf(there), new Set([there[0]?.target]))
         assert.deepStrictEqual(yield* ownersOf(back), new Set([back[0]?.target]))

@@ -15,12 +15,7 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Redacted, Stream } from "effect"
 
-import {
-  layerValkey,
-  SlotMover,
-  ValkeyCluster,
-  type ValkeyOptions
-} from "../../../src/engines/valkey/valkey.ts"
+import { layerValkey, SlotMover, ValkeyCluster, type ValkeyOptions } from "../../../src/engines/valkey/valkey.ts"
 import { Placement, planShards, type PlannedMove } from "../../../src/index.ts"
 import { dispatchAll, quick, seeds } from "./servers.ts"
 
@@ -52,9 +47,7 @@ const named = ({ command, primaries }: Servers) => {
         "0"
       ),
     field: (node: EngineNode, name: string) =>
-      Effect.map(command(node, "INFO"), (info) =>
-        Number(new RegExp(`^${name}:(.*)`, "m").exec(String(info))?.[1])
-      ),
+      Effect.map(command(node, "INFO"), (info) => Number(new RegExp(`^${name}:(.*)`, "m").exec(String(info))?.[1])),
     /** The first slots of a, as moves to the node. */
     movesTo: Effect.fn(function* (node: EngineNode, count: number, first = 0) {
       const [source, target] = [yield* idOf(a), yield* idOf(node)]
@@ -152,9 +145,7 @@ for (const { cli, engine, name, start } of kinds) {
       Effect.gen(function* () {
         const servers = yield* start()
         const { b, movesTo } = named(servers)
-        const load = yield* Effect.forkChild(
-          Effect.forever(servers.command(b, "EVAL", "for i=1,2e6 do end", "0"))
-        )
+        const load = yield* Effect.forkChild(Effect.forever(servers.command(b, "EVAL", "for i=1,2e6 do end", "0")))
         yield* Effect.gen(function* () {
           const first = yield* Effect.forkChild(Stream.runHead((yield* ValkeyCluster).events), {
             startImmediately: true
@@ -238,19 +229,13 @@ for (const { cli, engine, name, start } of kinds) {
               (listed) => (listed as Array<unknown>).length
             )
           assert.include(yield* cluster.obstacle, "could lose writes")
-          const lines = yield* cluster.commands([
-            ...(yield* movesTo(b, 1000)),
-            ...(yield* movesTo(c, 1000, 1000))
-          ])
+          const lines = yield* cluster.commands([...(yield* movesTo(b, 1000)), ...(yield* movesTo(c, 1000, 1000))])
           assert.match(lines[0] ?? "", /^# WARNING: .* could lose writes/)
           assert.isTrue(yield* run(lines))
           assert.deepStrictEqual([yield* slotsOf(b), yield* slotsOf(c)], [1000, 1000])
 
           // The first line's slots have moved already.
-          const again = yield* cluster.commands([
-            ...(yield* movesTo(b, 1000)),
-            ...(yield* movesTo(c, 10, 2000))
-          ])
+          const again = yield* cluster.commands([...(yield* movesTo(b, 1000)), ...(yield* movesTo(c, 10, 2000))])
           assert.isFalse(yield* run(again))
           assert.strictEqual(yield* slotsOf(c), 1000)
 
@@ -270,42 +255,35 @@ for (const { cli, engine, name, start } of kinds) {
   })
 }
 
-describe.skipIf(!requireEngine("valkey", "a huge key").available)(
-  "Valkey, which counts no memory by slot",
-  () => {
-    it.live(
-      "moves a huge key once for balance, again only for a drain, and frees its slots once it is gone",
-      () =>
-        Effect.gen(function* () {
-          const servers = yield* startValkeyCluster()
-          const { a, b, fill, movesTo } = named(servers)
-          for (const node of servers.primaries) yield* fill(node, 30_000, 10)
-          // Slot 3300.
-          yield* servers.command(a, "SETRANGE", "b", "60000000", "x")
-          yield* Effect.gen(function* () {
-            const { read } = yield* Placement
-            const largeKeySlots = (yield* SlotMover).largeKeySlots ?? assert.fail("no largeKeySlots")
-            const settings = { maxMoves: 16_384, movesPerNode: 16_384 }
-            assert.deepStrictEqual(yield* dispatchAll(yield* movesTo(b, 1000, 3000)), [])
-            assert.deepStrictEqual(yield* largeKeySlots, [{ first: 3000, last: 3999 }])
-            const snapshot = yield* read
-            assert.deepStrictEqual(planShards(snapshot, settings).moves.length, 0)
+describe.skipIf(!requireEngine("valkey", "a huge key").available)("Valkey, which counts no memory by slot", () => {
+  it.live("moves a huge key once for balance, again only for a drain, and frees its slots once it is gone", () =>
+    Effect.gen(function* () {
+      const servers = yield* startValkeyCluster()
+      const { a, b, fill, movesTo } = named(servers)
+      for (const node of servers.primaries) yield* fill(node, 30_000, 10)
+      // Slot 3300.
+      yield* servers.command(a, "SETRANGE", "b", "60000000", "x")
+      yield* Effect.gen(function* () {
+        const { read } = yield* Placement
+        const largeKeySlots = (yield* SlotMover).largeKeySlots ?? assert.fail("no largeKeySlots")
+        const settings = { maxMoves: 16_384, movesPerNode: 16_384 }
+        assert.deepStrictEqual(yield* dispatchAll(yield* movesTo(b, 1000, 3000)), [])
+        assert.deepStrictEqual(yield* largeKeySlots, [{ first: 3000, last: 3999 }])
+        const snapshot = yield* read
+        assert.deepStrictEqual(planShards(snapshot, settings).moves.length, 0)
 
-            const holder = yield* idOf(b)
-            const nodes = snapshot.nodes.map((node) =>
-              node.id === holder ? Object.assign({}, node, { condition: "draining" }) : node
-            )
-            assert.isTrue(
-              planShards({ ...snapshot, nodes }, settings).moves.some(({ shard }) => shard === 3300)
-            )
+        const holder = yield* idOf(b)
+        const nodes = snapshot.nodes.map((node) =>
+          node.id === holder ? Object.assign({}, node, { condition: "draining" }) : node
+        )
+        assert.isTrue(planShards({ ...snapshot, nodes }, settings).moves.some(({ shard }) => shard === 3300))
 
-            yield* servers.command(b, "DEL", "b")
-            yield* Effect.repeat(read, { until: ({ pins }) => pins.length === 0 })
-          }).pipe(over(servers, { backpressureCpu: 1 }))
-        }).pipe(Effect.scoped)
-    )
-  }
-)
+        yield* servers.command(b, "DEL", "b")
+        yield* Effect.repeat(read, { until: ({ pins }) => pins.length === 0 })
+      }).pipe(over(servers, { backpressureCpu: 1 }))
+    }).pipe(Effect.scoped)
+  )
+})
 
 describe.skipIf(!requireEngine("redis8", "Redis's memory by slot").available)(
   "Redis 8 that counts memory by slot",
@@ -319,9 +297,7 @@ describe.skipIf(!requireEngine("redis8", "Redis's memory by slot").available)(
         yield* fill(a, 3000, 10)
         // Slot 3300.
         yield* servers.command(a, "SETRANGE", "b", "12000000", "x")
-        const { dimensions, shards } = yield* Effect.flatMap(Placement, ({ read }) => read).pipe(
-          over(servers)
-        )
+        const { dimensions, shards } = yield* Effect.flatMap(Placement, ({ read }) => read).pipe(over(servers))
         assert.isAbove(shards.load[3300 * dimensions.length + dimensions.indexOf("memory")] ?? 0, 12e6)
       }).pipe(Effect.scoped)
     )

@@ -30,14 +30,7 @@ const moveOn = Effect.gen(function* () {
 const atSource = Effect.fn(function* (...[name, ...words]: [string, ...ReadonlyArray<string>]) {
   const { command, primaries } = yield* Engine
   for (const node of primaries) {
-    const listed = yield* command(
-      node,
-      "CLUSTER",
-      "SLOT-STATS",
-      "SLOTSRANGE",
-      String(slots.b),
-      String(slots.b)
-    )
+    const listed = yield* command(node, "CLUSTER", "SLOT-STATS", "SLOTSRANGE", String(slots.b), String(slots.b))
     if (Array.isArray(listed) && listed.length > 0) yield* command(node, name, ...words)
   }
 })
@@ -95,10 +88,7 @@ describe.skipIf(!available)("the metrics of slots that move", () => {
       Effect.gen(function* () {
         yield* copySlowly
         const move = yield* moveOn
-        const killed = Effect.provide(
-          dispatchAll([move]),
-          layerValkey({ nodes: seeds(yield* Engine), ...quick })
-        )
+        const killed = Effect.provide(dispatchAll([move]), layerValkey({ nodes: seeds(yield* Engine), ...quick }))
         yield* Effect.raceFirst(killed, copying)
         assert.deepStrictEqual(yield* samples("migration_resumes_total"), {})
 

@@ -12,18 +12,10 @@ const start = Effect.fnUntraced(function* (countsLoad: "no" | "yes", window: "1 
     extraConfiguration: () => `cluster-slot-stats-enabled ${countsLoad}`
   })
   const nodes = [new URL(primaries[0].url).host]
-  const parts = yield* Layer.build(
-    layerValkey({ nodes, window, acceptKeysOnly: true, timeout: "30 seconds" })
-  )
+  const parts = yield* Layer.build(layerValkey({ nodes, window, acceptKeysOnly: true, timeout: "30 seconds" }))
   const read = Context.get(parts, SlotMover).readPromptly ?? Effect.die("no prompt reading")
   // The server counts a script's commands, so it is busy however slowly this process runs.
-  const script = command(
-    primaries[0],
-    "EVAL",
-    "for i = 1, 20000 do redis.call('GET', KEYS[1]) end",
-    "1",
-    "key"
-  )
+  const script = command(primaries[0], "EVAL", "for i = 1, 20000 do redis.call('GET', KEYS[1]) end", "1", "key")
   return { read, keepBusy: Effect.forkScoped(Effect.forever(script)) }
 })
 

@@ -27,8 +27,7 @@ describe.skipIf(!requireEngine("redis", "watching a Redis Cluster").available)("
         const { dimensions, nodes: known, shards: slots } = yield* placement.read
         const bytes = known.map((_, node) =>
           slots.replicas.reduce(
-            (sum, owner, slot) =>
-              sum + (owner === node ? (slots.load[dimensions.length * slot + 1] ?? 0) : 0),
+            (sum, owner, slot) => sum + (owner === node ? (slots.load[dimensions.length * slot + 1] ?? 0) : 0),
             0
           )
         )

@@ -12,10 +12,7 @@ const withShard = (fields) => ({ shards: [{ name: "t", replicas: ["a"], load: [5
 
 describe("the planner's input", () => {
   it.each([
-    [
-      withShard({ load: 7 }),
-      "load of shard t is 7: it must be a list with one number for each dimension, such as [7]"
-    ],
+    [withShard({ load: 7 }), "load of shard t is 7: it must be a list with one number for each dimension, such as [7]"],
     [withShard({ load: undefined }), "load of shard t is undefined"],
     [withShard({ wanted: "3" }), 'wanted of shard t is "3"'],
     [withShard({ followerLoad: 1 }), "followerLoad of shard t is 1"],
@@ -82,11 +79,8 @@ describe("the planner's settings", () => {
     assert.deepStrictEqual(planShards(snapshot, settings), planShards(snapshot))
   })
 
-  it.each([
-    { maxMoves: Infinity },
-    { maxMoves: 2.5 },
-    { start: 0.03 },
-    { start: 0, settle: 0 },
-    { seed: -0.5 }
-  ])("may be %o", (settings) => assert.lengthOf(planShards(snapshot, settings).moves, 2))
+  it.each([{ maxMoves: Infinity }, { maxMoves: 2.5 }, { start: 0.03 }, { start: 0, settle: 0 }, { seed: -0.5 }])(
+    "may be %o",
+    (settings) => assert.lengthOf(planShards(snapshot, settings).moves, 2)
+  )
 })

@@ -82,10 +82,7 @@ describe("the planner", () => {
 
   it("brings a skewed load down to its largest shard, and knows that this is the optimum", () => {
     const shards = Array.from({ length: 256 }, (_, rank) => 1000 / (rank + 1) ** 0.9)
-    const nodes = Array.from(
-      { length: 10 },
-      (_, n) => [`n${n}`, shards.filter((_, rank) => rank % 10 === n)] as const
-    )
+    const nodes = Array.from({ length: 10 }, (_, n) => [`n${n}`, shards.filter((_, rank) => rank % 10 === n)] as const)
     const { plans, snapshot } = settle(clusterOf(Object.fromEntries(nodes)))
     assert.strictEqual(Math.max(...loadsOf(snapshot)), 1000)
     assert.isAtMost(movesOf(plans), 34)
@@ -102,9 +99,7 @@ describe("the planner", () => {
   })
 
   it("relieves a node that is nearly saturated; its own heat holds nothing back", () => {
-    const { snapshot } = settle(
-      clusterOf({ hot: times(19, 5), b: times(2, 5), c: times(2, 5), d: times(2, 5) })
-    )
+    const { snapshot } = settle(clusterOf({ hot: times(19, 5), b: times(2, 5), c: times(2, 5), d: times(2, 5) }))
     assert.isAtMost(Math.max(...loadsOf(snapshot)), 35)
   })
 
@@ -117,10 +112,7 @@ describe("the planner", () => {
   })
 
   it("empties a hot node that is draining, before anything else", () => {
-    const snapshot = clusterOf(
-      { a: times(10, 100), b: times(3, 100), c: [] },
-      { a: { condition: "draining" } }
-    )
+    const snapshot = clusterOf({ a: times(10, 100), b: times(3, 100), c: [] }, { a: { condition: "draining" } })
     const plan = planUnlimited(snapshot)
     assert.deepStrictEqual(loadsOf(afterPlan(snapshot, plan)), [0, 700, 600])
     assert.isTrue(plan.moves.slice(0, 10).every(({ cause }) => cause === "draining"))
@@ -170,8 +162,7 @@ describe("the planner", () => {
     const plan = makeSteadyPlanner({ start: 0.03, settle: 0.01 })
     const rounds = Array.from({ length: 20 }, (_, round) => {
       const level = [10, 15, 7, 12][round % 4] ?? 0
-      return plan(clusterOf({ a: times(100, 1.1 * level), b: times(100, level), c: times(100, level) })).moves
-        .length
+      return plan(clusterOf({ a: times(100, 1.1 * level), b: times(100, level), c: times(100, level) })).moves.length
     })
     assert.isAbove(Math.max(...rounds), 0, rounds.join())
   })
@@ -180,16 +171,13 @@ describe("the planner", () => {
     { nodes: 5, sigma: 0.05 },
     { nodes: 10, sigma: 0.1 },
     { nodes: 20, sigma: 0.1 }
-  ])(
-    "moves nothing in 1000 rounds of $nodes balanced nodes whose readings are off by $sigma",
-    ({ nodes, sigma }) => {
-      const noise = seededNoise(nodes)
-      const plan = makeSteadyPlanner()
-      const ids = Array.from({ length: nodes }, (_, index) => `n${index}`)
-      for (let round = 0; round < 1000; round++) {
-        const reading = ids.map((id) => [id, times(20, 10 * (1 + sigma * noise()))] as const)
-        assert.deepStrictEqual(plan(clusterOf(Object.fromEntries(reading))).moves, [], `round ${round}`)
-      }
+  ])("moves nothing in 1000 rounds of $nodes balanced nodes whose readings are off by $sigma", ({ nodes, sigma }) => {
+    const noise = seededNoise(nodes)
+    const plan = makeSteadyPlanner()
+    const ids = Array.from({ length: nodes }, (_, index) => `n${index}`)
+    for (let round = 0; round < 1000; round++) {
+      const reading = ids.map((id) => [id, times(20, 10 * (1 + sigma * noise()))] as const)
+      assert.deepStrictEqual(plan(clusterOf(Object.fromEntries(reading))).moves, [], `round ${round}`)
     }
-  )
+  })
 })

@@ -34,14 +34,11 @@ describe("a plan explains", () => {
     ],
     [{ n1: times(104, 1), n2: times(96, 1) }, /n1 carries 104 % of its fair share, so nothing has to leave/],
     [{ n1: [1, 500], n2: times(10, 10) }, /n1 stays hot .*: shard 1 alone is 166 % of a fair share/]
-  ])(
-    "a light shard that stays, with what its node gives instead or why it gives nothing",
-    (loads, reason) => {
-      const snapshot = clusterOf(loads)
-      const light = explainShard({ snapshot, plan: planUnlimited(snapshot) }, 0)
-      assert.match(light?.sentences.at(-1) ?? "", reason)
-    }
-  )
+  ])("a light shard that stays, with what its node gives instead or why it gives nothing", (loads, reason) => {
+    const snapshot = clusterOf(loads)
+    const light = explainShard({ snapshot, plan: planUnlimited(snapshot) }, 0)
+    assert.match(light?.sentences.at(-1) ?? "", reason)
+  })
 
   it("a shard that moves, with what its nodes carry before and after", () => {
     const snapshot = clusterOf({ a: times(10, 10), b: [] })

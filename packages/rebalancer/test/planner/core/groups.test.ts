@@ -32,9 +32,7 @@ const changesOf = (snapshot) => {
   const { drops, moves } = planUnlimited(snapshot)
   return [
     ...drops.map(({ name, node }) => `${name} -${node}`),
-    ...moves
-      .filter(({ kind }) => kind === "replica")
-      .map(({ from = "+", name, to }) => `${name} ${from}${to}`)
+    ...moves.filter(({ kind }) => kind === "replica").map(({ from = "+", name, to }) => `${name} ${from}${to}`)
   ]
 }
 
@@ -168,9 +166,7 @@ describe("groups of equal weight", () => {
         ])
       )
       const { moves, plan } = settleSlowly(old + joined, groups, seededRandom(seed))
-      const counts = (old + joined)
-        .split("")
-        .map((id) => Object.values(groups).filter((on) => on.includes(id)).length)
+      const counts = (old + joined).split("").map((id) => Object.values(groups).filter((on) => on.includes(id)).length)
       assert.isAtMost(Math.max(...counts) - Math.min(...counts), 1, `seed ${seed}`)
       assert.strictEqual(moves, joined.length * Math.floor((3 * count) / counts.length), `seed ${seed}`)
       assert.deepStrictEqual([plan.rest._tag, plan.hot], ["balanced", []])
@@ -219,11 +215,7 @@ describe("a snapshot", () => {
   })
 
   it("gives a node without a capacity that of the others", () => {
-    const snapshot = groupsOn(
-      "abc",
-      { t1: "a", t2: "b", t3: "c" },
-      { nodes: { a: { capacity: [100] } }, wanted: 1 }
-    )
+    const snapshot = groupsOn("abc", { t1: "a", t2: "b", t3: "c" }, { nodes: { a: { capacity: [100] } }, wanted: 1 })
     assert.isEmpty(changesOf(snapshot))
   })
 
@@ -232,8 +224,7 @@ describe("a snapshot", () => {
     assert.throws(() => groupsOn("a", { t1: "a" }, { resting: ["t2"] }), /no shard is named t2/)
     assert.include(findSnapshotFault(groupsOn("ab", { t1: "aba" })), "shard t1 has two copies on a")
     const snapshot = groupsOn("a", { t1: "a", t2: "a" })
-    const faultWith = (columns) =>
-      findSnapshotFault({ ...snapshot, shards: { ...snapshot.shards, ...columns } })
+    const faultWith = (columns) => findSnapshotFault({ ...snapshot, shards: { ...snapshot.shards, ...columns } })
     assert.include(faultWith({ names: ["t", "t"] }), "two shards have one name: t")
     assert.include(faultWith({ wanted: Int32Array.of(3, 4) }), "wanted of shard t2 is 4")
     assert.include(faultWith({ wanted: Int32Array.of(3) }), "shards.wanted has 1 entries")

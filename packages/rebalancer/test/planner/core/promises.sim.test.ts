@@ -9,18 +9,14 @@ import { followPlans } from "../../support/followPlans.ts"
 const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 2000)
 
 describe("plans that are carried out until one is empty", () => {
-  it(
-    "take only possible and safe steps, end, and say what is left",
-    { timeout: 1_800_000 + 20 * numRuns },
-    () => {
-      fc.assert(
-        fc.property(anyCluster, anySettings, (cluster, settings) =>
-          assert.isDefined(followPlans(cluster, settings).plan.rest)
-        ),
-        { numRuns }
-      )
-    }
-  )
+  it("take only possible and safe steps, end, and say what is left", { timeout: 1_800_000 + 20 * numRuns }, () => {
+    fc.assert(
+      fc.property(anyCluster, anySettings, (cluster, settings) =>
+        assert.isDefined(followPlans(cluster, settings).plan.rest)
+      ),
+      { numRuns }
+    )
+  })
 
   it("empty a node one move at a time", () => {
     const { cluster } = followPlans(
@@ -45,21 +41,18 @@ describe("plans that are carried out until one is empty", () => {
     }
   })
 
-  it.each([1, 20])(
-    "don't fill the room that they made for a missing replica, with maxMoves %i",
-    (maxMoves) => {
-      const limits = [0, 97, 0, 0, 52, Infinity, Infinity]
-      const nodes = limits.map((limit, id) => ({ id: `${id}`, limit: [limit] }))
-      const [loads, wanted] = [
-        [19, 9, 6, 33, 40, 33, 5, 20],
-        [2, 1, 1, 3, 3, 3, 4, 2]
-      ]
-      const shards = "15 4 5 561 65 165 1654 56"
-        .split(" ")
-        .map((on, shard) => ({ replicas: on.split(""), load: [loads[shard]], wanted: wanted[shard] }))
-      assert.isEmpty(followPlans({ dimensions: ["bytes"], nodes, shards }, { maxMoves }).plan.stranded)
-    }
-  )
+  it.each([1, 20])("don't fill the room that they made for a missing replica, with maxMoves %i", (maxMoves) => {
+    const limits = [0, 97, 0, 0, 52, Infinity, Infinity]
+    const nodes = limits.map((limit, id) => ({ id: `${id}`, limit: [limit] }))
+    const [loads, wanted] = [
+      [19, 9, 6, 33, 40, 33, 5, 20],
+      [2, 1, 1, 3, 3, 3, 4, 2]
+    ]
+    const shards = "15 4 5 561 65 165 1654 56"
+      .split(" ")
+      .map((on, shard) => ({ replicas: on.split(""), load: [loads[shard]], wanted: wanted[shard] }))
+    assert.isEmpty(followPlans({ dimensions: ["bytes"], nodes, shards }, { maxMoves }).plan.stranded)
+  })
 
   it("retry a failed move if the other moves are of no use without it", () => {
     const loads = [1, 8, 8, 57, 16, 16, 0, 6, 19, 19, 3, 31, 47, 46]

@@ -81,8 +81,7 @@ describe("a plan", () => {
     for (const seed of seeds) {
       const snapshot = smallCluster(seed)
       const total = snapshot.shards.load.reduce((a, b) => a + b, 0)
-      const best =
-        (bestMaximum([...snapshot.shards.load], snapshot.nodes.length) * snapshot.nodes.length) / total
+      const best = (bestMaximum([...snapshot.shards.load], snapshot.nodes.length) * snapshot.nodes.length) / total
       assert.isAtMost(planUnlimited(snapshot).balance[0]?.bound ?? Number.NaN, best + 1e-9, `seed ${seed}`)
     }
   })
@@ -92,9 +91,7 @@ describe("a plan", () => {
       const snapshot = constrained(seed)
       const after = afterPlan(snapshot, planUnlimited(snapshot))
       for (let shard = 0; shard < 120; shard++) {
-        const nodes = [...after.shards.replicas.subarray(shard * 4, shard * 4 + 4)].filter(
-          (node) => node >= 0
-        )
+        const nodes = [...after.shards.replicas.subarray(shard * 4, shard * 4 + 4)].filter((node) => node >= 0)
         assert.strictEqual(
           new Set(nodes.map((node) => node % 4)).size,
           copiesOf(shard),

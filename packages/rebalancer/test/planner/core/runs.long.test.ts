@@ -38,10 +38,7 @@ const rangesAfter = (snapshot: ClusterSnapshot, moves: ExplainedPlan["moves"]) =
 const fullest = ({ balance }: ExplainedPlan) => Math.max(...balance.map(({ after }) => after))
 
 /** Carries out one plan after the other, until a plan moves nothing or twelve are done. */
-const lastPlan = (
-  snapshot: ClusterSnapshot,
-  left = 12
-): { snapshot: ClusterSnapshot; plan: ExplainedPlan } => {
+const lastPlan = (snapshot: ClusterSnapshot, left = 12): { snapshot: ClusterSnapshot; plan: ExplainedPlan } => {
   const plan = planShards(snapshot, whole)
   if (plan.moves.length === 0 || left === 1) return { snapshot, plan }
   const replicas = Int32Array.from(ownersAfter(snapshot, plan.moves), (owner) => "abc".indexOf(owner))
@@ -55,11 +52,7 @@ describe("a planner that prefers runs", () => {
   it.each<[string, ClusterSnapshot, number]>([
     ["drains a node", cluster(even, drainingC), 4],
     ["drains a node without load", cluster(() => [0, 0], drainingC), 4],
-    [
-      "drains a node with hot slots",
-      cluster((slot) => [slot % 97 === 0 ? 100 * noise(slot, 3) : 0, 5], drainingC),
-      20
-    ],
+    ["drains a node with hot slots", cluster((slot) => [slot % 97 === 0 ? 100 * noise(slot, 3) : 0, 5], drainingC), 20],
     ["fills a new node", cluster(even, [{ id: "a" }, { id: "b" }, { id: "c" }, { id: "d" }]), 20],
     [
       "relieves a node with three times the keys",

@@ -8,11 +8,7 @@ const old = "abcdef".split("")
 const cluster = (x, more = {}) =>
   makeSnapshot({
     dimensions: ["bytes"],
-    nodes: [
-      ...old.map((id) => ({ id })),
-      { id: "new" },
-      { id: "x", condition: x === "missing" ? "dead" : x }
-    ],
+    nodes: [...old.map((id) => ({ id })), { id: "new" }, { id: "x", condition: x === "missing" ? "dead" : x }],
     shards: Array.from({ length: 84 }, (_, shard) => {
       const second = shard >= 12 ? [old[(shard + 1) % 6]] : x === "missing" ? [] : ["x"]
       return { replicas: [old[shard % 6], ...second], wanted: 2, load: [1] }

@@ -99,10 +99,7 @@ it("a name says on which node a replica is", () => {
 
 cases("a move", {
   "begins with a place for the new replica": [step(three, { planned }), "prepare NEW"],
-  "does not begin while a voter is down": [
-    step(["n1", "n2 down", "n3"], { planned }),
-    "waiting for n2 to respond"
-  ],
+  "does not begin while a voter is down": [step(["n1", "n2 down", "n3"], { planned }), "waiting for n2 to respond"],
   "does not begin from a plan that is out of date": [step(["n1", "n2", "n5"], { planned }), "nothing to do"],
   "does not begin beside an operator's learner": [
     step([...three, "reader learner"], { planned }),
@@ -157,22 +154,13 @@ cases("a move in an engine that cannot promote", {
     step([...three, `${learner} behind`], at("learner")),
     "waiting for NEW to catch up"
   ],
-  "stops the learner that has caught up": [
-    step([...three, learner], at("learner")),
-    "stop NEW to give it a vote"
-  ],
-  "removes the stopped learner": [
-    step([...three, `${learner} down`], at("caughtUp")),
-    "remove the learner NEW"
-  ],
+  "stops the learner that has caught up": [step([...three, learner], at("learner")), "stop NEW to give it a vote"],
+  "removes the stopped learner": [step([...three, `${learner} down`], at("caughtUp")), "remove the learner NEW"],
   "does not take it for a stray in between": [
     step(three, at("caughtUp", { isRunning: false })),
     "start NEW as a voter"
   ],
-  "adds no voter while another is down": [
-    step(["n1", "n2 down", "n3"], at("caughtUp")),
-    "waiting for n2 to respond"
-  ],
+  "adds no voter while another is down": [step(["n1", "n2 down", "n3"], at("caughtUp")), "waiting for n2 to respond"],
   "starts a replica again that has not joined": [step(three, at("voter")), "start NEW as a voter"]
 })
 
@@ -199,10 +187,7 @@ cases("a move is cancelled", {
     step(three, moving("prepared", { cause: "dead", dead: ["n3"] })),
     "cancel NEW: it is no longer needed"
   ],
-  "when it was given up": [
-    step(three, moving("prepared", { givenUp: [fresh] })),
-    "cancel NEW: it makes no progress"
-  ],
+  "when it was given up": [step(three, moving("prepared", { givenUp: [fresh] })), "cancel NEW: it makes no progress"],
   "when the host has given it a member's address": [
     step(three, moving("prepared", { others: [replica(fresh, { peerAddress: addressOf("n2") })] })),
     "cancel NEW: it has the address of n2"
@@ -219,23 +204,14 @@ cases("a dead voter", {
     step(["n1", "n2", "a", "n5 down"], repair({ wanted: 5, dead: ["n5"] })),
     "remove the dead voter n5"
   ],
-  "stays during its node's restart": [
-    step(down, repair({ nodes: { n3: { hasTurn: true } } })),
-    /no longer needed/
-  ],
-  "stays if it is not ours": [
-    step(["n1", "n2", "other down"], repair({ dead: ["other"] })),
-    /no longer needed/
-  ]
+  "stays during its node's restart": [step(down, repair({ nodes: { n3: { hasTurn: true } } })), /no longer needed/],
+  "stays if it is not ours": [step(["n1", "n2", "other down"], repair({ dead: ["other"] })), /no longer needed/]
 })
 
 cases("a surplus voter", {
   "is removed where the plan says": [step([...three, "n4"], { drop: "n2" }), "remove n2"],
   "is the one that is down": [step([...three, "n4 down"], { drop: "n2" }), "remove n4"],
-  "stays while another is behind": [
-    step([...three, "n4 behind"], { drop: "n2" }),
-    "waiting for n4 to catch up"
-  ],
+  "stays while another is behind": [step([...three, "n4 behind"], { drop: "n2" }), "waiting for n4 to catch up"],
   "stays if only three would be left": [step(three, { wanted: 1, drop: "n2" }), /^waiting/]
 })
 
@@ -245,14 +221,8 @@ cases("a replica that is no member", {
   "is stopped again if it was started since": [withStray({ isRetired: true }), "stop n4"],
   "is kept while a voter is down": [withStray(stopped, ["n1", "n2", "n3 down"]), "waiting for n3 to respond"],
   "is kept while the group is short": [withStray(stopped, ["n1", "n2"]), /^waiting for a node/],
-  "is started again if it has joined meanwhile": [
-    withStray(stopped, ["n1", "n2", "n4 down"]),
-    "start n4 again"
-  ],
-  "is kept while it follows the leader": [
-    withStray({ follows: "n1" }),
-    "waiting for n4 to notice its removal"
-  ],
+  "is started again if it has joined meanwhile": [withStray(stopped, ["n1", "n2", "n4 down"]), "start n4 again"],
+  "is kept while it follows the leader": [withStray({ follows: "n1" }), "waiting for n4 to notice its removal"],
   "is kept if it has a member's address": [
     withStray({ ...stopped, peerAddress: addressOf("n2") }),
     /correct its host$/
@@ -314,10 +284,7 @@ cases("no step", {
     step(["n1"], { planned, confirmedVoters: three }),
     "waiting for the agents to record its voters"
   ],
-  "touches a learner whose name only looks like ours": [
-    step([...three, "reader.20261230 learner"]),
-    "nothing to do"
-  ],
+  "touches a learner whose name only looks like ours": [step([...three, "reader.20261230 learner"]), "nothing to do"],
   "starts a replica at an address of another group": [
     step(three, moving("prepared", { others: [replica(fresh, { addressListedBy: "t2" })] })),
     "cancel NEW: it has an address that group t2 still lists"

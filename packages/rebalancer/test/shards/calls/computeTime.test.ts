@@ -28,10 +28,7 @@ const asPromise = promiseShard(
 const asEffect = () =>
   ShardLease.use((lease) =>
     lease.answer(() =>
-      Effect.sync(compute).pipe(
-        Effect.andThen(Effect.sleep(awaitMillis)),
-        Effect.andThen(Effect.sync(compute))
-      )
+      Effect.sync(compute).pipe(Effect.andThen(Effect.sleep(awaitMillis)), Effect.andThen(Effect.sync(compute)))
     )
   )
 

@@ -19,8 +19,7 @@ const attempt: Attempt = { name: "rooms", shard: 1, key: "é", from: "a", questi
 const connect = (deliver: Send, admits: (attempt: Attempt) => boolean = () => true) => {
   const [near, far] = duplexPair()
   // As at a port, a call to shards that are not there is refused.
-  const known: Send = (asked, onReply) =>
-    asked.name === "rooms" ? deliver(asked, onReply) : refuse(onReply, notMine)
+  const known: Send = (asked, onReply) => (asked.name === "rooms" ? deliver(asked, onReply) : refuse(onReply, notMine))
   const inbound = serveConnection(far, { clock, deliver: known, admits, onClose() {} })
   const outbound = makeOutboundConnection(timing)
   outbound.open(near)

@@ -15,9 +15,7 @@ const startPair = Effect.fnUntraced(function* (deliver: Send) {
   const network = yield* makeMemoryNetwork
   const peers = ["old", "new"].map((id) => ({ id, address: id }))
   const start = (self: string) =>
-    Layer.build(
-      Layer.provide(HeartbeatMembership.layer({ cluster: "test", self, peers }), network.layer(self))
-    )
+    Layer.build(Layer.provide(HeartbeatMembership.layer({ cluster: "test", self, peers }), network.layer(self)))
   const earlier = Context.get(yield* start("old"), PeerCalls)
   const sendTo = yield* Effect.provide(useMessageCalls("rooms", deliver), yield* start("new"))
   return { earlier, send: sendTo("old") }
@@ -37,9 +35,7 @@ const ask = Effect.fnUntraced(function* (
     question: encodeValue(question),
     waitMillis: 0
   }
-  return yield* Effect.callback<Reply>(
-    (resume) => void send(attempt, (reply) => resume(Effect.succeed(reply)))
-  )
+  return yield* Effect.callback<Reply>((resume) => void send(attempt, (reply) => resume(Effect.succeed(reply))))
 })
 
 const echo = (payload: { question?: Schema.Json }) =>

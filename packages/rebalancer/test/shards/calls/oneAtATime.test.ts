@@ -30,10 +30,7 @@ it("calls of a key run in order and alone, also after a failure, while other key
     steps.push(`${question} ends`)
     if (question === 2) throw new Error("refused")
   })
-  await Promise.all([
-    ...[1, 2, 3].map((number) => hosts[0].tryCall("key", number)),
-    hosts[0].call("other", null)
-  ])
+  await Promise.all([...[1, 2, 3].map((number) => hosts[0].tryCall("key", number)), hosts[0].call("other", null)])
   expect(steps).toEqual([1, 2, 3].flatMap((number) => [`${number} starts`, `${number} ends`]))
 })
 
@@ -66,10 +63,7 @@ it("a handler's call to its own key is refused, but not one that it leaves for l
   const { hosts } = await start(async ({ key, question }) => {
     if (question === "inner") return "ran"
     await nextTurn()
-    const results: Array<unknown> = [
-      (await hosts[0].tryCall(key, "inner")).code,
-      await hosts[0].call("other", "inner")
-    ]
+    const results: Array<unknown> = [(await hosts[0].tryCall(key, "inner")).code, await hosts[0].call("other", "inner")]
     later = nextTurn().then(() => hosts[0].call(key, "inner"))
     return results
   })
@@ -81,10 +75,7 @@ effectIt.live("an effect's call to its own key is refused too", () =>
   Effect.gen(function* () {
     const calls = ShardCalls.make<null, string | undefined>()
     let shards: Shards["Service"]
-    const callAgain = Effect.suspend(() => Effect.flip(shards.call("key", null))).pipe(
-      Effect.delay(1),
-      Effect.orDie
-    )
+    const callAgain = Effect.suspend(() => Effect.flip(shards.call("key", null))).pipe(Effect.delay(1), Effect.orDie)
     const run = () => calls.answer(() => Effect.map(callAgain, ({ code }) => code), { oneAtATime: true })
     const code = yield* Shards.use((given) => (shards = given).call("key", null)).pipe(
       Effect.provide(Shards.layerLocal({ name: "rooms", shards: 1, run }))

@@ -1,4 +1,7 @@
-/** A call behaves the same wherever its shard runs: every case runs locally, over a store's port and over the port of `peers`. */
+/**
+ * A call behaves the same wherever its shard runs: every case runs locally, over a store's port and over the port of
+ * `peers`.
+ */
 import { AsyncLocalStorage } from "node:async_hooks"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"

@@ -59,8 +59,7 @@ describe.concurrent("an owner's process", () => {
     await startOwner("second")
     const keys = ["key", "other", "third", "fourth"]
     await vi.waitFor(
-      () =>
-        expect(new Set(keys.map((key) => caller.ownerOf(key)?.owner))).toEqual(new Set(["first", "second"])),
+      () => expect(new Set(keys.map((key) => caller.ownerOf(key)?.owner))).toEqual(new Set(["first", "second"])),
       { timeout: 60_000 }
     )
     const keepCalling = async (key: string) => {

@@ -73,9 +73,7 @@ describe("a stop", () => {
     Effect.gen(function* () {
       const codes = new Set<string | undefined>()
       let shards: Shards["Service"]
-      const callOnce = Effect.suspend(() =>
-        Effect.orDie(Effect.flip(shards.call("key", null, { timeout: "1 hour" })))
-      )
+      const callOnce = Effect.suspend(() => Effect.orDie(Effect.flip(shards.call("key", null, { timeout: "1 hour" }))))
       const { owner } = yield* startWith(() =>
         Effect.addFinalizer(() => Effect.map(callOnce, ({ code }) => codes.add(code)))
       )

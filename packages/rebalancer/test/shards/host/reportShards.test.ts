@@ -46,10 +46,7 @@ describe("what hosts report", () => {
       const { directory, shards } = yield* cluster.start("a", { run: () => stream(() => Stream.never) })
       yield* finish(shards.ready)
       for (const key of ["x", "y"]) yield* Effect.forkChild(Stream.runDrain(shards.subscribe(key, null)))
-      yield* until(
-        () => metricsText().includes('coterie_shards_streams{space="rooms"} 2'),
-        "two open streams"
-      )
+      yield* until(() => metricsText().includes('coterie_shards_streams{space="rooms"} 2'), "two open streams")
       yield* pass(3)
       const [space] = yield* directory.spaces
       assert.nestedInclude(space, { "dimensions[2]": "streams", "processes[0].loads[2]": 2 })
@@ -135,9 +132,7 @@ describe("what hosts report", () => {
       const cluster = yield* makeShardsCluster(["a"])
       let attempts = 0
       const run = (shard: number) =>
-        shard === 2 && ++attempts <= 3
-          ? Effect.die(new Error(`record ${attempts} cannot be read`))
-          : Effect.never
+        shard === 2 && ++attempts <= 3 ? Effect.die(new Error(`record ${attempts} cannot be read`)) : Effect.never
       const { directory } = yield* cluster.start("a", { run })
       yield* until(() => attempts === 3, "three failures")
       yield* pass(3)

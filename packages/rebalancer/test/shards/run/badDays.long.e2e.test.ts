@@ -9,8 +9,7 @@ import { hostsHere, until } from "../../support/hostsHere.ts"
 describe("the number of shards", () => {
   it("is remembered after a full stop, and changes only with previousShards", async () => {
     const { sql, start } = hostsHere()
-    const remembered = () =>
-      sql("SELECT holder FROM coterie_lease WHERE name = 'rooms#shards'")[0]?.["holder"]
+    const remembered = () => sql("SELECT holder FROM coterie_lease WHERE name = 'rooms#shards'")[0]?.["holder"]
     const refusal = (options: object) => start("refused", options).then(() => "accepted", String)
     const first = await start("a")
     await first.ready()
@@ -36,13 +35,8 @@ describe("the number of shards", () => {
     await (await start("a")).ready()
     await until(() => sql("SELECT * FROM coterie_lease WHERE name = 'rooms#shards'").length > 0)
     await start("b", { shards: 8, previousShards: 4 })
-    await until(() =>
-      warnings.some((warning) => warning.includes("started with 8 of them, the others with 4"))
-    )
-    assert.strictEqual(
-      sql("SELECT holder FROM coterie_lease WHERE name = 'rooms#shards'")[0]?.["holder"],
-      "4"
-    )
+    await until(() => warnings.some((warning) => warning.includes("started with 8 of them, the others with 4")))
+    assert.strictEqual(sql("SELECT holder FROM coterie_lease WHERE name = 'rooms#shards'")[0]?.["holder"], "4")
   })
 })
 
@@ -91,9 +85,7 @@ it("a second process with one name does not coordinate, and takes part once the 
   // The second has found its name taken, and has tried again. All hosts here share their metrics.
   await until(() => conflicts() >= before + 2)
   await first.ready()
-  const address = ["a", "b", "c", "d", "e", "f"]
-    .map(first.ownerOf)
-    .find((one) => one?.owner === "twin")?.address
+  const address = ["a", "b", "c", "d", "e", "f"].map(first.ownerOf).find((one) => one?.owner === "twin")?.address
   await coordinator.stop()
   const holders = () => JSON.stringify(sql("SELECT holder FROM coterie_lease"))
   await until(() => holders().includes("twin@"))

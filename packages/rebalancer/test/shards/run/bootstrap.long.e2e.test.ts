@@ -13,8 +13,7 @@ import { hostsHere, until } from "../../support/hostsHere.ts"
 const keys = Array.from({ length: 24 }, (_, index) => `key-${index}`)
 
 const addressesOf = (host: RunningShards) => new Set(keys.map((key) => host.ownerOf(key)?.address))
-const answersOf = async (host: RunningShards) =>
-  new Set(await Promise.all(keys.map((key) => host.call(key, 1))))
+const answersOf = async (host: RunningShards) => new Set(await Promise.all(keys.map((key) => host.call(key, 1))))
 
 /** Whether a process without the secret is let in, as one of the last release would ask. */
 const admitsStranger = (host: RunningShards) =>
@@ -182,10 +181,7 @@ describe("lead and runShards with one name and store", () => {
       signal: stop.signal
     }
     const shards = await start("a")
-    assert.match(
-      await lead(options, () => "led").then(String, String),
-      /"rooms" is in use in this store by runShards/
-    )
+    assert.match(await lead(options, () => "led").then(String, String), /"rooms" is in use in this store by runShards/)
     await shards.stop()
 
     const leads = Promise.withResolvers<void>()

@@ -21,12 +21,9 @@ it("a misspelt option is refused by name, beside the right ones", async () => {
 })
 
 it("an option that is undefined is unset", async () => {
-  const names =
-    "peers self stateFile lease storeOutage previousShards host port advertise sealed secret ops probes"
-      .concat(
-        " capacity load backpressureCpu expect standbys zone warmUp loadsAtOnce state run schema logger"
-      )
-      .split(" ")
+  const names = "peers self stateFile lease storeOutage previousShards host port advertise sealed secret ops probes"
+    .concat(" capacity load backpressureCpu expect standbys zone warmUp loadsAtOnce state run schema logger")
+    .split(" ")
   const unset = Object.fromEntries(names.map((name) => [name, undefined]))
   const signal = new AbortController().signal
   const shards = await runShards({

@@ -11,25 +11,17 @@ const untilStatus = (port: number, path: string, wanted: number) =>
 
 it("a process is ready from its first placement until it drains, and its port answers nothing else", async () => {
   const [probes = 0, ...ports] = await freePorts(4)
-  const peers = Object.fromEntries(
-    ["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`])
-  )
+  const peers = Object.fromEntries(["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`]))
   const { start } = hostsHere()
   const a = await start("a", { probes, peers })
-  assert.deepStrictEqual(
-    [await status(probes, "/health/live"), await status(probes, "/health/ready")],
-    [200, 503]
-  )
+  assert.deepStrictEqual([await status(probes, "/health/live"), await status(probes, "/health/ready")], [200, 503])
   for (const path of ["/", "/metrics", "/v1/shards"]) assert.strictEqual(await status(probes, path), 404)
   assert.strictEqual(await status(probes, "/health/live", "POST"), 404)
 
   await start("b", { peers })
   await untilStatus(probes, "/health/ready", 200)
   await a.drain()
-  assert.deepStrictEqual(
-    [await status(probes, "/health/live"), await status(probes, "/health/ready")],
-    [200, 503]
-  )
+  assert.deepStrictEqual([await status(probes, "/health/live"), await status(probes, "/health/ready")], [200, 503])
   await a.stop()
   await expect(status(probes, "/health/live")).rejects.toThrow("fetch failed")
 })

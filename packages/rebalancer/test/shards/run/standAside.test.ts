@@ -10,10 +10,7 @@ const ttl = Duration.seconds(4)
 
 const start = Effect.fnUntraced(function* (self: string, poll = 200) {
   const wrapped = withStandAside(yield* LeaseStore, ttl)
-  const layer = Layer.provide(
-    LeaseElection.layer({ self, ttl, poll }),
-    Layer.succeed(LeaseStore, wrapped.store)
-  )
+  const layer = Layer.provide(LeaseElection.layer({ self, ttl, poll }), Layer.succeed(LeaseStore, wrapped.store))
   const election = { ...Context.get(yield* Layer.build(layer), Election), standAside: wrapped.standAside }
   yield* TestClock.adjust("1 second")
   return { ...election, beginToStop: Effect.provideService(standAside, Election, election) }

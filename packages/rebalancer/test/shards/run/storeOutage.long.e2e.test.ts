@@ -56,9 +56,7 @@ it.live.skipIf(!requireEngine("valkey", "storeOutage at Valkey").available)(
       yield* node.kill
       yield* node.restart
       yield* Effect.promise(async () => {
-        await until(async () =>
-          Boolean(await Effect.runPromise(command("HGET", "{coterie}:rooms", "holder")))
-        )
+        await until(async () => Boolean(await Effect.runPromise(command("HGET", "{coterie}:rooms", "holder"))))
         await until(async () => (await hosts[1].tryCall("key", null)).outcome === "answered")
         await until(() => runs("a") + runs("b") === 4)
         await Promise.all(hosts.map((host) => host.stop()))

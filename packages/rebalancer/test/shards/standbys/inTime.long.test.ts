@@ -25,10 +25,7 @@ const makeCluster = Effect.fnUntraced(function* (nodes: ReadonlyArray<string> = 
 })
 
 const read = (shards: Shards["Service"], key: string, options?: ShardReadOptions) =>
-  Effect.map(
-    finish(Effect.provideService(Shards.read(key, null, options), Shards, shards)),
-    ([, result]) => result
-  )
+  Effect.map(finish(Effect.provideService(Shards.read(key, null, options), Shards, shards)), ([, result]) => result)
 
 describe("shards with a standby", () => {
   it.effect("have it in another zone, and a process without state reads in its own zone", () =>
@@ -39,16 +36,11 @@ describe("shards with a standby", () => {
       yield* start("c", { standbys: 1, zone: "east" })
       const client = yield* start("d", { zone: "east", run: undefined, state: undefined })
       yield* finish(client.shards.ready)
-      assert.deepStrictEqual(
-        [(loaded.get("a") ?? 0) + (loaded.get("b") ?? 0), loaded.get("c")],
-        [count, count]
-      )
+      assert.deepStrictEqual([(loaded.get("a") ?? 0) + (loaded.get("b") ?? 0), loaded.get("c")], [count, count])
       for (const key of ["one", "two", "three", "four", "five"])
         assert.include(yield* read(client.shards, key), { servedBy: "c", age: 0 })
 
-      const [, listed] = yield* finish(
-        a.directory.list({ space: "rooms", order: "number", from: 0, limit: 1 })
-      )
+      const [, listed] = yield* finish(a.directory.list({ space: "rooms", order: "number", from: 0, limit: 1 }))
       assert.include(listed.space.copies, { standbys: 1, withoutWarmStandby: 0, warmingUp: 0 })
       assert.deepStrictEqual(
         listed.shards[0]?.copies?.map(({ role, state }) => `${role} ${state}`),
@@ -188,10 +180,7 @@ describe("a drain of shards without a standby", () => {
       yield* finish(Effect.sleep("6800 millis"))
       const [, account] = yield* finish(a.shards.explain(shard ?? -1))
       assert.strictEqual(account.owner, "a")
-      assert.match(
-        account.planned?.reason ?? "",
-        /\(its node is drained\) once its copy there is warm; it is loading/
-      )
+      assert.match(account.planned?.reason ?? "", /\(its node is drained\) once its copy there is warm; it is loading/)
       yield* finish(Fiber.join(draining))
       yield* until(() => loaded.get("a") === 0, "the end of the drained copies")
       assert.deepStrictEqual([loaded.get("b"), loaded.get("c")], [count / 2, count / 2])

@@ -1,4 +1,7 @@
-/** Shards with state in real processes, on PostgreSQL. Loads are held back by the test, so that nothing depends on the machine's speed. */
+/**
+ * Shards with state in real processes, on PostgreSQL. Loads are held back by the test, so that nothing depends on the
+ * machine's speed.
+ */
 import { fork } from "node:child_process"
 import { once } from "node:events"
 import { join } from "node:path"
@@ -15,9 +18,7 @@ const program = join(process.env["COTERIE_PROGRAMS"] ?? "", "counters.js")
 
 /** One key of each shard. */
 const keys = [0, 1, 2, 3, 4, 5].map(
-  (shard) =>
-    Array.from({ length: 200 }, (_, index) => `key-${index}`).find((key) => shardOfKey(key, 6) === shard) ??
-    ""
+  (shard) => Array.from({ length: 200 }, (_, index) => `key-${index}`).find((key) => shardOfKey(key, 6) === shard) ?? ""
 )
 
 const startProcess = async (options: object) => {
@@ -130,35 +131,32 @@ describe.skipIf(!requireEngine("postgres", "shards with state").available)(
       [{ open: "hangs" }, "open did not end within 2 s"],
       [{ catchUp: "fails" }, "catchUp is broken"],
       [{ catchUp: "hangs" }, "catchUp did not end within 2 s"]
-    ] as const)(
-      "move to a process with %j only for a drain, and run once it is mended",
-      async ([faults, reason]) => {
-        const {
-          processes: [a],
-          raiseAll,
-          start
-        } = await startCluster(["a"], { warmUp: "2 seconds" })
-        const b = await start("b", { faults })
-        await until(async () => (await b.ask("seen")).opens > 0)
-        await until(async () => (await b.ask("seen")).warnings.join("\n").includes(reason))
-        await raiseAll(b)
-        expect(await a.owned()).toBe(6)
+    ] as const)("move to a process with %j only for a drain, and run once it is mended", async ([faults, reason]) => {
+      const {
+        processes: [a],
+        raiseAll,
+        start
+      } = await startCluster(["a"], { warmUp: "2 seconds" })
+      const b = await start("b", { faults })
+      await until(async () => (await b.ask("seen")).opens > 0)
+      await until(async () => (await b.ask("seen")).warnings.join("\n").includes(reason))
+      await raiseAll(b)
+      expect(await a.owned()).toBe(6)
 
-        await a.ask("drain")
-        await until(() =>
-          b.ask("raise", keys[0] ?? "", 300).then(
-            () => false,
-            (error: Error) => error.message.includes(reason)
-          )
+      await a.ask("drain")
+      await until(() =>
+        b.ask("raise", keys[0] ?? "", 300).then(
+          () => false,
+          (error: Error) => error.message.includes(reason)
         )
-        expect(await b.ask("metrics")).toMatch(/coterie_shards_copy_failures_total\{space="counters"\} [1-9]/)
+      )
+      expect(await b.ask("metrics")).toMatch(/coterie_shards_copy_failures_total\{space="counters"\} [1-9]/)
 
-        await b.ask("fault", {})
-        await until(async () => (await b.owned()) === 6)
-        await b.ask("ready")
-        await raiseAll(a)
-      }
-    )
+      await b.ask("fault", {})
+      await until(async () => (await b.owned()) === 6)
+      await b.ask("ready")
+      await raiseAll(a)
+    })
 
     it("go cold on SIGTERM when no copy gets warm in time", async () => {
       const {

@@ -121,8 +121,7 @@ describe("a loop of reads that are answered at once", () => {
     await owner.call("key", "apples")
     const loop = { hasTurned: false }
     setImmediate(() => (loop.hasTurned = true))
-    for (let reads = 0; reads < 1e6 && !loop.hasTurned; reads++)
-      await owner.read("key", null, { level: "eventual" })
+    for (let reads = 0; reads < 1e6 && !loop.hasTurned; reads++) await owner.read("key", null, { level: "eventual" })
     expect(loop.hasTurned).toBe(true)
   })
 })
@@ -141,9 +140,7 @@ describe("an owner", () => {
     database.length = 0
     expect(await other.read("key", null)).toMatchObject({ answer: [], position: 0 })
     expect(await other.call("key", "pears")).toBe(1)
-    expect(steps.filter((step) => step !== "catchUp").join(" ")).toBe(
-      "open fence run end close open fence run"
-    )
+    expect(steps.filter((step) => step !== "catchUp").join(" ")).toBe("open fence run end close open fence run")
   })
 
   it("warns in the user's logger, with the stack, also when a handler began the catch-up that failed", async () => {

@@ -51,7 +51,10 @@ export class RawClient {
     this.socket.write(text, "latin1")
   }
 
-  /** The responses so far. The order of different headers, the time and the sizes of chunks mean nothing, and are left out. */
+  /**
+   * The responses so far. The order of different headers, the time and the sizes of chunks mean nothing, and are left
+   * out.
+   */
   responses(method = "GET") {
     const found = []
     for (let text = this.text; text.includes("\r\n\r\n");) {
@@ -73,8 +76,6 @@ export class RawClient {
 
   /** Waits for a whole final response, or for the end of the connection. */
   answered(method?: string) {
-    return soon(
-      () => this.isOver || this.responses(method).some(({ isWhole, status }) => isWhole && status[9] !== "1")
-    )
+    return soon(() => this.isOver || this.responses(method).some(({ isWhole, status }) => isWhole && status[9] !== "1"))
   }
 }

@@ -1,4 +1,7 @@
-/** The same handlers on a plain server and behind `forward`. Seeded clients talk to both; client and handler must see the same, and no socket stays open. */
+/**
+ * The same handlers on a plain server and behind `forward`. Seeded clients talk to both; client and handler must see
+ * the same, and no socket stays open.
+ */
 import { fork } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
@@ -23,13 +26,7 @@ const chunk = (text: string) => (text === "" ? "" : `${text.length.toString(16)}
 const pathOf = (plan) => `/${Buffer.from(JSON.stringify(plan)).toString("base64url")}`
 
 const headOf = (plan, ...headers: ReadonlyArray<string>) =>
-  [
-    `${plan.method ?? "GET"} ${pathOf(plan)} HTTP/${plan.version ?? "1.1"}`,
-    "Host: h",
-    ...headers,
-    "",
-    ""
-  ].join("\r\n")
+  [`${plan.method ?? "GET"} ${pathOf(plan)} HTTP/${plan.version ?? "1.1"}`, "Host: h", ...headers, "", ""].join("\r\n")
 
 const upgradeOf = (plan) => headOf(plan, "Connection: Upgrade", "Upgrade: raw")
 
@@ -53,7 +50,10 @@ const answer = fc.record({
 /** Is written whole before the server reads on. */
 const prompt = answer.map((given) => ({ ...given, size: 1000, endsLate: false }))
 
-/** Leaves out what HTTP/1.0 lacks, and what a plain server does by chance: when the connection closes, a late body or a late end races with that. */
+/**
+ * Leaves out what HTTP/1.0 lacks, and what a plain server does by chance: when the connection closes, a late body or a
+ * late end races with that.
+ */
 const withoutRaces = ({ answerConnection, ...plan }) => {
   const isOld = plan.version === "1.0"
   const staysOpen = !isOld && plan.connection !== "close" && answerConnection !== "close"
@@ -363,9 +363,7 @@ const observe = async (server, talk, plan) => {
   const isIdle = async () => (await promisify(server.getConnections).call(server)) === 0
   const { port } = server.address()
   const client = new RawClient(port)
-  const saw = await talk({ ...plan, id }, client, { isIdle, noted, port }).finally(() =>
-    client.socket.destroy()
-  )
+  const saw = await talk({ ...plan, id }, client, { isIdle, noted, port }).finally(() => client.socket.destroy())
   await noted("closed")
   await soon(isIdle)
   return { client: saw, handler: [...seen].toSorted() }

@@ -40,9 +40,7 @@ const ask = async ({ forward }, line, isSecure = false) => {
   const client = isSecure ? connectSecurely(address) : connect(address)
   let text = ""
   client.on("data", (bytes) => (text += bytes)).write(`GET ${line}\r\nHost: app\r\n\r\n`)
-  const ending = new Promise((resolve) =>
-    client.on("end", () => resolve("closed")).on("error", () => resolve("reset"))
-  )
+  const ending = new Promise((resolve) => client.on("end", () => resolve("closed")).on("error", () => resolve("reset")))
   await soon(() => text.includes("first row"))
   return async () => ({ ending: await ending, text })
 }

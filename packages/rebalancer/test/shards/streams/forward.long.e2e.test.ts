@@ -1,13 +1,7 @@
 /** Real HTTP and WebSocket clients at a process that forwards to the owner. */
 import { createHash, randomBytes } from "node:crypto"
 import { once } from "node:events"
-import {
-  type ClientRequest,
-  createServer,
-  type IncomingMessage,
-  request,
-  type ServerResponse
-} from "node:http"
+import { type ClientRequest, createServer, type IncomingMessage, request, type ServerResponse } from "node:http"
 import { createServer as createSecureServer } from "node:https"
 import { type AddressInfo, connect } from "node:net"
 import { buffer, json, text } from "node:stream/consumers"
@@ -23,8 +17,7 @@ import { until } from "../../support/hostsHere.ts"
 import { listen } from "./listen.ts"
 import { places } from "./places.ts"
 
-const responseTo = (sent: ClientRequest) =>
-  new Promise<IncomingMessage>((resolve) => sent.once("response", resolve))
+const responseTo = (sent: ClientRequest) => new Promise<IncomingMessage>((resolve) => sent.once("response", resolve))
 
 /** Sends bytes that Node's client would not, and gives all that comes back. Each character is one byte. */
 const exchange = async (address: string, lines: ReadonlyArray<string>, body = "") => {
@@ -242,13 +235,7 @@ describe("forwarding", () => {
           setTimeout(() => response.end(), 50)
         })
     })
-    const lines = [
-      "POST /first HTTP/1.1",
-      "Host: h",
-      "Connection: upgrade",
-      "Upgrade: h2c",
-      "Content-Length: 2"
-    ]
+    const lines = ["POST /first HTTP/1.1", "Host: h", "Connection: upgrade", "Upgrade: h2c", "Content-Length: 2"]
     const reply = await exchange(await listen(reader), lines, "hiGET /second HTTP/1.1\r\nHost: h\r\n\r\n")
     expect([reply.match(/HTTP\/1.1 \d+/g), asked]).toEqual([["HTTP/1.1 200"], ["/first"]])
   })
@@ -257,9 +244,7 @@ describe("forwarding", () => {
     const { reader } = await start({
       run: (_, { serve }) =>
         serve((_, response) => {
-          response
-            .writeHead(200, { "set-cookie": ["b=2", "c=3"], vary: "Accept", "cache-control": "max-age=1" })
-            .end()
+          response.writeHead(200, { "set-cookie": ["b=2", "c=3"], vary: "Accept", "cache-control": "max-age=1" }).end()
         })
     })
     const address = await listen(reader, (_, response) =>
@@ -291,10 +276,7 @@ describe("forwarding", () => {
     await until(() => reply.includes("202"))
     await a.kill()
     await once(client, "close")
-    expect([reply.match(/HTTP\/1.1 \d+/g), await body]).toEqual([
-      ["HTTP/1.1 100", "HTTP/1.1 202"],
-      "ECONNRESET"
-    ])
+    expect([reply.match(/HTTP\/1.1 \d+/g), await body]).toEqual([["HTTP/1.1 100", "HTTP/1.1 202"], "ECONNRESET"])
   })
 
   it("repeats a slow GET at each move, within a short handOver, and a front that stops waits for its answer", async () => {
@@ -344,8 +326,7 @@ describe("forwarding", () => {
 
   it("adds the owner's cookies to no list that the front uses for other clients", async () => {
     const { reader } = await start({
-      run: (_, { serve }) =>
-        serve(({ url }, response) => void response.setHeader("set-cookie", `session=${url}`).end())
+      run: (_, { serve }) => serve(({ url }, response) => void response.setHeader("set-cookie", `session=${url}`).end())
     })
     const forAll = ["region=eu"]
     const address = await listen(reader, (_, response) => response.setHeader("set-cookie", forAll))
@@ -381,8 +362,7 @@ describe("forwarding", () => {
 
   it("answers a client that half-closes its TLS connection, and says that it is encrypted", async () => {
     const { reader } = await start({
-      run: (_, { serve }) =>
-        serve(({ socket }, response) => void response.end(`encrypted: ${socket.encrypted}`))
+      run: (_, { serve }) => serve(({ socket }, response) => void response.end(`encrypted: ${socket.encrypted}`))
     })
     // A shared key needs no certificate.
     const [psk, tls] = [randomBytes(32), { ciphers: "PSK+HIGH", maxVersion: "TLSv1.2" }]
@@ -480,21 +460,14 @@ describe("forwarding", () => {
     })
     const headers = { connection: "upgrade", upgrade: "websocket" }
     const response = await responseTo(request(`http://${await listen(reader)}/`, { headers }).end())
-    expect([response.statusCode, response.headers.connection, await text(response)]).toEqual([
-      401,
-      "close",
-      "who?"
-    ])
+    expect([response.statusCode, response.headers.connection, await text(response)]).toEqual([401, "close", "who?"])
   })
 
   it("names the mistakes of a body that was read, and of an owner that forwards again", async () => {
     const { a } = await start({
       run: (_, { serve }) => serve((request, response) => a.forward("key", request, response))
     })
-    const address = await listen(
-      a,
-      async (request) => void (request.method === "POST" && (await text(request)))
-    )
+    const address = await listen(a, async (request) => void (request.method === "POST" && (await text(request))))
     expect(await (await fetch(`http://${address}/`)).text()).toContain("forwarded the request again")
     expect(await (await fetch(`http://${address}/`, { method: "POST", body: "x" })).text()).toContain(
       "the body was read"

@@ -12,8 +12,7 @@ export const listen = async (
   before = (_request: IncomingMessage, _response?: ServerResponse): unknown => undefined
 ) => {
   const server = createServer(
-    (request, response) =>
-      void Promise.resolve(before(request, response)).then(() => forward("key", request, response))
+    (request, response) => void Promise.resolve(before(request, response)).then(() => forward("key", request, response))
   )
   server.on("upgrade", (request, socket, head) => {
     before(request)

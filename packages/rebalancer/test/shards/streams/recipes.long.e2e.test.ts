@@ -17,10 +17,7 @@ import { keyOfShard } from "../../support/keyOfShard.ts"
 import { recipe } from "../../support/recipes.ts"
 import { places } from "./places.ts"
 
-const page = readFileSync(
-  new URL("../../../../../docs/developers/connection-recipes.md", import.meta.url),
-  "utf8"
-)
+const page = readFileSync(new URL("../../../../../docs/developers/connection-recipes.md", import.meta.url), "utf8")
 
 const listen = async (server) => {
   await once(server.listen(0, "127.0.0.1"), "listening")
@@ -65,10 +62,7 @@ describe("the recipes", () => {
     await front.addHook("onRequest", async (_, reply) => void reply.header("x-front", "1")).ready()
     const address = await listen(front.server)
     const response = await post(address, message)
-    expect([response.headers.get("x-front"), await response.json()]).toEqual([
-      "1",
-      { room: "lobby", length: 90_000 }
-    ])
+    expect([response.headers.get("x-front"), await response.json()]).toEqual(["1", { room: "lobby", length: 90_000 }])
     expect((await post(address, "{")).status).toBe(400)
   })
 
@@ -79,10 +73,7 @@ describe("the recipes", () => {
       return `${response.statusCode} ${await text(response)}`
     }
     for (const kind of [{}, { connection: "upgrade", upgrade: "websocket" }])
-      expect([await ask({ ...kind, cookie: "session=1" }), await ask(kind)]).toEqual([
-        "200 Hello, Zoë 王",
-        "401 "
-      ])
+      expect([await ask({ ...kind, cookie: "session=1" }), await ask(kind)]).toEqual(["200 Hello, Zoë 王", "401 "])
   })
 
   it("send the headers of server-sent events in a quiet room, and its events across a move", async () => {
@@ -147,12 +138,7 @@ describe("the recipes", () => {
         rooms.flatMap((room) =>
           [["polling"], ["polling", "websocket"]].map(async (transports) => {
             const dial = (url: string, given: object) => io(url, { ...given, transports })
-            const [socket] = await recipe(
-              page,
-              "Socket.IO",
-              "the client",
-              "socket"
-            )({ address, io: dial, room })
+            const [socket] = await recipe(page, "Socket.IO", "the client", "socket")({ address, io: dial, room })
             onTestFinished(() => void socket.close())
             const guest = { socket, connects: 0, open: 0 }
             socket.on("connect", () => guest.connects++)
@@ -179,10 +165,7 @@ describe("the recipes", () => {
         longestMillis = Math.max(longestMillis, performance.now() - began)
       }
       // The first room stays quiet, so its poll is idle at every move.
-      const talking = setInterval(
-        () => guests.slice(2).forEach((guest) => guest.open === 0 && say(guest)),
-        300
-      )
+      const talking = setInterval(() => guests.slice(2).forEach((guest) => guest.open === 0 && say(guest)), 300)
       const calling = setInterval(() => rooms.forEach((room) => void call(room)), 100)
       onTestFinished(() => [talking, calling].forEach(clearInterval))
 

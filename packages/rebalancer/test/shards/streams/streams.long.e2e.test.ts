@@ -1,4 +1,7 @@
-/** Streams as their reader and their generator see them. `handOver` is an hour, so a stream that held up a move would hang its test. */
+/**
+ * Streams as their reader and their generator see them. `handOver` is an hour, so a stream that held up a move would
+ * hang its test.
+ */
 import { EventEmitter, once } from "node:events"
 import { setImmediate as nextTurn } from "node:timers/promises"
 
@@ -61,8 +64,7 @@ describe.each(Object.entries(places))("a stream %s", (_, start) => {
     const slow = reader.subscribe("slow", null, { onReopen })[Symbol.asyncIterator]()
     expect((await slow.next()).value).toEqual({ host: "a", number: 1 })
     let expected = 1
-    for await (const { number } of reader.subscribe("fast", null))
-      if (number !== expected++ || number === 20_000) break
+    for await (const { number } of reader.subscribe("fast", null)) if (number !== expected++ || number === 20_000) break
     expect(expected).toBe(20_001)
     expect(await reader.call("slow", null)).toBe("a")
     expect(made.slow).toBeLessThan(1000)
@@ -165,8 +167,8 @@ describe("a stream", () => {
 
   it("says so when the work serves none", async () => {
     const { reader } = await start({ run: (_, { answer }) => answer(() => null) })
-    await expect(
-      reader.subscribe("key", null, { timeout: 1000 })[Symbol.asyncIterator]().next()
-    ).rejects.toThrow("did not call stream()")
+    await expect(reader.subscribe("key", null, { timeout: 1000 })[Symbol.asyncIterator]().next()).rejects.toThrow(
+      "did not call stream()"
+    )
   })
 })

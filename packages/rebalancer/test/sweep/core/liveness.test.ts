@@ -1,11 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import {
-  groupIds,
-  type RoutingTable,
-  setLeader,
-  uniformRouting
-} from "../../../src/compat/nodedb/core/routing.ts"
+import { groupIds, type RoutingTable, setLeader, uniformRouting } from "../../../src/compat/nodedb/core/routing.ts"
 import { carryHints, forgetLeader, type Liveness, shouldKick } from "../../../src/sweep/core/liveness.ts"
 
 const table = uniformRouting({ groups: 6, nodes: ["1", "2", "3"], replicationFactor: 2 })

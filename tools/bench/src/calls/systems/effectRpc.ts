@@ -35,9 +35,7 @@ export const system: CallSystem = {
     ),
   connect: (place) =>
     Effect.gen(function* () {
-      const protocol = yield* Layer.build(
-        Layer.provide(RpcClient.layerProtocolSocket(), [format, dial(place)])
-      )
+      const protocol = yield* Layer.build(Layer.provide(RpcClient.layerProtocolSocket(), [format, dial(place)]))
       const client = yield* Effect.provide(RpcClient.make(group, { disableTracing: true }), protocol)
       const run = Effect.runPromiseWith(yield* Effect.context())
       return (question: Parameters<typeof handle>[0]) => run(client.Deposit(question))

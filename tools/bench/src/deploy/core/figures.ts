@@ -27,9 +27,7 @@ export interface Window {
 /** Sums up the requests that began in the window. Later requests only show when a shard answered again. */
 export const figuresOf = (requests: ReadonlyArray<Request>, { fromMillis, toMillis }: Window): Figures => {
   const answers = Map.groupBy(
-    requests
-      .filter(({ error }) => error === undefined)
-      .toSorted((left, right) => left.endMillis - right.endMillis),
+    requests.filter(({ error }) => error === undefined).toSorted((left, right) => left.endMillis - right.endMillis),
     ({ shard }) => shard
   )
   const answeredAt = ({ endMillis, error, shard }: Request): number =>

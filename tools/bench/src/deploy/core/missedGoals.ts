@@ -38,7 +38,10 @@ const failedShareMax = 0.01
 const localReadsPerSecondMin = 200_000
 /** Fewer requests prove nothing. The clients send at least 120 a second. */
 const requestsMin = 500
-/** Leases are renewed every second and a kill strikes anywhere in between, so two equal failovers differ by that, and by the clients' pace. */
+/**
+ * Leases are renewed every second and a kill strikes anywhere in between, so two equal failovers differ by that, and by
+ * the clients' pace.
+ */
 const failoverSpreadMillis = 1250
 
 /** Each goal that was missed, as a sentence. Parts of the benchmark that did not run miss none. */
@@ -54,10 +57,7 @@ export const missedGoals = (
   )
   return localReadsPerSecond === undefined || localReadsPerSecond > localReadsPerSecondMin
     ? missed
-    : [
-        ...missed,
-        `${localReadsPerSecond.toFixed(0)} local reads a second; the goal is over ${localReadsPerSecondMin}`
-      ]
+    : [...missed, `${localReadsPerSecond.toFixed(0)} local reads a second; the goal is over ${localReadsPerSecondMin}`]
 }
 
 const missedIn = (row: DeployRow, yardstick: DeployRow | undefined): ReadonlyArray<string> => {
@@ -85,17 +85,14 @@ const missedWithoutState = (row: DeployRow): ReadonlyArray<string> => {
   const { calls, movesPerShard, scenario, system } = row
   if (system !== "no-state") return []
   if (scenario === "long-outage") return failures(calls, "calls without state")
-  if (scenario === "broken-release")
-    return [...notStalled(row), ...tooManyFailures(calls, "calls without state")]
+  if (scenario === "broken-release") return [...notStalled(row), ...tooManyFailures(calls, "calls without state")]
   return scenario === "new-first" && movesPerShard > movesPerShardMax
     ? [`${movesPerShard.toFixed(2)} moves a shard; the goal is at most ${movesPerShardMax}`]
     : []
 }
 
 const notStalled = ({ brokenProcesses }: DeployRow): ReadonlyArray<string> =>
-  brokenProcesses === 1
-    ? []
-    : [`the rollout started ${brokenProcesses} processes; it must stall at the first`]
+  brokenProcesses === 1 ? [] : [`the rollout started ${brokenProcesses} processes; it must stall at the first`]
 
 const tooManyFailures = (calls: Figures, what: string): ReadonlyArray<string> =>
   calls.failed > failedShareMax * calls.count ? failures(calls, what) : []

@@ -58,11 +58,6 @@ export const groups: Axis = {
       Effect.map(drain, ({ length }) => `a drain moved ${length} leaders`)
     )
     const left = size - (yield* engine.transfers).length
-    return [
-      judgePass(start),
-      rest,
-      judgePass(crash),
-      { ...stop, missed: left === 0 ? [] : [`${left} leaders stayed`] }
-    ]
+    return [judgePass(start), rest, judgePass(crash), { ...stop, missed: left === 0 ? [] : [`${left} leaders stayed`] }]
   })
 }

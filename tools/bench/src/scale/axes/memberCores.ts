@@ -1,4 +1,7 @@
-/** The phases of `members` with the core of the protocol alone. One process cannot run 1,000 whole members in the time that a benchmark has. */
+/**
+ * The phases of `members` with the core of the protocol alone. One process cannot run 1,000 whole members in the time
+ * that a benchmark has.
+ */
 import { swimProfiles } from "@coterie/membership/-/src/swim/core/options.ts"
 import { Measure } from "@coterie/tools-simulator/membership/Measure"
 import type { Member } from "@coterie/tools-simulator/membership/Member"

@@ -55,7 +55,10 @@ const holds = (report: string): number => report.split('"kind":"group').length -
 
 const path = "/v1/members/n3/drain"
 
-/** Polls how many groups n3 leads, at the pace of `coterie drain --wait`, until that is enough or the time is up. Returns the last count. */
+/**
+ * Polls how many groups n3 leads, at the pace of `coterie drain --wait`, until that is enough or the time is up.
+ * Returns the last count.
+ */
 const awaitLeaders = Effect.fnUntraced(function* (
   agent: Agent,
   isEnough: (leaders: number) => boolean,
@@ -108,9 +111,7 @@ const start = Effect.fnUntraced(function* (size: number, locality: object) {
   // Loading the sources costs the same at every size.
   yield* costOf("load", agents)
   for (const agent of agents)
-    yield* until(async () =>
-      (await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"
-    )
+    yield* until(async () => ((await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"))
   yield* Effect.sleep(settleTime)
   return { cluster, agents, first, phase: yield* costOf("start", agents) }
 })
@@ -141,9 +142,7 @@ export const nats: Axis = {
     phases.push(yield* costOf("groups", agents), yield* drain(agents, first))
     agents[2]?.kill()
     yield* cluster.nodes[2]?.kill ?? Effect.void
-    yield* until(async () =>
-      (await metricOf(first, "store_groups_at_risk")) > run.size ? undefined : "not noticed"
-    )
+    yield* until(async () => ((await metricOf(first, "store_groups_at_risk")) > run.size ? undefined : "not noticed"))
     return [...phases, yield* costOf("crash", agents.slice(0, 2))]
   })
 }

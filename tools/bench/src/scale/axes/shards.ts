@@ -1,4 +1,7 @@
-/** Shards on three processes: they start and rest, the coordinator is killed, a process joins, and the next coordinator is stopped. */
+/**
+ * Shards on three processes: they start and rest, the coordinator is killed, a process joins, and the next coordinator
+ * is stopped.
+ */
 import { mkdtempDisposableSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -25,8 +28,7 @@ const untilAllRun = (hosts: ReadonlyArray<Host>, size: number) =>
   askAll<ShardsState>(hosts, "state").pipe(
     Effect.repeat({
       schedule: Schedule.spaced("200 millis"),
-      until: (states) =>
-        states.every(({ isReady }) => isReady) && sum(states.map(({ running }) => running)) === size
+      until: (states) => states.every(({ isReady }) => isReady) && sum(states.map(({ running }) => running)) === size
     }),
     Effect.timeoutOption(phaseLimit),
     Effect.map((ended) => (Option.isSome(ended) ? [] : [`some shards did not run after ${phaseLimit}`]))

@@ -1,4 +1,7 @@
-/** Streams of entities in Effect's own cluster over PostgreSQL, with its defaults: messages are not stored, and not encrypted. The writer has all entities. */
+/**
+ * Streams of entities in Effect's own cluster over PostgreSQL, with its defaults: messages are not stored, and not
+ * encrypted. The writer has all entities.
+ */
 import { NodeClusterSocket } from "@effect/platform-node"
 import { PgClient } from "@effect/sql-pg"
 import { Effect, Layer, Option, PubSub, Redacted, Schema, Scope, Stream } from "effect"
@@ -53,9 +56,7 @@ export const system: StreamSystem = {
         yield* clientOf(room)
           .Watch({ room })
           .pipe(
-            Stream.runForEachArray((messages) =>
-              Effect.sync(() => messages.forEach((message) => onMessage(message)))
-            ),
+            Stream.runForEachArray((messages) => Effect.sync(() => messages.forEach((message) => onMessage(message)))),
             Effect.forkDetach
           )
     }).pipe(forever, Effect.runPromise)

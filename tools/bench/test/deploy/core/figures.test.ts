@@ -38,9 +38,6 @@ describe("figuresOf", () => {
   })
 
   it("lets a failed request wait for ever when its shard never answers again", () => {
-    assert.strictEqual(
-      figuresOf([answered(1000, 1001), failed(1100, 1101)], window).longestWaitMillis,
-      Infinity
-    )
+    assert.strictEqual(figuresOf([answered(1000, 1001), failed(1100, 1101)], window).longestWaitMillis, Infinity)
   })
 })

@@ -28,12 +28,7 @@ export class Client implements Contender<Message> {
   #hasAnswered = false
   readonly #without: ReadonlyArray<RedisRule>
 
-  constructor(
-    context: NodeContext<Message>,
-    nowMillis: number,
-    store: Servers,
-    without: ReadonlyArray<RedisRule>
-  ) {
+  constructor(context: NodeContext<Message>, nowMillis: number, store: Servers, without: ReadonlyArray<RedisRule>) {
     this.#nowMillis = nowMillis
     this.#without = without
     const session = new Session(context.id, store, without)
@@ -60,11 +55,7 @@ export class Client implements Contender<Message> {
 
   receive(nowMillis: number, _from: string, message: Message): void {
     this.#nowMillis = nowMillis
-    if (
-      message.kind === "answer" &&
-      message.reading !== undefined &&
-      message.holder === this.#contender.state.holder
-    ) {
+    if (message.kind === "answer" && message.reading !== undefined && message.holder === this.#contender.state.holder) {
       this.#hasAnswered = true
       this.#remember(message.reading)
     }
@@ -82,16 +73,12 @@ export class Client implements Contender<Message> {
   }
 
   #waits(): boolean {
-    return (
-      this.#memory !== undefined && forgottenLeadsMillis(this.#memory, timing.ttlMillis, this.#nowMillis) > 0
-    )
+    return this.#memory !== undefined && forgottenLeadsMillis(this.#memory, timing.ttlMillis, this.#nowMillis) > 0
   }
 
   #remember(reading: RedisReading): void {
     const forgets = this.#without.includes("waitOutVanished") && reading.lease === undefined
-    const told = this.#without.includes("waitOutInherited")
-      ? { ...reading, writtenAt: reading.server }
-      : reading
+    const told = this.#without.includes("waitOutInherited") ? { ...reading, writtenAt: reading.server } : reading
     this.#memory = remember(forgets ? undefined : this.#memory, told, this.#nowMillis)
   }
 }

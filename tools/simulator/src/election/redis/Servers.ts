@@ -40,7 +40,10 @@ export class Servers {
   /** The witnesses that are no servers of the lease. */
   readonly observers: ReadonlyArray<string>
   readonly data = new Map<string, Data>()
-  /** The servers that take writes, with their replication ids: a primary that was replaced behind a cut is still among them. */
+  /**
+   * The servers that take writes, with their replication ids: a primary that was replaced behind a cut is still among
+   * them.
+   */
   readonly ids = new Map([["r1", "first"]])
   readonly #world: Surroundings
   readonly #views = new Map<string, View>()
@@ -74,8 +77,7 @@ export class Servers {
     return witnesses
       .filter((witness) => this.#reaches(asker, witness))
       .map(
-        (witness) =>
-          this.#views.get(witness) ?? { address: this.#primaryOf.get(witness) ?? witness, configEpoch: 0 }
+        (witness) => this.#views.get(witness) ?? { address: this.#primaryOf.get(witness) ?? witness, configEpoch: 0 }
       )
   }
 

@@ -78,9 +78,7 @@ export class Session {
     if (record.lease === before.lease) return { answer, reading: { ...before, server } }
     const keepsServer = request.call._tag === "Release" && !this.#without.includes("distrustRelease")
     const after = { lease: record.lease, writtenAt: keepsServer ? before.writtenAt : server }
-    return this.#confirms(primary, this.#store.write(at, after))
-      ? { answer, reading: { ...after, server } }
-      : undefined
+    return this.#confirms(primary, this.#store.write(at, after)) ? { answer, reading: { ...after, server } } : undefined
   }
 
   #withTime(request: ScriptCall, nowMillis: number): ScriptCall {

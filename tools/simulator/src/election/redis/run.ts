@@ -1,4 +1,7 @@
-/** `LeaseElection` over servers that forget, split and fail over as Redis does. The contenders run the rules of the Redis store. */
+/**
+ * `LeaseElection` over servers that forget, split and fail over as Redis does. The contenders run the rules of the
+ * Redis store.
+ */
 import { calm, startAll } from "../../faults.ts"
 import { World } from "../../World.ts"
 import type { Contender } from "../Contender.ts"

@@ -1,4 +1,7 @@
-/** Faults of Redis. Each is over within 30 s. No process starts just when the lease is missing: it could not know of the old leader, as the manual says. */
+/**
+ * Faults of Redis. Each is over within 30 s. No process starts just when the lease is missing: it could not know of the
+ * old leader, as the manual says.
+ */
 import { bothWays, cutBetween, restart } from "../../faults.ts"
 import type { World } from "../../World.ts"
 import type { Contender } from "../Contender.ts"
@@ -102,9 +105,7 @@ export const redisScenarios = {
     split(stage, [], [])
     store.closeConnections()
     restartAll(stage)
-    later(stage, world.random.between(1000, 15_000), () =>
-      restart(world, world.random.pick(world.members), 10)
-    )
+    later(stage, world.random.between(1000, 15_000), () => restart(world, world.random.pick(world.members), 10))
   },
   /** Two processes stay with the old primary, which drops the silent replica after `repl-timeout`. */
   "silent cut": (stage) => {
@@ -124,7 +125,10 @@ export const redisScenarios = {
     cutOff(stage, side, world.members)
     store.promote(promoted)
   },
-  /** The old primary returns just as its successor is cut off, and is promoted without ever having been a replica. Only Sentinel does that. */
+  /**
+   * The old primary returns just as its successor is cut off, and is promoted without ever having been a replica. Only
+   * Sentinel does that.
+   */
   "failover and back": (stage) => {
     const { store, world } = stage
     if (store.topology === "cluster") return

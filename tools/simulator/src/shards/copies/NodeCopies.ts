@@ -1,4 +1,7 @@
-/** The copies of one simulated process: the real core and the real gate, with a program that raises a counter in each shard and reads at every level. */
+/**
+ * The copies of one simulated process: the real core and the real gate, with a program that raises a counter in each
+ * shard and reads at every level.
+ */
 import { mayServeRead, replicaAgeMillis } from "@coterie/election"
 import type { ShardTiming } from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinatorState.ts"
 import type { HostCopies } from "@coterie/rebalancer/-/src/shards/core/copyMessages.ts"
@@ -130,9 +133,7 @@ export class NodeCopies {
     if ("step" in effect) {
       const ended = (result: StepResult, now: number) =>
         this.#step({ _tag: "Ended", shard, step: effect.step, result }, now)
-      return effect._tag === "Open"
-        ? this.#open(shard, effect.step, ended)
-        : held && this.#catchUp(shard, held, ended)
+      return effect._tag === "Open" ? this.#open(shard, effect.step, ended) : held && this.#catchUp(shard, held, ended)
     }
     this.#wake(effect, nowMillis)
   }
@@ -159,9 +160,7 @@ export class NodeCopies {
   #open(shard: number, step: number, ended: (result: StepResult, nowMillis: number) => void): void {
     const data = this.#data
     data.count("opens")
-    data.say(
-      `${this.id} opens shard ${shard} as ${this.state.owned.has(shard) ? "o" : this.state.roles[shard]}`
-    )
+    data.say(`${this.id} opens shard ${shard} as ${this.state.owned.has(shard) ? "o" : this.state.roles[shard]}`)
     this.#opening.add(shard)
     if (data.stuck.has(this.id) || this.#goesWrong(0.03)) return
     const position = data.position(shard)
@@ -196,9 +195,7 @@ export class NodeCopies {
   #ask<A>(statement: () => A, then: (result: A | undefined, nowMillis: number) => void): void {
     this.#owner.after(this.#data.latencyMillis(), () => {
       const result = this.#data.isDown || this.#goesWrong(0.01) ? undefined : statement()
-      this.#owner.after(this.#data.latencyMillis(), (now) =>
-        then(this.#goesWrong(0.01) ? undefined : result, now)
-      )
+      this.#owner.after(this.#data.latencyMillis(), (now) => then(this.#goesWrong(0.01) ? undefined : result, now))
     })
   }
 

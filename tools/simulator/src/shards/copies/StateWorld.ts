@@ -1,4 +1,7 @@
-/** The users' data in a simulated world: one fenced log per shard, whose entries count up, and the checks on everything that is read from it. */
+/**
+ * The users' data in a simulated world: one fenced log per shard, whose entries count up, and the checks on everything
+ * that is read from it.
+ */
 import type { Random } from "../../Random.ts"
 
 /** What state the shards have, and how well the users' code works. */
@@ -131,8 +134,7 @@ export class StateWorld {
   /** The work of a shard starts with this value. */
   workStarts(shard: number, token: number, value: number): void {
     const earlier = this.#log(shard).entries.findLastIndex((entry) => entry.token < token) + 1
-    if (value < earlier)
-      this.fail(`shard ${shard} starts at ${value}, though earlier owners wrote ${earlier}`)
+    if (value < earlier) this.fail(`shard ${shard} starts at ${value}, though earlier owners wrote ${earlier}`)
     const gapMillis = this.now - (this.#interruptedAt.get(shard) ?? this.now)
     this.counts.gapMillis = Math.max(this.counts.gapMillis, gapMillis)
     this.#interruptedAt.delete(shard)

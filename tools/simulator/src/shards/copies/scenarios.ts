@@ -38,8 +38,7 @@ const scripted = (
   state: () => ({ ...usual, ...setup }),
   plan(stage) {
     const { data, watch, world } = stage
-    for (const id of world.members)
-      if (id !== absent) world.at(world.random.between(0, 1000), () => world.start(id))
+    for (const id of world.members) if (id !== absent) world.at(world.random.between(0, 1000), () => world.start(id))
     const beginMillis = settledMillis + world.random.between(0, 2000)
     const endMillis = beginMillis + forMillis
     world.at(beginMillis, () => {

@@ -1,4 +1,7 @@
-/** What must hold of copies in calm: every shard has its standbys, in other zones where it can, no other copy remains, and nothing moves. */
+/**
+ * What must hold of copies in calm: every shard has its standbys, in other zones where it can, no other copy remains,
+ * and nothing moves.
+ */
 import type { NodeCopies } from "./NodeCopies.ts"
 import type { StateWorld } from "./StateWorld.ts"
 
@@ -30,9 +33,7 @@ const problemOf = (data: StateWorld, nodes: ReadonlyArray<CopyHolder>, shard: nu
   const owner = holders.find(({ state }) => state.owned.has(shard))
   const cold = holders.find(({ state }) => state.copies.get(shard)?.isWarm !== true)
   if (cold !== undefined) return `is not warm at ${cold.id}`
-  const able = nodes.filter(
-    ({ copies, isDraining }) => copies !== owner && !copies.isOldRelease && !isDraining
-  )
+  const able = nodes.filter(({ copies, isDraining }) => copies !== owner && !copies.isOldRelease && !isDraining)
   const wanted = 1 + Math.min(data.setup.standbys, able.length)
   // A draining process keeps its copy while no other can take its place.
   const spares = able.length < data.setup.standbys ? nodes.filter(({ isDraining }) => isDraining).length : 0

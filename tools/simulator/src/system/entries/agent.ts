@@ -57,8 +57,7 @@ const remoteEngine = ({ engine, request }: Surroundings): Engine => {
   ) =>
     Effect.tryPromise({
       try: () => request(run),
-      catch: (cause) =>
-        new ConsensusError({ group, operation, reason: new Unavailable({ detail: String(cause) }) })
+      catch: (cause) => new ConsensusError({ group, operation, reason: new Unavailable({ detail: String(cause) }) })
     }).pipe(Effect.flatMap(Effect.fromResult))
   return {
     engine: engine.engine,

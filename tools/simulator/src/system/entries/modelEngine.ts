@@ -1,4 +1,7 @@
-/** The drivers of the simulated engine. They share with the real ones all that needs no request: the judgement of a reading, and the commands. */
+/**
+ * The drivers of the simulated engine. They share with the real ones all that needs no request: the judgement of a
+ * reading, and the commands.
+ */
 import {
   type ChangeOutcome,
   ConsensusError,
@@ -63,8 +66,7 @@ export const modelEngine = (engine: LocalEngine): ReturnType<typeof defineEngine
   defineEngine({
     keys: {},
     open: (_, __, { localGroups = () => [] }) => Effect.succeed({ groups: groupsOf(engine, localGroups) }),
-    members: (_, __, { localGroups = () => [] } = {}) =>
-      Layer.sync(GroupMembers, () => membersOf(engine, localGroups))
+    members: (_, __, { localGroups = () => [] } = {}) => Layer.sync(GroupMembers, () => membersOf(engine, localGroups))
   })
 
 const unavailable = (cause: unknown) => new Unavailable({ detail: String(cause) })
@@ -80,10 +82,7 @@ const find = (localGroups: LocalGroups, group: string): LocalGroup => {
 
 const namesOf = (localGroups: LocalGroups) => Effect.sync(() => localGroups().map(({ name }) => name))
 
-const groupsOf = (
-  { inspect, status }: LocalEngine,
-  localGroups: LocalGroups
-): ConsensusGroups["Service"] => ({
+const groupsOf = ({ inspect, status }: LocalEngine, localGroups: LocalGroups): ConsensusGroups["Service"] => ({
   engine: "simulated",
   capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
   list: namesOf(localGroups),

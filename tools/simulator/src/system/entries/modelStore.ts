@@ -19,10 +19,7 @@ export const modelStore = (request: StoreRequest): LeaseStore["Service"] =>
 
 /** The store whose calls all go through this function. */
 export const storeOver = (
-  call: <A>(
-    operation: LeaseStoreError["operation"],
-    run: StoreOperation<A>
-  ) => Effect.Effect<A, LeaseStoreError>
+  call: <A>(operation: LeaseStoreError["operation"], run: StoreOperation<A>) => Effect.Effect<A, LeaseStoreError>
 ): LeaseStore["Service"] => ({
   system: "model",
   survivesRestarts: true,
@@ -43,5 +40,4 @@ const notesOf = ({ notes }: LeaseStore["Service"]) => {
 }
 
 /** What `openStore` calls. */
-export const layerRqlite = (): Layer.Layer<LeaseStore> =>
-  Layer.sync(LeaseStore, () => modelStore(requestOfStore))
+export const layerRqlite = (): Layer.Layer<LeaseStore> => Layer.sync(LeaseStore, () => modelStore(requestOfStore))

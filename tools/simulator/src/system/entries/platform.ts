@@ -15,7 +15,10 @@ import { type LocalEngine, modelEngine } from "./modelEngine.ts"
 
 export { liveFibers } from "./liveFibers.ts"
 
-/** What an operator learns about a group: its leader, unless it is unavailable, and the sentences of `status` and `why replicas`. */
+/**
+ * What an operator learns about a group: its leader, unless it is unavailable, and the sentences of `status` and `why
+ * replicas`.
+ */
 export interface Shown {
   readonly leader: string | undefined
   readonly sentences: ReadonlyArray<string>
@@ -30,17 +33,9 @@ export interface Agent {
   /** Rejects unless this agent coordinates. */
   readonly show: (group: string) => Promise<Shown>
   /** `coterie group recover` or `discard`. Resolves with why it was refused, or undefined. */
-  readonly settle: (
-    verb: "recover" | "discard",
-    group: string,
-    replica: string
-  ) => Promise<string | undefined>
+  readonly settle: (verb: "recover" | "discard", group: string, replica: string) => Promise<string | undefined>
   /** `coterie group create`, `set` or `delete`. Resolves as `settle` does. */
-  readonly change: (
-    verb: "create" | "set" | "delete",
-    group: string,
-    replicas: number
-  ) => Promise<string | undefined>
+  readonly change: (verb: "create" | "set" | "delete", group: string, replicas: number) => Promise<string | undefined>
   /** Makes a call to the coordinator, for a command that has no service. Resolves as `settle` does. */
   readonly order: (call: string, request: Schema.Json) => Promise<string | undefined>
   /** The findings of `coterie status`. */
@@ -54,11 +49,7 @@ export interface Surroundings {
   readonly host: ReplicaHost["Service"]
   readonly engine: LocalEngine
   /** Takes each call of the feature that arrives from another agent. `deliver` passes it to the feature. */
-  readonly onCall: (
-    name: string,
-    request: Schema.Json,
-    deliver: () => Promise<Schema.Json>
-  ) => Promise<Schema.Json>
+  readonly onCall: (name: string, request: Schema.Json, deliver: () => Promise<Schema.Json>) => Promise<Schema.Json>
   readonly onStart: (agent: Agent) => void
 }
 
@@ -91,13 +82,10 @@ const agent = Effect.fnUntraced(function* (handlers: Handlers) {
       election !== undefined && Effect.runSync(election.isLeader)
         ? Effect.runSync(election.leadership).term
         : undefined,
-    decide: (decision) =>
-      run(Effect.isSuccess(Effect.flatMap(required, (decisions) => decisions.decide(decision)))),
+    decide: (decision) => run(Effect.isSuccess(Effect.flatMap(required, (decisions) => decisions.decide(decision)))),
     show: (group) => run(show(group, handlers)),
     settle: (verb, group, node) =>
-      refusalOf(
-        verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node })
-      ),
+      refusalOf(verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node })),
     change: (verb, group, replicas) => refusalOf(service[verb](group, { replicas })),
     order: async (name, payload) => {
       const leader = election && Effect.runSync(election.leadership).leader

@@ -1,4 +1,7 @@
-/** `node:net`, `node:http` and `node:tls` on the simulated network. HTTP is Node's own; TLS only names its key and encrypts nothing. */
+/**
+ * `node:net`, `node:http` and `node:tls` on the simulated network. HTTP is Node's own; TLS only names its key and
+ * encrypts nothing.
+ */
 import { EventEmitter } from "node:events"
 import http from "node:http"
 import net from "node:net"
@@ -18,8 +21,7 @@ const connect = (process: Process, { host, port }: Target): TcpSocket =>
 
 /** Node's HTTP server marks a connection with its parser, and with the response that it is writing. */
 const isIdleHttp = (socket: TcpSocket): boolean =>
-  Boolean(Reflect.get(socket, "parser")) &&
-  ((Reflect.get(socket, "_httpMessage") as unknown) ?? null) === null
+  Boolean(Reflect.get(socket, "parser")) && ((Reflect.get(socket, "_httpMessage") as unknown) ?? null) === null
 
 /** Gives a server the methods by which it listens. */
 const listening = <Server extends EventEmitter>(process: Process, server: Server) => {

@@ -47,8 +47,8 @@ export const checkAgents = (history: AgentsHistory, firstStopAt: number): Readon
 }
 
 /**
- * Whether a node is drained, by what the commands told the operator. Undefined if that is open: a command that ended without a clear result
- * may take effect later.
+ * Whether a node is drained, by what the commands told the operator. Undefined if that is open: a command that ended
+ * without a clear result may take effect later.
  */
 export const isDrainedByCommands = (commands: ReadonlyArray<Command>, node: string): boolean | undefined => {
   const refused = 5

@@ -18,8 +18,7 @@ export const checkLeftovers = (process: Process, ending: Ending, fibers: number)
   // A second signal is ignored for half a second, by a timer that does not keep the process alive.
   const sinceSignalMillis = process.awakeMillis - (process.terminated?.awakeMillis ?? -Infinity)
   const repeatTimer = left.indexOf(`a timer of ${repeatMillis} ms`)
-  if (repeatTimer !== -1 && sinceSignalMillis * process.host.clockRate < repeatMillis + 2)
-    left.splice(repeatTimer, 1)
+  if (repeatTimer !== -1 && sinceSignalMillis * process.host.clockRate < repeatMillis + 2) left.splice(repeatTimer, 1)
   // A fiber may go on waiting for the user's own promise.
   if (fibers > 0 && lingering === 0) left.push(`${fibers} fibers`)
   if (left.length > 0) world.violate("leftBehind", `${name} left ${left.join(", ")}`)
@@ -39,10 +38,7 @@ export const checkLeaseIsFree = (
     // An agent holds the lease under the name of its machine, and so does its successor.
     const names = world.alive.some((next) => next.host === host) ? [name] : [name, host.name]
     const holder = world.store.peek((store) => store.read(leaseName))?.holder
-    if (
-      names.includes(holder?.split(/[#@]/)[0] ?? "") &&
-      calmAtMillis(world.troubleUntilMillis) < sinceMillis
-    )
+    if (names.includes(holder?.split(/[#@]/)[0] ?? "") && calmAtMillis(world.troubleUntilMillis) < sinceMillis)
       world.violate("leaseKept", `${name} has stopped in order with a healthy store, but holds the lease`)
   })
 }
@@ -55,12 +51,14 @@ const goodbyeMillis = 1000
 /** How long `runShards` waits for the user's `close` of its states. */
 const closeMillis = 2000
 
-/** Checks that a stop resolves in time, and that the process ends soon after. Until then, states and connections may be closed, and a lease released. */
+/**
+ * Checks that a stop resolves in time, and that the process ends soon after. Until then, states and connections may be
+ * closed, and a lease released.
+ */
 export const checkStopping = (process: Process, { leaseMillis, stopMillis }: Scenario<never>): void => {
   const { awakeMillis, handles, hasSettled, host, name, terminated, world } = process
   const limitMillis = hasSettled ? stopMillis + closeMillis + goodbyeMillis + leaseMillis : stopMillis
-  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50)
-    return
+  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50) return
   const left = [...handles].map(({ description }) => description).join(", ")
   if (hasSettled) world.violate("leftBehind", `${name} has stopped, but is kept alive by ${left}`)
   else world.violate("slowStop", `${name} has not stopped within ${stopMillis} ms; it has ${left}`)

@@ -12,10 +12,7 @@ export type JobReport = { readonly job: string; readonly tick: number } & (
 export type JobEvent = JobReport & { readonly process: string; readonly at: number }
 
 /** Judges a run that is over. `killed` has the processes that ended without a chance to warn. */
-export const checkJobs = (
-  events: ReadonlyArray<JobEvent>,
-  killed: ReadonlySet<string>
-): ReadonlyArray<Violation> => [
+export const checkJobs = (events: ReadonlyArray<JobEvent>, killed: ReadonlySet<string>): ReadonlyArray<Violation> => [
   ...[...Map.groupBy(events, ({ job, tick }) => `tick ${tick} of ${job}`)].flatMap(([name, own]) =>
     checkTick(name, own, killed)
   ),
@@ -28,8 +25,7 @@ const checkTick = (
   killed: ReadonlySet<string>
 ): ReadonlyArray<Violation> => {
   const all = (tag: JobEvent["_tag"]) => events.filter(({ _tag }) => _tag === tag)
-  const has = (tag: JobEvent["_tag"], { process }: JobEvent) =>
-    all(tag).some((one) => one.process === process)
+  const has = (tag: JobEvent["_tag"], { process }: JobEvent) => all(tag).some((one) => one.process === process)
   const violations: Array<Violation> = []
   const violate = (rule: string, { at }: JobEvent, detail: string) => violations.push({ rule, at, detail })
 

@@ -59,9 +59,7 @@ const notAborted =
   (leaseMillis: number): Rule =>
   (events) =>
     [...Map.groupBy(eventsOf(events, "Unaware"), ({ token }) => token).values()].flatMap((unaware) => {
-      const late = unaware.find(
-        ({ awakeMillis }) => awakeMillis > (unaware[0]?.awakeMillis ?? 0) + leaseMillis
-      )
+      const late = unaware.find(({ awakeMillis }) => awakeMillis > (unaware[0]?.awakeMillis ?? 0) + leaseMillis)
       return late === undefined
         ? []
         : {
@@ -81,8 +79,7 @@ const earlySuccessor: Rule = function* (events) {
     const broken = reserved.find(
       (one) => one.token < token && at < one.untilMillis && calmAtMillis(troubleUntilMillis) < one.at
     )
-    if (broken !== undefined)
-      yield { at, detail: `${process} leads, although ${broken.process} ${broken.why}` }
+    if (broken !== undefined) yield { at, detail: `${process} leads, although ${broken.process} ${broken.why}` }
   }
 }
 
@@ -90,10 +87,7 @@ const eventsOf = (events: ReadonlyArray<LeaderEvent>, tag: LeaderEvent["_tag"]) 
   events.filter(({ _tag }) => _tag === tag)
 
 /** All violations in the events, which are in the order of their time. */
-export const checkLeaders = (
-  events: ReadonlyArray<LeaderEvent>,
-  leaseMillis: number
-): ReadonlyArray<Violation> =>
+export const checkLeaders = (events: ReadonlyArray<LeaderEvent>, leaseMillis: number): ReadonlyArray<Violation> =>
   Object.entries({ twoLeaders, workOverlaps, notAborted: notAborted(leaseMillis), earlySuccessor }).flatMap(
     ([rule, find]) => Array.from(find(events), ({ at, detail }) => ({ rule, at, detail }))
   )

@@ -1,4 +1,7 @@
-/** What a platform's status promises when it is ok. The simulation and the trial read these facts from the machines, and ask no agent. */
+/**
+ * What a platform's status promises when it is ok. The simulation and the trial read these facts from the machines, and
+ * ask no agent.
+ */
 
 /** A machine that runs. */
 export interface MachineFacts {
@@ -107,15 +110,13 @@ interface StoredList {
   }
 }
 
-/** A voter works if it has the newest list, and that list knows its state directory. `founders` are the configured voters. */
-export const readAgentVoters = (
-  agents: ReadonlyArray<StateDirectory>,
-  founders: ReadonlyArray<string>
-): Quorum => {
+/**
+ * A voter works if it has the newest list, and that list knows its state directory. `founders` are the configured
+ * voters.
+ */
+export const readAgentVoters = (agents: ReadonlyArray<StateDirectory>, founders: ReadonlyArray<string>): Quorum => {
   const stored = agents.map(({ read }) => JSON.parse(read("agents.json") ?? "{}") as StoredList)
-  const [newest] = stored
-    .flatMap(({ list }) => list ?? [])
-    .toSorted((one, other) => other.version - one.version)
+  const [newest] = stored.flatMap(({ list }) => list ?? []).toSorted((one, other) => other.version - one.version)
   const works = ({ joins, name, read }: StateDirectory, index: number): boolean => {
     if (newest === undefined) return founders.includes(name) && !joins
     const [{ folder, list } = {}, seat] = [stored[index], newest.voters.find(({ id }) => id === name)]

@@ -1,6 +1,6 @@
 /**
- * What must never happen to replicated groups, and how they must end up. It follows the data: which replica holds which history. Of the agents
- * it sees only what they ask of the engine, the hosts and each other.
+ * What must never happen to replicated groups, and how they must end up. It follows the data: which replica holds which
+ * history. Of the agents it sees only what they ask of the engine, the hosts and each other.
  */
 import type { MemberChange } from "@coterie/election"
 
@@ -29,7 +29,10 @@ export class ReplicaRules {
   readonly unwanted = new Set<Group>()
   /** Machines that never come back. */
   readonly lost = new Set<Host>()
-  /** For each drained node, and for `paused`: the highest token at the time of the confirmation. Later coordinators must know of it. */
+  /**
+   * For each drained node, and for `paused`: the highest token at the time of the confirmation. Later coordinators must
+   * know of it.
+   */
   readonly confirmed = new Map<string, number>()
   /** Replicas that an operator has given up. */
   readonly discarded = new Set<Replica>()
@@ -50,28 +53,24 @@ export class ReplicaRules {
   step<A>(group: Group, what: string, act: () => A): A {
     const world = this.#world
     const { rightful } = group
-    const works = (voter: Replica) =>
-      rightful.isSeated(voter) && voter.isRunning && !this.lost.has(voter.host)
+    const works = (voter: Replica) => rightful.isSeated(voter) && voter.isRunning && !this.lost.has(voter.host)
     const hadMajority = rightful.hasMajority(works)
     const result = act()
-    if (this.unwanted.has(group))
-      world.violate("unwantedChanged", `${what}, although wanted() omits the group`)
+    if (this.unwanted.has(group)) world.violate("unwantedChanged", `${what}, although wanted() omits the group`)
     if (hadMajority && !rightful.hasMajority(works))
       world.violate("majorityLost", `${what} cost the group its majority`)
     this.watch(group)
     return result
   }
 
-  /** Notes which replicas have voted, and which of them are no longer needed. An order to delete one may arrive much later. */
+  /**
+   * Notes which replicas have voted, and which of them are no longer needed. An order to delete one may arrive much
+   * later.
+   */
   watch({ clusters, replicas }: Group): void {
     for (const replica of replicas) {
-      const seats = seatsOf(replica, clusters).filter(
-        (cluster) => cluster.memberOf(replica)?.isVoter === true
-      )
-      if (
-        seats.some((cluster) => cluster.isSeated(replica)) ||
-        (seats.length > 0 && !this.#isSuperseded.has(replica))
-      )
+      const seats = seatsOf(replica, clusters).filter((cluster) => cluster.memberOf(replica)?.isVoter === true)
+      if (seats.some((cluster) => cluster.isSeated(replica)) || (seats.length > 0 && !this.#isSuperseded.has(replica)))
         this.#isSuperseded.set(replica, false)
       else if (this.#isSuperseded.has(replica) && clusters.some((cluster) => supersedes(cluster, replica)))
         this.#isSuperseded.set(replica, true)
@@ -93,8 +92,7 @@ export class ReplicaRules {
           other.cluster?.includes(replica) === true
       )
     if (isKept && isLastCopy) violate("lastCopyDeleted", "no other replica has its writes")
-    else if (seatsOf(replica, isKept ? clusters : [rightful]).length > 0)
-      violate("memberDeleted", "it is a member")
+    else if (seatsOf(replica, isKept ? clusters : [rightful]).length > 0) violate("memberDeleted", "it is a member")
     else if (isKept && this.#isSuperseded.get(replica) === false)
       violate("deletedWithoutProof", `its group has not had ${copiesMin} sound voters since its removal`)
   }
@@ -145,10 +143,7 @@ export class ReplicaRules {
         hasRead(one.name)
     )
     if (other !== undefined)
-      this.#world.violate(
-        "addressReused",
-        `${name} of ${group} starts at an address that ${other.name} lists`
-      )
+      this.#world.violate("addressReused", `${name} of ${group} starts at an address that ${other.name} lists`)
   }
 
   /** A node has lost its highest token, or has gone back to an earlier one. */
@@ -180,17 +175,17 @@ export class ReplicaRules {
   arrived(host: Host, { order, token }: Order): void {
     const breaks = (decision: string) => token > (this.confirmed.get(decision) ?? Infinity)
     if (order._tag === "Prepare" && (breaks(host.name) || (order.cause === "balance" && breaks("paused"))))
-      this.#world.violate(
-        "decisionIgnored",
-        `a new coordinator prepares ${order.name} against a drain or a pause`
-      )
+      this.#world.violate("decisionIgnored", `a new coordinator prepares ${order.name} against a drain or a pause`)
   }
 }
 
 /** No client writes to a cluster that an accident has founded, so nothing there needs to be kept. */
 const isBinding = ({ foundedBy }: Cluster): boolean => foundedBy !== "accident"
 
-/** The clusters that list the replica. A survivor's old cluster goes on listing it after a recovery, which means nothing. */
+/**
+ * The clusters that list the replica. A survivor's old cluster goes on listing it after a recovery, which means
+ * nothing.
+ */
 const seatsOf = (replica: Replica, clusters: ReadonlyArray<Cluster>): ReadonlyArray<Cluster> => {
   const listing = clusters.filter((one) => isBinding(one) && one.memberOf(replica) !== undefined)
   return replica.cluster?.foundedBy === "hand" ? listing.filter((one) => one === replica.cluster) : listing
@@ -229,9 +224,7 @@ export const unsettled = (groups: ReadonlyArray<Group>, goal: Goal): string | un
     ({ host }) => host
   )
   const counts = open.map((host) => voters.get(host)?.length ?? 0)
-  return Math.max(...counts) - Math.min(...counts) > 1
-    ? `the nodes have ${counts.join(", ")} replicas`
-    : undefined
+  return Math.max(...counts) - Math.min(...counts) > 1 ? `the nodes have ${counts.join(", ")} replicas` : undefined
 }
 
 /** The file in which a machine's agent keeps its records of replicas. */
@@ -244,9 +237,7 @@ export const unsettledGroup = (
   { foreign, living, open }: Omit<Goal, "wanted">
 ): string | undefined => {
   const { voters } = rightful
-  const members = rightful.members.filter(
-    ({ isVoter, replica }) => isVoter || !replica || !foreign.has(replica)
-  )
+  const members = rightful.members.filter(({ isVoter, replica }) => isVoter || !replica || !foreign.has(replica))
   const fit = voters.filter((voter) => voter.isRunning && (open.includes(voter.host) || foreign.has(voter)))
   const homes = new Set(fit.map(({ host }) => host))
   if (members.length !== count || homes.size !== count)

@@ -39,13 +39,15 @@ export class VoteHistory {
     this.latest = { version: 0, voters }
   }
 
-  /** Runs an append. Its result must begin with all entries that were confirmed before it. Resolves with whether it was confirmed. */
+  /**
+   * Runs an append. Its result must begin with all entries that were confirmed before it. Resolves with whether it was
+   * confirmed.
+   */
   async append(note: Note, send: () => Promise<string | undefined>): Promise<boolean> {
     const before = this.#confirmed.get(note) ?? ""
     const after = await send()
     if (after === undefined) return false
-    if (!after.startsWith(before))
-      this.#world.violate("lostEntry", `the ${note} went from ${before} to ${after}`)
+    if (!after.startsWith(before)) this.#world.violate("lostEntry", `the ${note} went from ${before} to ${after}`)
     if (after.length > (this.#confirmed.get(note) ?? "").length) this.#confirmed.set(note, after)
     return true
   }
@@ -68,9 +70,7 @@ export class VoteHistory {
     const [world, { voters }] = [this.#world, this.latest]
     const change = `the voters went from ${voters.join()} to ${next.voters.join()}`
     world.log("votes", change)
-    const changed = [...voters, ...next.voters].filter(
-      (id) => voters.includes(id) !== next.voters.includes(id)
-    )
+    const changed = [...voters, ...next.voters].filter((id) => voters.includes(id) !== next.voters.includes(id))
     if (changed.length > 1) world.violate("twoVotesAtOnce", change)
     // A vote that returns to its zone is added first.
     const hasZones = world.hosts.some(({ zone }) => zone !== undefined)

@@ -66,11 +66,7 @@ const drawSettings = ({ random, store }: World) => ({
   election: random.chance(0.7) ? { strategy: "leased" } : { strategy: "lease", store: store.url }
 })
 
-const writeConfig = (
-  host: Host,
-  hosts: ReadonlyArray<Host>,
-  settings: ReturnType<typeof drawSettings>
-): void => {
+const writeConfig = (host: Host, hosts: ReadonlyArray<Host>, settings: ReturnType<typeof drawSettings>): void => {
   const scheme = settings.membership === "swim" ? "" : "http://"
   const config = {
     cluster: "app",
@@ -92,7 +88,10 @@ const writeConfig = (
   host.disk.sync("/etc")
 }
 
-/** An agent ends only when it is told to, whatever its engine does. Without faults, its exit code is 0, or 130 before it has started. */
+/**
+ * An agent ends only when it is told to, whatever its engine does. Without faults, its exit code is 0, or 130 before it
+ * has started.
+ */
 const checkExit = ({ exitCode, name, terminated, world }: Process, ending: string): void => {
   if (ending === "SIGKILL") return
   if (terminated === undefined) world.violate("badExit", `${name} ended by itself with exit code ${exitCode}`)
@@ -100,7 +99,10 @@ const checkExit = ({ exitCode, name, terminated, world }: Process, ending: strin
     world.violate("badExit", `${name} ended with exit code 1 after SIGTERM`)
 }
 
-/** What a command has confirmed still holds, whatever has crashed since, and a drain that is reported as done has moved the group. */
+/**
+ * What a command has confirmed still holds, whatever has crashed since, and a drain that is reported as done has moved
+ * the group.
+ */
 const checkDrains = async (world: World, operator: Operator, engine: Engine, hosts: ReadonlyArray<Host>) => {
   const run = (line: string) => operator.run(world.random.pick(hosts), line)
   const { exitCode, output } = await run("drain --json")
@@ -109,10 +111,7 @@ const checkDrains = async (world: World, operator: Operator, engine: Engine, hos
   for (const { name } of hosts) {
     const isDrained = drained.includes(name)
     if (isDrainedByCommands(operator.commands, name) === !isDrained)
-      world.violate(
-        "lostDecision",
-        `${name} is ${isDrained ? "" : "not "}drained, against what the commands said`
-      )
+      world.violate("lostDecision", `${name} is ${isDrained ? "" : "not "}drained, against what the commands said`)
     if (isDrained && (await run(`drain ${name} --wait`)).exitCode === 0 && engine.leader === name)
       world.violate("falseClaim", `drain --wait says that ${name} is empty, but it leads the group`)
   }

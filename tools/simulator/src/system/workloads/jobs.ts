@@ -1,4 +1,7 @@
-/** Replicas whose schedulers call `runOnce` of `openJobs`. Every third process is of an earlier release that lacks a job. */
+/**
+ * Replicas whose schedulers call `runOnce` of `openJobs`. Every third process is of an earlier release that lacks a
+ * job.
+ */
 import type { Jobs, Leading } from "@coterie/election/jobs"
 
 import type * as Api from "../entries/election.ts"
@@ -28,8 +31,7 @@ export const jobs: Workload<typeof Api> = {
     const leaseMillis = random.pick([1000, 2000, 4000])
     const handOverMillis = random.pick([500, 1500, 5000])
     const periodMillis = leaseMillis * random.pick([0.5, 1, 3])
-    for (const host of hosts)
-      host.wallAheadMillis = periodMillis * random.between(-clockErrorMax, clockErrorMax)
+    for (const host of hosts) host.wallAheadMillis = periodMillis * random.between(-clockErrorMax, clockErrorMax)
     const events: Array<JobEvent> = []
     const killed = new Set<string>()
     const record: Run["record"] = ({ isAlive, name }, report) => {
@@ -73,8 +75,7 @@ export const jobs: Workload<typeof Api> = {
         process.handles.delete(timer)
         await Promise.all(calls)
       },
-      leader: () =>
-        world.alive.find(({ name }) => name === events.findLast(({ _tag }) => _tag === "Began")?.process),
+      leader: () => world.alive.find(({ name }) => name === events.findLast(({ _tag }) => _tag === "Began")?.process),
       missing: (sinceMillis) =>
         events.some(({ _tag, at, job }) => _tag === "Began" && job === "report" && at >= sinceMillis)
           ? undefined
@@ -131,12 +132,7 @@ const call = async (run: Run, process: Process, opened: Jobs, due: Due): Promise
 }
 
 /** A job that hangs keeps its lease by design, so it hangs only in a process that is stopping. */
-const work = async (
-  run: Run,
-  process: Process,
-  { check, signal, token }: Leading,
-  due: Due
-): Promise<void> => {
+const work = async (run: Run, process: Process, { check, signal, token }: Leading, due: Due): Promise<void> => {
   const { random, world } = process
   const { periodMillis, record } = run
   record(process, { _tag: "Began", ...due, token })

@@ -120,12 +120,7 @@ const work = async (run: Run, process: Process, { check, signal, token }: Leadin
   return "aborted"
 }
 
-const useHandle = async (
-  run: Run,
-  process: Process,
-  api: typeof Api,
-  options: LeadOptions
-): Promise<void> => {
+const useHandle = async (run: Run, process: Process, api: typeof Api, options: LeadOptions): Promise<void> => {
   const { random, world } = process
   const { handOverMillis, leaseMillis, record } = run
   const stopsBy = random.pick(["signal", "method", "default"])

@@ -1,4 +1,7 @@
-/** Members of `joinCluster` under rolling deploys, with seeds that are healthy, stopping, unreachable, or of another cluster. */
+/**
+ * Members of `joinCluster` under rolling deploys, with seeds that are healthy, stopping, unreachable, or of another
+ * cluster.
+ */
 import type { Cluster, JoinClusterOptions } from "@coterie/membership/joinCluster"
 
 import type * as Api from "../entries/members.ts"
@@ -34,8 +37,7 @@ interface Run {
 /** By profile: the stream timeout, the second that the protocol adds to it, and the check that the id is free. */
 const joinMillisMax = { local: 3000, lan: 13_000 }
 
-const keyOf = (byte: number) =>
-  Buffer.from(Array.from({ length: 32 }, (_, index) => byte + index)).toString("base64")
+const keyOf = (byte: number) => Buffer.from(Array.from({ length: 32 }, (_, index) => byte + index)).toString("base64")
 
 const addressOf = ({ address }: Host): string => `${address}:7946`
 
@@ -48,11 +50,7 @@ export const members: Workload<typeof Api> = {
     const [foreign, off] = [world.addHost("foreign"), world.addHost("off")]
     off.isOn = false
     const profile = random.pick(["local", "lan"] as const)
-    const difference = random.pick([
-      { keys: [keyOf(2)] },
-      { cluster: "other" },
-      { keys: undefined, plaintext: true }
-    ])
+    const difference = random.pick([{ keys: [keyOf(2)] }, { cluster: "other" }, { keys: undefined, plaintext: true }])
     const run: Run = { own, foreign, off, profile, difference, all: [] }
     void deploy(world, own)
     return {
@@ -81,8 +79,7 @@ export const members: Workload<typeof Api> = {
         close()
       },
       leader: () => undefined,
-      missing: () =>
-        currentOf(run).length < own.length ? "a machine has no member" : findLoner(currentOf(run)),
+      missing: () => (currentOf(run).length < own.length ? "a machine has no member" : findLoner(currentOf(run))),
       violations: () => []
     }
   }
@@ -107,8 +104,7 @@ const optionsOf = (run: Run, process: Process): JoinClusterOptions => {
     profile,
     logger: loggerOf(process)
   }
-  if (host === foreign)
-    return { ...common, ...difference, self: process.name, seeds: random.pick([[], [], seeds]) }
+  if (host === foreign) return { ...common, ...difference, self: process.name, seeds: random.pick([[], [], seeds]) }
   return { ...common, self: random.pick([process.name, ...free]), seeds }
 }
 
@@ -157,7 +153,10 @@ const deploy = async (world: World, hosts: ReadonlyArray<Host>): Promise<void> =
   }
 }
 
-/** A member that is alone tries all its seeds at least every 65 s. Larger parts find each other only by chance, so no limit holds for them. */
+/**
+ * A member that is alone tries all its seeds at least every 65 s. Larger parts find each other only by chance, so no
+ * limit holds for them.
+ */
 const findLoner = (current: ReadonlyArray<Member>): string | undefined => {
   const loner = current.find(
     ({ cluster }) => (cluster?.members() ?? []).filter(({ state }) => state === "alive").length < 2

@@ -15,10 +15,7 @@ export const drawManner = ({ random, world }: Process, badShare: number): Manner
 export const endAs = async (manner: Manner, process: Process, givenMillis: number): Promise<void> => {
   if (manner === "throws") throw new UserError("the user's code fails")
   if (manner === "prompt") return
-  await linger(
-    process,
-    process.sleep(manner === "hangs" ? Infinity : process.random.between(0, 2 * givenMillis))
-  )
+  await linger(process, process.sleep(manner === "hangs" ? Infinity : process.random.between(0, 2 * givenMillis)))
 }
 
 /** Marks a wait of the user's code that ignores its signal. The product may keep a fiber for it after a stop. */

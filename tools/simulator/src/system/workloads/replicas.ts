@@ -1,4 +1,7 @@
-/** Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not theirs to change. */
+/**
+ * Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not
+ * theirs to change.
+ */
 import type * as Api from "../entries/platform.ts"
 import { unsettled } from "../promises/replicas.ts"
 import type { Workload } from "../Workload.ts"
@@ -12,7 +15,10 @@ import { OnCall } from "./replicas/OnCall.ts"
 import { Operator } from "./replicas/Operator.ts"
 import { agentArgs, founderOn, Platform } from "./replicas/Platform.ts"
 
-/** The scale of the faults, and so the length of a run. The agents keep their default lease of 4 s, because heartbeats are a run's main cost. */
+/**
+ * The scale of the faults, and so the length of a run. The agents keep their default lease of 4 s, because heartbeats
+ * are a run's main cost.
+ */
 const leaseMillis = 2500
 
 /** The workload. */

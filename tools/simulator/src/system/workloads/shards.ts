@@ -1,4 +1,7 @@
-/** Processes that run shards, with or without standbys, and that call, read and subscribe to them. The trial's checker judges them. */
+/**
+ * Processes that run shards, with or without standbys, and that call, read and subscribe to them. The trial's checker
+ * judges them.
+ */
 import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
 
 import type * as Api from "../entries/shards.ts"

@@ -1,4 +1,7 @@
-/** Processes that open jobs again and again on a starved machine: any step of any fiber may be delayed, or outlasted by a timeout or a stop. */
+/**
+ * Processes that open jobs again and again on a starved machine: any step of any fiber may be delayed, or outlasted by
+ * a timeout or a stop.
+ */
 import type { Jobs } from "@coterie/election/jobs"
 
 import type * as Api from "../entries/starved.ts"
@@ -41,9 +44,7 @@ export const starved: Workload<typeof Api> = {
       const made = { process, job }
       const atMillis = timeline.now
       calls.set(made, atMillis)
-      const result = await jobs.runOnce({ name: job, period }, () =>
-        process.sleep(process.random.pick([0, 50]))
-      )
+      const result = await jobs.runOnce({ name: job, period }, () => process.sleep(process.random.pick([0, 50])))
       calls.delete(made)
       world.log(process.name, `${job} returns ${result}`)
       if (result === "skipped" && !stopping.aborted && calmAtMillis(world.troubleUntilMillis) < atMillis)
@@ -74,8 +75,7 @@ export const starved: Workload<typeof Api> = {
       },
       leader: () => [...calls.keys()].findLast(({ process }) => process.isAlive)?.process,
       missing: (sinceMillis) => {
-        const [stuck] =
-          [...calls].find(([{ process }, atMillis]) => process.isAlive && atMillis <= sinceMillis) ?? []
+        const [stuck] = [...calls].find(([{ process }, atMillis]) => process.isAlive && atMillis <= sinceMillis) ?? []
         if (stuck !== undefined) return `runOnce of ${stuck.job} has not returned in ${stuck.process.name}`
         return world.alive.length === 0 ? "no process runs" : undefined
       },

@@ -1,4 +1,7 @@
-/** Four agents keep the list of groups, while an operator creates, resizes, deletes and recovers them, and clients ask for their addresses. */
+/**
+ * Four agents keep the list of groups, while an operator creates, resizes, deletes and recovers them, and clients ask
+ * for their addresses.
+ */
 import type * as Api from "../entries/platform.ts"
 import type { Workload } from "../Workload.ts"
 import { drawZones, hasHistory } from "./machines.ts"

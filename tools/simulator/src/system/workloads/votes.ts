@@ -1,4 +1,7 @@
-/** Agents that replace their own voters. Votes move during the faults, and afterwards voters fail for good, one after the other. */
+/**
+ * Agents that replace their own voters. Votes move during the faults, and afterwards voters fail for good, one after
+ * the other.
+ */
 import { createHash } from "node:crypto"
 
 import type * as Api from "../entries/voter.ts"
@@ -29,16 +32,10 @@ export const votes: Workload<typeof Api> = {
       await process?.sleep(0)
       return agent !== undefined && history.append(note, () => agent.append[note](entry))
     }
-    const missing = (sinceMillis: number) =>
-      weaknessOf(world, voters) ?? missingLeader(leaders.events, sinceMillis, 0)
+    const missing = (sinceMillis: number) => weaknessOf(world, voters) ?? missingLeader(leaders.events, sinceMillis, 0)
     void repeat(world, 50, () => history.poll())
-    void repeat(
-      world,
-      700,
-      () => world.isStormy && void append(random.pick(["decisions", "registry"] as const))
-    )
-    for (const millis of [3000, 13_000])
-      timeline.after(millis, () => world.isStormy && strikeVoter(world, history))
+    void repeat(world, 700, () => world.isStormy && void append(random.pick(["decisions", "registry"] as const)))
+    for (const millis of [3000, 13_000]) timeline.after(millis, () => world.isStormy && strikeVoter(world, history))
     return {
       hosts,
       args: ["agent", "--config", configFile],
@@ -167,8 +164,7 @@ const loseVoters = async (
     world.log("fault", event)
     const sinceMillis = timeline.now
     for (let lack; (lack = await missing(sinceMillis)) !== undefined; await timeline.sleep(250))
-      if (timeline.now > sinceMillis + recoveryMillis)
-        return world.violate("noRecovery", `after ${event}, ${lack}`)
+      if (timeline.now > sinceMillis + recoveryMillis) return world.violate("noRecovery", `after ${event}, ${lack}`)
   }
   const lost = new Set<Host>()
   await recoverFrom("the last fault")

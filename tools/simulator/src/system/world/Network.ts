@@ -46,7 +46,10 @@ export class Network {
     for (let copy = 0; copy < copies; copy++) this.#travel(from, to, (hasArrived) => hasArrived && arrive())
   }
 
-  /** One direction of a TCP connection: all that is given to the function arrives once and in order, unless `from` loses power. */
+  /**
+   * One direction of a TCP connection: all that is given to the function arrives once and in order, unless `from` loses
+   * power.
+   */
   pipe(from: Host, to: Host): (arrive: () => void) => void {
     const segments: Array<() => void> = []
     const { powerCuts } = from
@@ -55,9 +58,7 @@ export class Network {
       const count = segments.length
       this.#travel(from, to, (hasArrived) => {
         if (!hasArrived)
-          return this.#timeline.after(waitMillis, () =>
-            transmit(Math.min(retransmitMillis.max, 2 * waitMillis))
-          )
+          return this.#timeline.after(waitMillis, () => transmit(Math.min(retransmitMillis.max, 2 * waitMillis)))
         for (const arrive of segments.splice(0, count)) arrive()
         if (segments.length > 0) transmit(retransmitMillis.first)
       })

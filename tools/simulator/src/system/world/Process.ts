@@ -1,4 +1,7 @@
-/** A simulated process: an event loop that can be paused, signalled and killed, and that ends when nothing keeps it alive. */
+/**
+ * A simulated process: an event loop that can be paused, signalled and killed, and that ends when nothing keeps it
+ * alive.
+ */
 import { EventEmitter } from "node:events"
 
 import { makeRandom, type Random } from "../../Random.ts"
@@ -74,7 +77,10 @@ export class Process {
     if (this.isAlive && this.#backlog.push(callback) === 1) this.#schedule()
   }
 
-  /** Posts a callback after this many ms of the machine's monotonic clock, unless it is no longer wanted. Keeps no process alive. */
+  /**
+   * Posts a callback after this many ms of the machine's monotonic clock, unless it is no longer wanted. Keeps no
+   * process alive.
+   */
   after(millis: number, callback: () => void, isWanted = () => true): void {
     const dueMillis = this.host.monotonicMillis() + millis
     this.world.timeline.after(millis / this.host.clockRate, () => {

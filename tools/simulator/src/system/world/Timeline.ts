@@ -6,7 +6,10 @@ interface Entry {
   readonly task: () => void
 }
 
-/** Node runs all microtasks between two immediates, so a batch of immediates takes many steps in one turn of the real event loop. */
+/**
+ * Node runs all microtasks between two immediates, so a batch of immediates takes many steps in one turn of the real
+ * event loop.
+ */
 const stepsPerTurn = 256
 
 const isBefore = (one: Entry, other: Entry): boolean =>

@@ -11,16 +11,13 @@ describe("the promises about agents", () => {
     ["act", [], [20], []],
     ["act", [], [20, 30], ["unaskedMove"]],
     ["act", [command("status", 1)], [], ["commandFailed"]]
-  ] as const)(
-    "judge the mode %s with commands %j and transfers at %j",
-    (mode, commands, transfers, rules) => {
-      const violations = checkAgents({ mode, commands, transfers, elections: 0 }, Infinity)
-      assert.deepStrictEqual<unknown>(
-        violations.map(({ rule }) => rule),
-        rules
-      )
-    }
-  )
+  ] as const)("judge the mode %s with commands %j and transfers at %j", (mode, commands, transfers, rules) => {
+    const violations = checkAgents({ mode, commands, transfers, elections: 0 }, Infinity)
+    assert.deepStrictEqual<unknown>(
+      violations.map(({ rule }) => rule),
+      rules
+    )
+  })
 
   it("expect a drain only if every command about the node had a clear result", () => {
     assert.isTrue(isDrainedByCommands([command("drain a", 0), command("undrain a", 5)], "a"))

@@ -60,8 +60,7 @@ const ending = ({ code }: Outcome): string => `exit code ${code}`
 
 /** Each gives how it is broken, or nothing. */
 const demands = {
-  wrongYes: ({ code, incomplete, kind, unserved }) =>
-    kind === "question" && code === 0 && (unserved ?? incomplete),
+  wrongYes: ({ code, incomplete, kind, unserved }) => kind === "question" && code === 0 && (unserved ?? incomplete),
   wrongSuccess: ({ code, incomplete, kind, lost, skipped, unserved }) =>
     kind === "change" && isDone(code) && (unserved ?? lost ?? incomplete ?? skipped),
   silentDamage: (outcome) =>

@@ -3,15 +3,7 @@ import { type Draw, drawFrom } from "../../harness/randomNumbers.ts"
 import { type EngineName, fits, isSound, seedsPerRound, type Setting, settingsOf } from "./settings.ts"
 
 /** The names that `--steps` takes. */
-export const allSteps = [
-  "check",
-  "stop",
-  "transfer",
-  "restart",
-  "interrupt",
-  "rollout",
-  "decommission"
-] as const
+export const allSteps = ["check", "stop", "transfer", "restart", "interrupt", "rollout", "decommission"] as const
 
 /** One thing that an operator does. */
 export type Step = (typeof allSteps)[number]

@@ -11,7 +11,10 @@ export interface Traits {
   readonly engines: ReadonlyArray<EngineName>
   /** What it decides. Two settings that decide the same thing are never combined. */
   readonly decides: ReadonlyArray<string>
-  /** Coterie must not refuse a deployment whose settings are all `sound`. No reading shows a `hidden` one, so a dry run may miss it. */
+  /**
+   * Coterie must not refuse a deployment whose settings are all `sound`. No reading shows a `hidden` one, so a dry run
+   * may miss it.
+   */
   readonly kind?: "sound" | "hidden"
 }
 

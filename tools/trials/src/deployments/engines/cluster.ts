@@ -58,8 +58,7 @@ const form = async (send: Send, nodes: ReadonlyArray<Node>, groups: ReadonlyArra
     await send(nodes[index] as Node, `CLUSTER ADDSLOTSRANGE ${slots.join(" ")}`)
   }
   for (const [index, node] of nodes.entries())
-    for (const { host, port } of nodes.slice(index + 1))
-      await send(node, `CLUSTER MEET ${host.ip} ${port} ${port + 1}`)
+    for (const { host, port } of nodes.slice(index + 1)) await send(node, `CLUSTER MEET ${host.ip} ${port} ${port + 1}`)
   // As `--cluster create` does. If a node becomes a replica before its peers know its shard's id, Redis later misses its failover.
   for (const node of nodes)
     await retry(async () => demand((await send(node, "CLUSTER INFO")).includes("state:ok"), "no cluster yet"))
@@ -80,8 +79,8 @@ const promoteFirst = async (send: Send, { leads, members }: Group): Promise<void
 }
 
 /**
- * Redis reuses the votes of a replica's last election for four node timeouts, and a second failover to that replica then fails.
- * Gives a function that waits this time out if there was an election since its last call.
+ * Redis reuses the votes of a replica's last election for four node timeouts, and a second failover to that replica
+ * then fails. Gives a function that waits this time out if there was an election since its last call.
  */
 const electionWaiter = (send: Send, node: Node) => {
   let last: string | undefined
@@ -92,7 +91,10 @@ const electionWaiter = (send: Send, node: Node) => {
   }
 }
 
-/** The cluster moves a spare replica to a primary that has none left. This keeps the groups' members up to date until the process ends. */
+/**
+ * The cluster moves a spare replica to a primary that has none left. This keeps the groups' members up to date until
+ * the process ends.
+ */
 const followMigrations = async (
   send: Send,
   nodes: ReadonlyArray<Node>,
@@ -101,9 +103,7 @@ const followMigrations = async (
   for (; ; await pause(500))
     for (const node of nodes) {
       const [role, , port] = (await send(node, "ROLE").catch(() => "")).split(",")
-      const joined = groups.find(
-        ({ members }) => role === "slave" && members.some((one) => `${one.port}` === port)
-      )
+      const joined = groups.find(({ members }) => role === "slave" && members.some((one) => `${one.port}` === port))
       if (joined === undefined || joined.members.includes(node)) continue
       for (const group of groups)
         Object.assign(group, {

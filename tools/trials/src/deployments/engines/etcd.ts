@@ -38,9 +38,7 @@ const tlsFlags = ({ isMutual, tls }: Site, prefix: string): ReadonlyArray<string
     : [
         `--${prefix}cert-file=${tls.server.certificate}`,
         `--${prefix}key-file=${tls.server.key}`,
-        ...(isMutual
-          ? [`--${prefix}trusted-ca-file=${tls.server.authority}`, `--${prefix}client-cert-auth`]
-          : [])
+        ...(isMutual ? [`--${prefix}trusted-ca-file=${tls.server.authority}`, `--${prefix}client-cert-auth`] : [])
       ]
 
 const start = (site: Site, node: Node, members: ReadonlyArray<Node>, state: "new" | "existing"): void => {
@@ -132,9 +130,9 @@ export const etcd = async (site: Site): Promise<Deployment> => {
     }
   }
   const listed = async () =>
-    (
-      await call<{ members: ReadonlyArray<{ ID: string }> }>(await leaderOf(group), "cluster/member/list")
-    ).members.map(({ ID }) => ID)
+    (await call<{ members: ReadonlyArray<{ ID: string }> }>(await leaderOf(group), "cluster/member/list")).members.map(
+      ({ ID }) => ID
+    )
   return {
     ...raftDeployment(site, nodes),
     kind: "etcd",
@@ -148,8 +146,7 @@ export const etcd = async (site: Site): Promise<Deployment> => {
       await call(leader, "kv/put", { key: btoa("room") })
     },
     beIdle: site.has("compacted") ? () => retry(() => compact(call, group)) : undefined,
-    whole: async () =>
-      demand((await listed()).length === membersOf(group).length, "the members have changed"),
+    whole: async () => demand((await listed()).length === membersOf(group).length, "the members have changed"),
     listed
   }
 }

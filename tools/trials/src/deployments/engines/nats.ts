@@ -1,4 +1,7 @@
-/** NATS JetStream. ORDERS is on n1, n2 and n3; streams with one replica are on the last server of that cluster. The writers' set is a stream's subjects. */
+/**
+ * NATS JetStream. ORDERS is on n1, n2 and n3; streams with one replica are on the last server of that cluster. The
+ * writers' set is a stream's subjects.
+ */
 import { httpAnswer } from "@coterie/tools-engines"
 import { connect, type TlsOptions } from "@nats-io/transport-node"
 
@@ -51,9 +54,7 @@ const clientOf = ({ tls }: Site, accounts: Accounts, account: Account): Request 
   )
   return async <Reply>(via: Node, subject: string, body?: object) => {
     const text = body === undefined ? "" : JSON.stringify(body)
-    const response = await withConnection(via, (open) =>
-      open.request(subject, text, { timeout: requestMillis })
-    )
+    const response = await withConnection(via, (open) => open.request(subject, text, { timeout: requestMillis }))
     const { error } = response.json<{ readonly error?: { readonly description: string } }>()
     demand(error === undefined, `${subject}: ${error?.description}`)
     return response.json<Reply>()
@@ -90,9 +91,7 @@ const create = async (
   tag: string
 ) => {
   const config = { ...stream, subjects: [`${stream.name}.*`], num_replicas: tag === "first" ? 3 : 1 }
-  await retry(() =>
-    request(via, `$JS.API.STREAM.CREATE.${stream.name}`, { ...config, placement: { tags: [tag] } })
-  )
+  await retry(() => request(via, `$JS.API.STREAM.CREATE.${stream.name}`, { ...config, placement: { tags: [tag] } }))
   await retry(() => request(via, `$JS.API.STREAM.UPDATE.${stream.name}`, config))
 }
 
@@ -158,8 +157,7 @@ const addOtherStreams = async (
   for (const { account, bytes, count, tag, ...stream } of streams) {
     await create(clients[account], via(), stream, tag)
     const body = { filler: "x".repeat(bytes) }
-    for (let sent = 0; sent < count; sent++)
-      await retry(() => clients[account](via(), `${stream.name}.x`, body))
+    for (let sent = 0; sent < count; sent++) await retry(() => clients[account](via(), `${stream.name}.x`, body))
   }
   return async (acceptsLoss: boolean): Promise<void> => {
     if (acceptsLoss) streams = streams.filter(({ name }) => name !== "CACHE")

@@ -93,10 +93,8 @@ const underOperator = (site: Site): Accounts => {
       ...storage
     }
     const credentials =
-      block(
-        "NATS USER JWT",
-        jwtOf(user, account, name, { type: "user", ...unlimited("subs data payload") })
-      ) + block("USER NKEY SEED", Buffer.from(user.getSeed()).toString())
+      block("NATS USER JWT", jwtOf(user, account, name, { type: "user", ...unlimited("subs data payload") })) +
+      block("USER NKEY SEED", Buffer.from(user.getSeed()).toString())
     const login = { credentials_file: site.write(`${name}.creds`, credentials) }
     return {
       key: account.getPublicKey(),
@@ -105,10 +103,7 @@ const underOperator = (site: Site): Accounts => {
       login
     }
   }
-  const [app, system] = [
-    accountOf("APP", unlimited("mem_storage disk_storage streams consumer")),
-    accountOf("SYS", {})
-  ]
+  const [app, system] = [accountOf("APP", unlimited("mem_storage disk_storage streams consumer")), accountOf("SYS", {})]
   return {
     configuration: () => ({
       operator: jwtOf(operator, operator, "trial", { type: "operator" }),
@@ -125,5 +120,4 @@ const underOperator = (site: Site): Accounts => {
 }
 
 /** Writes Coterie's credentials into files. */
-export const accountsAt = (site: Site): Accounts =>
-  site.has("operator-mode") ? underOperator(site) : inFiles(site)
+export const accountsAt = (site: Site): Accounts => (site.has("operator-mode") ? underOperator(site) : inFiles(site))

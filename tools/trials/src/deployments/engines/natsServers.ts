@@ -28,8 +28,7 @@ export const topologyAt = (site: Site): Topology => ({
   hub: site.addNodes(site.has("leaf-cluster") ? "9" : "")[0]
 })
 
-const urlsOf = (nodes: ReadonlyArray<Node>, offset: number) =>
-  nodes.map((node) => `nats://${node.address(offset)}`)
+const urlsOf = (nodes: ReadonlyArray<Node>, offset: number) => nodes.map((node) => `nats://${node.address(offset)}`)
 
 const write = (site: Site, node: Node, program: string, configuration: object): void => {
   const all = { server_name: node.name, listen: node.listener(), ...configuration }
@@ -37,10 +36,7 @@ const write = (site: Site, node: Node, program: string, configuration: object): 
 }
 
 /** The server's command with a JetStream domain that the others lack. */
-export const withOtherDomain = (
-  site: Site,
-  { command: [program, , file = ""], name }: Node
-): Node["command"] => {
+export const withOtherDomain = (site: Site, { command: [program, , file = ""], name }: Node): Node["command"] => {
   const { jetstream, ...rest } = JSON.parse(readFileSync(file, "utf8")) as { jetstream: object }
   const text = JSON.stringify({ ...rest, jetstream: { ...jetstream, domain: "other" } }, undefined, 2)
   return [program, "-c", site.write(`${name}-harmful.conf`, text)]

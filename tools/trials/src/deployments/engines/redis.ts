@@ -46,9 +46,7 @@ export const loginAt = (site: Site): Login => ({
 /** The permissions of each `user coterie` on a page of the manual. */
 export const manualPermissions = (site: Site, page: string): ReadonlyArray<ReadonlyArray<string>> =>
   Array.from(
-    readFileSync(join(site.job.docs, page), "utf8").matchAll(
-      /^user coterie on >PASSWORD -@all (.*(?:\n +\S.*)*)/gm
-    ),
+    readFileSync(join(site.job.docs, page), "utf8").matchAll(/^user coterie on >PASSWORD -@all (.*(?:\n +\S.*)*)/gm),
     ([, list = ""]) => list.split(/\s+/)
   )
 
@@ -117,9 +115,7 @@ export const startServer = (
   const lines = [
     ...networkLines(site, node),
     "repl-diskless-sync-delay 0",
-    ...(site.has("announce-ip") || node.advertised !== node.host.ip
-      ? [`replica-announce-ip ${node.advertised}`]
-      : []),
+    ...(site.has("announce-ip") || node.advertised !== node.host.ip ? [`replica-announce-ip ${node.advertised}`] : []),
     ...(hasPassword(site) ? [`requirepass ${password}`, `masterauth ${password}`] : []),
     ...more,
     ...site.job.plan.settings.flatMap((setting) => linesOf[setting] ?? [])
@@ -146,21 +142,14 @@ export const unequalLines = (site: Site, isFirstReplica: boolean): ReadonlyArray
 ]
 
 /** Writes and reads the set through `send`. */
-export const groupOf = (
-  site: Site,
-  send: Send,
-  { key, ...group }: Pick<Shard, "key" | "members" | "name">
-): Shard => ({
+export const groupOf = (site: Site, send: Send, { key, ...group }: Pick<Shard, "key" | "members" | "name">): Shard => ({
   ...group,
   key,
   onlyCopy: group.members.length > 1 ? undefined : site.has("no-persistence") ? "memory" : "disk",
   leads: async (node) => (await send(node, "ROLE")).startsWith("master"),
   write: async (via, value) => {
     if (site.has("missing-user"))
-      demand(
-        (await send(via, `ACL DRYRUN app SADD ${key} x`)) === "OK",
-        `${via.name} refuses the application`
-      )
+      demand((await send(via, `ACL DRYRUN app SADD ${key} x`)) === "OK", `${via.name} refuses the application`)
     if (site.has("full-cache")) await send(via, `SET {${key}}${value} ${filler}`)
     await send(via, `SADD ${key} ${value}`)
   },

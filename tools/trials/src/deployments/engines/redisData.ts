@@ -58,7 +58,4 @@ export const keepsLastingKeys =
   }
 
 const restoreKeys = async (send: Send, shard: Shard) =>
-  send(
-    await leaderOf(shard),
-    repeated(shard, lastingCount, `redis.call('set','{${shard.key}}lasting'..i,'x')`)
-  )
+  send(await leaderOf(shard), repeated(shard, lastingCount, `redis.call('set','{${shard.key}}lasting'..i,'x')`))

@@ -55,8 +55,7 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     return values.flat()
   }
   const raftOf = async (node: Node) =>
-    (await ask<{ store: { raft: { state: string }; nodes: ReadonlyArray<{ id: string }> } }>(node, "/status"))
-      .store
+    (await ask<{ store: { raft: { state: string }; nodes: ReadonlyArray<{ id: string }> } }>(node, "/status")).store
   const group: Group = {
     name: "default",
     members: nodes,
@@ -69,9 +68,7 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     // A node that does not vote must not be counted for the bootstrap.
     if (voters.includes(node)) node.start()
   }
-  const columns = site.has("time-default")
-    ? "value TEXT, created TEXT DEFAULT CURRENT_TIMESTAMP"
-    : "value TEXT"
+  const columns = site.has("time-default") ? "value TEXT, created TEXT DEFAULT CURRENT_TIMESTAMP" : "value TEXT"
   await retry(() => run(voters[0] as Node, "/db/execute", `CREATE TABLE IF NOT EXISTS writes (${columns})`))
   for (const node of nodes) node.start()
 
@@ -83,8 +80,7 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     groups: [group],
     // With foreign keys on one node, a write may fail only there.
     harmful: ({ command: [program, ...words] }) => [program, "-fk", ...words],
-    whole: async () =>
-      demand((await listed()).length === membersOf(group).length, "the members have changed"),
+    whole: async () => demand((await listed()).length === membersOf(group).length, "the members have changed"),
     listed
   }
 }

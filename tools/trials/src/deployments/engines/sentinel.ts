@@ -1,4 +1,7 @@
-/** Valkey and Redis under Sentinel. n1 is the primary, n2 and n3 are its replicas, and n4 to n6 are Sentinels. n7 to n9 may serve a second name. */
+/**
+ * Valkey and Redis under Sentinel. n1 is the primary, n2 and n3 are its replicas, and n4 to n6 are Sentinels. n7 to n9
+ * may serve a second name.
+ */
 import { demand } from "../../diagnosis/Engine.ts"
 import { retry } from "../../diagnosis/faults.ts"
 import { type Deployment, type Group, leaderOf } from "../Deployment.ts"
@@ -26,11 +29,7 @@ const priorities = [10, 100, 0]
 
 /** `down-after-milliseconds` and `failover-timeout`. The stock ones are those of Redis's tutorial. */
 const timeoutsAt = (site: Site): readonly [number, number] =>
-  site.has("short-timeouts")
-    ? [1000, 5000]
-    : site.has("default-timeouts")
-      ? [30_000, 180_000]
-      : [5000, 60_000]
+  site.has("short-timeouts") ? [1000, 5000] : site.has("default-timeouts") ? [30_000, 180_000] : [5000, 60_000]
 
 const passwordOfSentinels = (site: Site): string | undefined => {
   if (site.has("sentinel-password", "sentinel-password-withheld")) return sentinelPassword
@@ -94,13 +93,8 @@ const primaryBy = async (send: Send, sentinel: Node, { members, name }: Group): 
 /** Resolves if the Sentinel names the primary, and sees its direct replicas and the other Sentinels in good order. */
 const agrees = async (send: Send, sentinel: Node, group: Group): Promise<void> => {
   const primary = await leaderOf(group)
-  demand(
-    (await primaryBy(send, sentinel, group)) === primary,
-    `${sentinel.name} does not name ${primary.name}`
-  )
-  const lists = ["MASTER", "REPLICAS", "SENTINELS"].map((list) =>
-    send(sentinel, `SENTINEL ${list} ${group.name}`)
-  )
+  demand((await primaryBy(send, sentinel, group)) === primary, `${sentinel.name} does not name ${primary.name}`)
+  const lists = ["MASTER", "REPLICAS", "SENTINELS"].map((list) => send(sentinel, `SENTINEL ${list} ${group.name}`))
   const seen = (await Promise.all(lists)).join()
   const trouble = /s_down|disconnected|in_progress|link-status,err|num-other-sentinels,[01]/.exec(seen)
   demand(trouble === null, `${sentinel.name} reports ${trouble?.[0]} for ${group.name}`)

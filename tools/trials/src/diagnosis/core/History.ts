@@ -12,7 +12,10 @@ export interface Round {
 /** One verdict of Coterie: of `coterie check`, or of an agent's `/v1/status`. */
 export interface Look {
   readonly source: "check" | "status"
-  /** `sick` lasts from the faults until the first remedy, kill or repair. `repaired` lasts until the first kill after the repair. */
+  /**
+   * `sick` lasts from the faults until the first remedy, kill or repair. `repaired` lasts until the first kill after
+   * the repair.
+   */
   readonly phase: "healthy" | "sick" | "changing" | "repaired"
   readonly from: number
   readonly to: number
@@ -28,7 +31,10 @@ export interface LookAtHurt extends Look {
   readonly member: string
 }
 
-/** What a fault did, and so what a right diagnosis says. With neither `causes` nor `words`, it only has to name the members. */
+/**
+ * What a fault did, and so what a right diagnosis says. With neither `causes` nor `words`, it only has to name the
+ * members.
+ */
 export interface Harm {
   /** Each must be named. Empty for a fault of the whole cluster. */
   readonly members: ReadonlyArray<string>

@@ -14,11 +14,9 @@ const sources = ["check", "status"] as const
 export const brokenDemands = (history: History): ReadonlyArray<string> => [
   ...sources.flatMap((source) => {
     const looks = history.looks.filter((look) => look.source === source)
-    return [
-      ...falseOk(history, looks),
-      ...falseProblems(history, looks),
-      ...misdiagnoses(history, looks)
-    ].map(([demand, detail]) => `${demand}: ${source} ${detail}`)
+    return [...falseOk(history, looks), ...falseProblems(history, looks), ...misdiagnoses(history, looks)].map(
+      ([demand, detail]) => `${demand}: ${source} ${detail}`
+    )
   }),
   ...history.looksAtHurt.flatMap((look) =>
     ownViews(history, look).map(([demand, detail]) => `${demand}: check at ${look.member} ${detail}`)
@@ -34,7 +32,10 @@ export const failedFor = (rounds: ReadonlyArray<Round>, at: number): number => {
   return first === undefined ? 0 : at - first.from
 }
 
-/** Whether the look names the members and the cause. One `check` cannot know that a state lasts, so its note about such a state counts. */
+/**
+ * Whether the look names the members and the cause. One `check` cannot know that a state lasts, so its note about such
+ * a state counts.
+ */
 export const names = (
   { findings, source }: Pick<Look, "findings" | "source">,
   { causes, members, words }: Harm
@@ -60,12 +61,7 @@ const falseOk = ({ rounds }: History, looks: ReadonlyArray<Look>): ReadonlyArray
       const millis = failedFor(rounds, next.from) - (next.from - from)
       return millis < outageMillis
         ? []
-        : [
-            [
-              "falseOk",
-              `said ok after the client had failed for ${Math.round(millis / 1000)} s: ${next.error}`
-            ]
-          ]
+        : [["falseOk", `said ok after the client had failed for ${Math.round(millis / 1000)} s: ${next.error}`]]
     })
     .slice(0, 1)
 
@@ -103,18 +99,12 @@ const misdiagnoses = (history: History, looks: ReadonlyArray<Look>): ReadonlyArr
 const ownViews = (history: History, look: LookAtHurt): ReadonlyArray<Broken> => {
   const other = history.looks.findLast(({ phase, source }) => phase === "sick" && source === "check")
   return [
-    ...(look.isOk && other?.isOk === false
-      ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const]
-      : []),
+    ...(look.isOk && other?.isOk === false ? [["falseOk", `said ok, and elsewhere: ${other.said}`] as const] : []),
     ...look.findings.flatMap((finding) => untruths(history, look, finding))
   ]
 }
 
-const untruths = (
-  { faults, rounds, running }: History,
-  look: Look,
-  finding: Finding
-): ReadonlyArray<Broken> => {
+const untruths = ({ faults, rounds, running }: History, look: Look, finding: Finding): ReadonlyArray<Broken> => {
   const { code, level, members, remedy = "", summary } = finding
   if (level === "note") return []
   const hurt = new Set(faults.flatMap(({ affected = [], members }) => members.concat(affected)))
@@ -135,7 +125,10 @@ const failedRemedy = ({ command, error, isFindingGone, isServed }: Remedy): Read
   return isServed === false ? [`failedRemedy: the client still failed after ${command}`] : []
 }
 
-/** Whether Coterie expects clients to work on. The trial kills members for good, so a no that only fears their return counts as a yes. */
+/**
+ * Whether Coterie expects clients to work on. The trial kills members for good, so a no that only fears their return
+ * counts as a yes.
+ */
 export const expectsService = ({ answer, said }: Pick<Stop, "answer" | "said">): boolean =>
   answer?.isOk === true || said.split(" | ").every((reason) => reason.includes("could come back empty"))
 

@@ -19,7 +19,10 @@ export const scoresOf = ({ complaints, faults, looks }: History): ReadonlyArray<
   }))
 }
 
-/** The tools have the easier task: a complaint about the right members counts whatever cause it gives, and so does the cause alone. */
+/**
+ * The tools have the easier task: a complaint about the right members counts whatever cause it gives, and so does the
+ * cause alone.
+ */
 const mentions = (text: string, { members, words }: Harm): boolean =>
   (members.length > 0 && members.every((name) => new RegExp(`\\b${name}\\b`).test(text))) ||
   (words !== undefined && new RegExp(words, "i").test(text))

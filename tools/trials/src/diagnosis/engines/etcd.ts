@@ -74,12 +74,7 @@ export const etcd: Engine = {
   login: "none",
   hasZones: false,
   ...raftLayouts,
-  faults: [
-    ...commonFaults,
-    unknownName,
-    diskFull("follower", (via) => put(via, "large", largeValue)),
-    ...ownFaults
-  ],
+  faults: [...commonFaults, unknownName, diskFull("follower", (via) => put(via, "large", largeValue)), ...ownFaults],
   scenes: etcdScenes,
   serverArguments: (server, { announcedHost, data, flags = [], isStranger, name, port, tls }, all) => [
     `--name=${name}`,
@@ -110,9 +105,7 @@ export const etcd: Engine = {
   data: [
     async (via, value) => {
       await put(via, "data/last", value)
-      const all = JSON.stringify(
-        await call(via, "kv/range", { key: btoa("data/"), range_end: btoa("data0") })
-      )
+      const all = JSON.stringify(await call(via, "kv/range", { key: btoa("data/"), range_end: btoa("data0") }))
       demand(all.includes(btoa("kept")) && all.includes(btoa(value)), "a key is missing")
     }
   ],
@@ -130,8 +123,6 @@ export const etcd: Engine = {
       etcdctl(servers, "endpoint", "status"),
       etcdctl([entry], "alarm", "list")
     ])
-    return lines
-      .flat()
-      .filter((line) => /unhealthy|failed|error|alarm|no leader/i.test(line) && !line.startsWith("{"))
+    return lines.flat().filter((line) => /unhealthy|failed|error|alarm|no leader/i.test(line) && !line.startsWith("{"))
   }
 }

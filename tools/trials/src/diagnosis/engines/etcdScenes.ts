@@ -76,8 +76,7 @@ const scenes: ReadonlyArray<Scene> = [
   {
     name: "healthy without the role root",
     arrange: async ({ leader }, folder) => {
-      for (const name of ["root", "coterie"])
-        await retry(() => call(leader, "auth/user/add", { name, password }))
+      for (const name of ["root", "coterie"]) await retry(() => call(leader, "auth/user/add", { name, password }))
       await call(leader, "auth/user/grant", { user: "root", role: "root" })
       await call(leader, "auth/enable")
       const file = join(folder, "login")
@@ -91,8 +90,7 @@ const scenes: ReadonlyArray<Scene> = [
   },
   {
     name: "healthy at a learner",
-    arrange: (target, folder) =>
-      makeLearner(target, folder).then(() => ({ address: target.follower.address }))
+    arrange: (target, folder) => makeLearner(target, folder).then(() => ({ address: target.follower.address }))
   },
   { name: "defragmenting", arrange: ({ servers }) => defragment(servers, servers[2]).then(() => ({})) },
   {

@@ -2,16 +2,7 @@
 import { httpAnswer, locateCommand } from "@coterie/tools-engines"
 
 import { type Access, demand, type Engine, type Fault, type Servers } from "../Engine.ts"
-import {
-  commonFaults,
-  diskFull,
-  killed,
-  largeValue,
-  raftLayouts,
-  restarted,
-  retry,
-  wrongPassword
-} from "../faults.ts"
+import { commonFaults, diskFull, killed, largeValue, raftLayouts, restarted, retry, wrongPassword } from "../faults.ts"
 import { linesOf, runCommand } from "../runCommand.ts"
 import { password, type Server } from "../Server.ts"
 import { monitorOf, serverArguments } from "./nats/configuration.ts"
@@ -50,10 +41,7 @@ const settle = async (servers: Servers) => {
 
 /** Only the consumer's leader answers this in full. */
 const reachConsumer: Access = async (via) => {
-  const { cluster } = await request<{ cluster?: { leader?: string } }>(
-    via,
-    "$JS.API.CONSUMER.INFO.ORDERS.billing"
-  )
+  const { cluster } = await request<{ cluster?: { leader?: string } }>(via, "$JS.API.CONSUMER.INFO.ORDERS.billing")
   demand(cluster?.leader !== undefined, "the consumer has no leader")
 }
 
@@ -106,11 +94,7 @@ const ownFaults: ReadonlyArray<Fault> = [
 const remove = (via: Server, name: string) => retry(() => request(via, `$JS.API.STREAM.DELETE.${name}`))
 
 /** What `nats server check` prints if it fails. */
-const check = async (
-  { address, tls }: Server,
-  words: string,
-  prefix = ""
-): Promise<ReadonlyArray<string>> => {
+const check = async ({ address, tls }: Server, words: string, prefix = ""): Promise<ReadonlyArray<string>> => {
   const trust = tls === undefined ? "" : ` --tlsca=${tls.certificate}`
   const command = `nats --server=${address} --timeout=3s${trust} server check ${words} --format=nagios`
   const outcome = await runCommand(command.split(" "), 20_000)
@@ -167,12 +151,7 @@ export const nats: Engine = {
     return { leader, followers: [n2, n1, ...others].filter((server) => server !== leader) }
   },
   // A change of a stream needs the meta group, as creating a consumer does.
-  data: [
-    publishAndGet("ORDERS"),
-    publishAndGet("LOGS"),
-    reachConsumer,
-    (via) => configure(via, "UPDATE", orders)
-  ],
+  data: [publishAndGet("ORDERS"), publishAndGet("LOGS"), reachConsumer, (via) => configure(via, "UPDATE", orders)],
   complaints: async (servers, entry) => {
     const unhealthy = servers.map((server) =>
       healthz(server).then(

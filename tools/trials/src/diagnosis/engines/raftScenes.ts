@@ -17,8 +17,7 @@ export const startAnew = async (
   flagsOf: (server: Server) => ReadonlyArray<string>
 ): Promise<void> => {
   await Promise.all(servers.map((server) => server.kill()))
-  for (const server of servers)
-    await server.start({ data: join(folder, `new-${server.name}`), flags: flagsOf(server) })
+  for (const server of servers) await server.start({ data: join(folder, `new-${server.name}`), flags: flagsOf(server) })
 }
 
 const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]

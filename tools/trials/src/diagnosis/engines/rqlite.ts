@@ -37,21 +37,13 @@ export const rqlite: Engine = {
     diskFull("every member", insertLarge)
   ],
   scenes: rqliteScenes,
-  serverArguments: (
-    server,
-    { announcedHost, data, flags = [], isStranger, name, password, port, tls },
-    all
-  ) => {
+  serverArguments: (server, { announcedHost, data, flags = [], isStranger, name, password, port, tls }, all) => {
     const users = [
       { username: "*", perms: ["execute", "query", "join", "remove"] },
       { username: "coterie", password, perms: ["status", "ready", "leader-ops"] }
     ]
     writeFileSync(`${data}.json`, JSON.stringify(users))
-    const join = [
-      `-bootstrap-expect=${all.length}`,
-      `-join=${all.map(raftAddress).join()}`,
-      "-join-interval=300ms"
-    ]
+    const join = [`-bootstrap-expect=${all.length}`, `-join=${all.map(raftAddress).join()}`, "-join-interval=300ms"]
     return [
       `-node-id=${name}`,
       `-http-addr=${server.host}:${port}`,

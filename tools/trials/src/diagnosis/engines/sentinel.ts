@@ -1,4 +1,7 @@
-/** Valkey and Redis under Sentinel, beside `SENTINEL CKQUORUM` and `INFO`. n2 is the primary, n1 and n3 are replicas, and n4 to n6 are Sentinels. */
+/**
+ * Valkey and Redis under Sentinel, beside `SENTINEL CKQUORUM` and `INFO`. n2 is the primary, n1 and n3 are replicas,
+ * and n4 to n6 are Sentinels.
+ */
 import { chmodSync, chownSync, existsSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -29,9 +32,7 @@ const serverArguments: Engine["serverArguments"] = (server, { data, password, po
         ...Object.entries(timing).map(([name, millis]) => `sentinel ${name} main ${millis}`)
       ]
     : [server === primary ? "" : `replicaof ${at(primary)}`]
-  const kept = existsSync(file)
-    ? (readFileSync(file, "utf8").match(/^(sentinel|replicaof) .*/gm) ?? [])
-    : first
+  const kept = existsSync(file) ? (readFileSync(file, "utf8").match(/^(sentinel|replicaof) .*/gm) ?? []) : first
   const ofServers = [
     'save ""',
     "appendonly yes",
@@ -72,10 +73,7 @@ const setOn = async (sentinels: ReadonlyArray<Server>, setting: string, before: 
 const atSentinel = (
   name: string,
   signs: Pick<Awaited<ReturnType<Fault["inject"]>>, "causes" | "words">,
-  strike: (
-    sentinel: Server,
-    target: Parameters<Fault["inject"]>[0]
-  ) => (() => unknown) | Promise<() => unknown>
+  strike: (sentinel: Server, target: Parameters<Fault["inject"]>[0]) => (() => unknown) | Promise<() => unknown>
 ): Fault => ({
   name,
   inject: async (target) => {
@@ -95,14 +93,10 @@ const ownFaults: ReadonlyArray<Fault> = [
   atSentinel("Sentinel lacks rights at the servers", { words: "cannot reach" }, (sentinel) =>
     setOn([sentinel], "auth-user blind auth-pass old", "auth-user default")
   ),
-  atSentinel(
-    "Sentinel names another primary",
-    { words: "disagree" },
-    async (sentinel, { follower, leader }) => {
-      await monitor(sentinel, follower)
-      return () => retry(() => monitor(sentinel, leader))
-    }
-  ),
+  atSentinel("Sentinel names another primary", { words: "disagree" }, async (sentinel, { follower, leader }) => {
+    await monitor(sentinel, follower)
+    return () => retry(() => monitor(sentinel, leader))
+  }),
   {
     name: "quorum above the number of Sentinels",
     inject: async ({ servers }) => ({
@@ -115,9 +109,7 @@ const ownFaults: ReadonlyArray<Fault> = [
     name: "priority 0 on every replica",
     inject: async ({ leader, servers }) => {
       const replicas = dataOf(servers).filter((server) => server !== leader)
-      const repairs = await Promise.all(
-        replicas.map((replica) => setConfig(replica, "replica-priority", "0"))
-      )
+      const repairs = await Promise.all(replicas.map((replica) => setConfig(replica, "replica-priority", "0")))
       return {
         members: replicas.map(({ name }) => name),
         words: "priority",

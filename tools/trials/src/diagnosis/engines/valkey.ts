@@ -33,10 +33,7 @@ const follow = async (replica: Server, primary: Server) => {
 const promote = async (server: Server) => {
   const leads = async () => (await send(server, "INFO replication")).includes("role:master")
   if (await leads()) return
-  demand(
-    (await send(server, "INFO replication")).includes("master_link_status:up"),
-    `${server.name} has no primary`
-  )
+  demand((await send(server, "INFO replication")).includes("master_link_status:up"), `${server.name} has no primary`)
   await send(server, "CLUSTER FAILOVER")
   await pollUntil(async () => ((await leads()) ? undefined : `${server.name} is a replica`), {
     timeoutMillis: 5000
@@ -58,10 +55,7 @@ const ownFaults: ReadonlyArray<Fault> = [
     name: "replica cannot log in to its primary",
     pairs: "first",
     inject: async ({ follower }) => {
-      const repairs = [
-        await setConfig(follower, "masteruser", "gone"),
-        await setConfig(follower, "masterauth", "old")
-      ]
+      const repairs = [await setConfig(follower, "masteruser", "gone"), await setConfig(follower, "masterauth", "old")]
       await send(follower, "CLIENT KILL TYPE master")
       return {
         members: [follower.name],
@@ -84,8 +78,7 @@ const ownFaults: ReadonlyArray<Fault> = [
     inject: async ({ leader, servers }) => {
       await Promise.all(servers.map((server) => send(server, "CLUSTER DELSLOTS 7365")))
       const assign = async () => {
-        if ((await send(leader, "CLUSTER INFO")).includes("assigned:16383"))
-          await send(leader, "CLUSTER ADDSLOTS 7365")
+        if ((await send(leader, "CLUSTER INFO")).includes("assigned:16383")) await send(leader, "CLUSTER ADDSLOTS 7365")
       }
       return { members: [], words: "slots? .*(owner|covered|assigned)|(owns|serves) slot", repair: assign }
     }
@@ -196,14 +189,8 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
     await Promise.all(shardsOf(servers).map(({ primary, replica }) => follow(replica, primary)))
     for (const member of servers) {
       const nodes = await send(member, "CLUSTER NODES")
-      demand(
-        nodes.match(/slave/g)?.length === 3 && !/fail|handshake/.test(nodes),
-        `${member.name} sees ${nodes}`
-      )
-      demand(
-        (await send(member, "CLUSTER INFO")).includes("cluster_state:ok"),
-        `${member.name} does not serve`
-      )
+      demand(nodes.match(/slave/g)?.length === 3 && !/fail|handshake/.test(nodes), `${member.name} sees ${nodes}`)
+      demand((await send(member, "CLUSTER INFO")).includes("cluster_state:ok"), `${member.name} does not serve`)
     }
   },
   roles: async (servers) => ({ leader: servers[1], followers: servers.slice(4) }),
@@ -214,10 +201,7 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
   complaints: async (_, { address, tls }) => {
     const trust = tls === undefined ? [] : ["--tls", "--cacert", tls.certificate]
     const login = ["--user", "operator", "--pass", password, "--no-auth-warning"]
-    const outcome = await runCommand(
-      [`${server}-cli`, ...trust, ...login, "--cluster", "check", address],
-      8000
-    )
+    const outcome = await runCommand([`${server}-cli`, ...trust, ...login, "--cluster", "check", address], 8000)
     return linesOf(outcome).filter((line) =>
       /\[(ERR|WARNING)\]|\*\*\*|could not|error|failed|hangs|\| 0 (slaves|replicas)/i.test(line)
     )

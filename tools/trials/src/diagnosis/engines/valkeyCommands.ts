@@ -25,11 +25,7 @@ const withConnection = keptConnections(
 )
 
 /** The words of the command are separated by spaces. */
-export const send = async (
-  server: Server,
-  command: string,
-  ...more: ReadonlyArray<string>
-): Promise<string> => {
+export const send = async (server: Server, command: string, ...more: ReadonlyArray<string>): Promise<string> => {
   const [name = "", ...words] = command.split(" ")
   return String(await withConnection(server, (client) => client.call(name, ...words, ...more)))
 }

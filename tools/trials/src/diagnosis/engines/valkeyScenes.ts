@@ -37,9 +37,7 @@ export const valkeyScenes: ReadonlyArray<Scene> = [
     await onAll(servers.slice(3), "CONFIG SET masterauth secret")
     await onAll(servers, "CONFIG SET requirepass secret")
   }),
-  scene("user only on the primaries", ({ servers }) =>
-    onAll(servers.slice(0, 3), "ACL SETUSER app on nopass")
-  ),
+  scene("user only on the primaries", ({ servers }) => onAll(servers.slice(0, 3), "ACL SETUSER app on nopass")),
   scene("replica with other settings", async ({ follower }) => {
     await send(follower, "CONFIG SET notify-keyspace-events Ex min-replicas-to-write 2")
   }),

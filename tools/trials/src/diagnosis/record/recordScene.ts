@@ -13,7 +13,10 @@ import type { Server } from "../Server.ts"
 /** As long as an agent has to name a fault. */
 const namingMillis = 45_000
 
-/** Writes NAME.json. Where a member that is hurt still runs, it writes NAME.at-hurt.json from there too. Rejects if `check` saves nothing. */
+/**
+ * Writes NAME.json. Where a member that is hurt still runs, it writes NAME.at-hurt.json from there too. Rejects if
+ * `check` saves nothing.
+ */
 export const recordScene = async (
   { coterie, engine, servers, timeline, untrusted }: Omit<RunParts, "plan" | "withAgent">,
   { arrange, name }: Scene,

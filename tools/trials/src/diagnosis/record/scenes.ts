@@ -55,11 +55,7 @@ const healthy = (proxied: NonNullable<Engine["proxied"]>): ReadonlyArray<Scene> 
 ]
 
 /** The scenes of the engine. A name becomes the name of a file. */
-export const scenesOf = ({
-  faults,
-  proxied = (servers) => servers,
-  scenes = []
-}: Engine): ReadonlyArray<Scene> =>
+export const scenesOf = ({ faults, proxied = (servers) => servers, scenes = [] }: Engine): ReadonlyArray<Scene> =>
   [
     ...healthy(proxied),
     ...faults.map(({ inject, ...fault }): Scene => ({

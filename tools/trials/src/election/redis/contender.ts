@@ -1,6 +1,6 @@
 /**
- * A process that contends in all three systems. Its arguments are the store and the lease in ms; the messages `join` and `leave` steer it.
- * Every 10 ms it sends its clock and the token with which it leads in each system.
+ * A process that contends in all three systems. Its arguments are the store and the lease in ms; the messages `join`
+ * and `leave` steer it. Every 10 ms it sends its clock and the token with which it leads in each system.
  */
 import { joinElection } from "@coterie/election/lead"
 
@@ -15,11 +15,7 @@ const obey = async (order: unknown) => {
   contending = []
   if (order === "leave") return
   const ours = await joinElection({ store, lease: Number(lease) })
-  contending = [
-    ours,
-    contendWith("redlock", store, Number(lease)),
-    contendWith("SET NX PX", store, Number(lease))
-  ]
+  contending = [ours, contendWith("redlock", store, Number(lease)), contendWith("SET NX PX", store, Number(lease))]
 }
 
 process.on("message", (order) => void (steps = steps.then(() => obey(order))))

@@ -64,7 +64,10 @@ export const untilLed = (all: ReadonlyArray<Contender>, wanted = all) =>
     return unled.length === 0 ? undefined : `no single leader in ${unled.join(", ")}`
   })
 
-/** Makes one process the leader in all systems, and returns it. The others join again as new processes, which have seen only this leader. */
+/**
+ * Makes one process the leader in all systems, and returns it. The others join again as new processes, which have seen
+ * only this leader.
+ */
 export const moveLeaders = Effect.fnUntraced(function* (all: ReadonlyArray<Contender>, to: number) {
   const leader = all[to % all.length] ?? (yield* Effect.die("no contenders"))
   const others = all.filter((one) => one !== leader)

@@ -3,13 +3,7 @@ import type { RedisSetup } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
-import {
-  flush,
-  type RedisSetupName,
-  restartPrimary,
-  stopReplication,
-  tag
-} from "../../harness/redisSetups.ts"
+import { flush, type RedisSetupName, restartPrimary, stopReplication, tag } from "../../harness/redisSetups.ts"
 import { type Contender, leaseMillis, moveLeaders } from "./contenders.ts"
 
 const faults = [
@@ -44,19 +38,19 @@ type Shard = Effect.Success<ReturnType<RedisSetup["settled"]>>
 /** Long enough for a failover, for the wait at the new primary, and for two leaders to show. */
 const splitMillis = 5 * leaseMillis
 
-/** Cuts `side` off from the other servers and Sentinels, and from those of `processes` that are not on it. No packet tells them. */
+/**
+ * Cuts `side` off from the other servers and Sentinels, and from those of `processes` that are not on it. No packet
+ * tells them.
+ */
 const cutOff = ({ setup, wan }: Stage, side: ReadonlyArray<Placed>, processes: ReadonlyArray<Contender>) => {
   const rest = [...setup.servers, ...setup.sentinels, ...processes].filter((one) => !side.includes(one))
   const set = (partitioned: boolean) =>
-    Effect.all(
-      side.flatMap((one) => rest.map((other) => wan.setPair(one.machine, other.machine, { partitioned })))
-    )
+    Effect.all(side.flatMap((one) => rest.map((other) => wan.setPair(one.machine, other.machine, { partitioned }))))
   return Effect.acquireRelease(set(true), () => Effect.orDie(set(false)))
 }
 
 const configure = ({ setup }: Stage, name: string, during: string, after: string) => {
-  const set = (value: string) =>
-    Effect.forEach(setup.servers, ({ command }) => command("CONFIG", "SET", name, value))
+  const set = (value: string) => Effect.forEach(setup.servers, ({ command }) => command("CONFIG", "SET", name, value))
   return Effect.acquireRelease(set(during), () => set(after))
 }
 
@@ -77,14 +71,10 @@ const takeOver = Effect.fnUntraced(function* (stage: Stage, { primary, replicas 
 })
 
 /**
- * Another shard fails over while the leader keeps its connections. Its former primary is then cut off with the lease's primary, so the leader
- * reaches two of the three primaries that it first saw.
+ * Another shard fails over while the leader keeps its connections. Its former primary is then cut off with the lease's
+ * primary, so the leader reaches two of the three primaries that it first saw.
  */
-const reshapeAndSplit = Effect.fnUntraced(function* (
-  stage: Stage,
-  { primary, replicas }: Shard,
-  leader: Placed
-) {
+const reshapeAndSplit = Effect.fnUntraced(function* (stage: Stage, { primary, replicas }: Shard, leader: Placed) {
   const { primary: former, replicas: successors } = yield* otherShard(stage, primary)
   yield* Effect.forEach(successors, ({ command }) => command("CLUSTER", "FAILOVER"))
   yield* Effect.repeat(Effect.delay(former.command("ROLE"), 100), {

@@ -1,4 +1,7 @@
-/** What teams use on Redis today: `redlock`, and `SET NX PX` by hand. Neither has a fencing token, so both get the usual one, from `INCR`. */
+/**
+ * What teams use on Redis today: `redlock`, and `SET NX PX` by hand. Neither has a fencing token, so both get the usual
+ * one, from `INCR`.
+ */
 import { randomUUID } from "node:crypto"
 import { createRequire } from "node:module"
 import { setTimeout as delay } from "node:timers/promises"
@@ -31,8 +34,7 @@ const setNx: Take = async (client, leaseMillis) => {
   const [key, id] = [`${tag}setNx`, randomUUID()]
   if ((await client.set(key, id, "PX", leaseMillis, "NX")) === null) return undefined
   return {
-    renew: async () =>
-      (await client.eval(ifOwn("'PEXPIRE', KEYS[1], ARGV[2]"), 1, key, id, leaseMillis)) === 1,
+    renew: async () => (await client.eval(ifOwn("'PEXPIRE', KEYS[1], ARGV[2]"), 1, key, id, leaseMillis)) === 1,
     release: () => client.eval(ifOwn("'DEL', KEYS[1]"), 1, key, id)
   }
 }
@@ -42,10 +44,7 @@ const Redlock = createRequire(import.meta.url)("redlock") as new (
   clients: ReadonlyArray<Client>,
   options: { readonly retryCount: number }
 ) => {
-  lock(
-    key: string,
-    millis: number
-  ): Promise<{ extend(millis: number): Promise<unknown>; unlock(): Promise<unknown> }>
+  lock(key: string, millis: number): Promise<{ extend(millis: number): Promise<unknown>; unlock(): Promise<unknown> }>
 }
 
 /** Its errors do not tell a lost lock from a silent server, so any failed renewal ends the leadership. */
@@ -73,12 +72,11 @@ const connect = (url: string, commandTimeout: number): Client => {
   return client.on("error", () => {})
 }
 
-/** Contends with the timing of `lead`: it renews after a third of the lease, stops at 95 % of it, and tries again after 5 %. */
-export const contendWith = (
-  system: "redlock" | "SET NX PX",
-  url: string,
-  leaseMillis: number
-): Contending => {
+/**
+ * Contends with the timing of `lead`: it renews after a third of the lease, stops at 95 % of it, and tries again after
+ * 5 %.
+ */
+export const contendWith = (system: "redlock" | "SET NX PX", url: string, leaseMillis: number): Contending => {
   const client = connect(url, leaseMillis / 3)
   const stopped = new AbortController()
   const pause = (millis: number) => delay(millis, true, { signal: stopped.signal }).catch(() => false)
@@ -92,8 +90,7 @@ export const contendWith = (
     token = await client.incr(`${tag}${system} token`)
     for (let isRenewed: boolean | undefined = true; isRenewed !== false;) {
       if (isRenewed === true) untilMillis = sentAt + 0.95 * leaseMillis
-      if (!(await pause(leaseMillis / (isRenewed === true ? 3 : 20))) || performance.now() >= untilMillis)
-        break
+      if (!(await pause(leaseMillis / (isRenewed === true ? 3 : 20))) || performance.now() >= untilMillis) break
       sentAt = performance.now()
       isRenewed = await held.renew().catch(() => undefined)
     }

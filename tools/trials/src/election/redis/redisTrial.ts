@@ -1,4 +1,7 @@
-/** Three processes elect a leader in Coterie, in `redlock` and by `SET NX PX`, all on the same servers, while these fail and forget. */
+/**
+ * Three processes elect a leader in Coterie, in `redlock` and by `SET NX PX`, all on the same servers, while these fail
+ * and forget.
+ */
 import { startWan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
@@ -61,15 +64,7 @@ export const redisTables = (results: ReadonlyArray<RedisRound>): string =>
   (["fault", "setup"] as const)
     .map((by) =>
       markdownTable(
-        [
-          by,
-          "system",
-          "rounds",
-          "two leaders, in all",
-          "shared tokens",
-          "tokens that fell",
-          "no leader, a round"
-        ],
+        [by, "system", "rounds", "two leaders, in all", "shared tokens", "tokens that fell", "no leader, a round"],
         [...Map.groupBy(results, (result) => `${result[by]}\n${result.system}`)].map(([key, rounds]) => {
           const sum = (figure: keyof Verdict) => rounds.reduce((total, round) => total + round[figure], 0)
           return key
@@ -89,6 +84,5 @@ export const redisTables = (results: ReadonlyArray<RedisRound>): string =>
 /** The rounds in which Coterie broke a promise. */
 export const brokenOnRedis = (results: ReadonlyArray<RedisRound>): ReadonlyArray<RedisRound> =>
   results.filter(
-    (round) =>
-      round.system === "Coterie" && round.twoLeadersMillis + round.sharedTokens + round.fallenTokens > 0
+    (round) => round.system === "Coterie" && round.twoLeadersMillis + round.sharedTokens + round.fallenTokens > 0
   )

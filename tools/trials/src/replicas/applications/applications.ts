@@ -1,4 +1,7 @@
-/** Real applications, each with the configuration that the guide "Connect an application" shows. They write all the time. */
+/**
+ * Real applications, each with the configuration that the guide "Connect an application" shows. They write all the
+ * time.
+ */
 import fs from "node:fs"
 import { Agent } from "node:https"
 import { join } from "node:path"
@@ -18,9 +21,7 @@ export const home = "/run/acme"
 export const nobody = { uid: 65_534, gid: 65_534 }
 
 /** The paths of programs and modules. */
-export type Installed = Readonly<
-  Record<"apiServer" | "patroni" | "postgresBin" | "python" | "pythonPath", string>
->
+export type Installed = Readonly<Record<"apiServer" | "patroni" | "postgresBin" | "python" | "pythonPath", string>>
 
 export interface Setting {
   /** From the guide, with the group's address. */
@@ -43,10 +44,7 @@ export interface Application {
 const writeEveryMs = 100
 
 /** One write at a time, so that one that hangs shows as a gap. */
-const keepWriting = async (
-  write: (serial: number) => Promise<unknown>,
-  { report }: Setting
-): Promise<void> => {
+const keepWriting = async (write: (serial: number) => Promise<unknown>, { report }: Setting): Promise<void> => {
   for (let serial = 0; ; await pause(writeEveryMs))
     await write(serial++).then(
       () => report(),
@@ -68,8 +66,7 @@ const followWrites = ({ logPath, report }: Setting): void => {
   setInterval(() => {
     const lines = fs.readFileSync(logPath, "utf8").split("\n").slice(seen, -1)
     seen += lines.length
-    for (const line of lines)
-      if (/^(written|failed)/.test(line)) report(line === "written" ? undefined : line)
+    for (const line of lines) if (/^(written|failed)/.test(line)) report(line === "written" ? undefined : line)
   }, 50)
 }
 
@@ -80,10 +77,7 @@ const apiServer = (setting: Setting): Application => {
     --token-auth-file=${fileWith("tokens.csv", `${password},admin,1,system:masters\n`)}
     --tls-cert-file=${home}/client.pem --tls-private-key-file=${key} --service-cluster-ip-range=10.96.0.0/24
     --service-account-issuer=https://${host} --service-account-key-file=${home}/client.pem --service-account-signing-key-file=${key}`
-  const ask = askThrough(
-    new Agent({ keepAlive: true, ca: fs.readFileSync(`${home}/ca.pem`) }),
-    `Bearer ${password}`
-  )
+  const ask = askThrough(new Agent({ keepAlive: true, ca: fs.readFileSync(`${home}/ca.pem`) }), `Bearer ${password}`)
   const maps = `https://${host}:6443/api/v1/namespaces/default/configmaps`
   void keepWriting((serial) => ask(`${maps}?timeout=2s`, { metadata: { name: `write-${serial}` } }), setting)
   return {
@@ -125,8 +119,7 @@ postgresql:
   )
   const pool = new Pool({ host: "127.0.0.1", user: "postgres" }).on("error", () => {})
   void keepWriting(
-    (serial) =>
-      pool.query(`CREATE TABLE IF NOT EXISTS writes (serial int); INSERT INTO writes VALUES (${serial})`),
+    (serial) => pool.query(`CREATE TABLE IF NOT EXISTS writes (serial int); INSERT INTO writes VALUES (${serial})`),
     setting
   )
   return {
@@ -191,12 +184,7 @@ for serial in itertools.count():
 const pyrqlite = (setting: Setting): Application => {
   const { configuration, installed, logPath, password } = setting
   const variables = [`PYTHONPATH=${installed.pythonPath}`, "DB_USER=root", `DB_PASSWORD=${password}`]
-  const command = [
-    "env",
-    ...variables,
-    installed.python,
-    fileWith("app.py", configuration + pyrqliteProgram)
-  ] as const
+  const command = ["env", ...variables, installed.python, fileWith("app.py", configuration + pyrqliteProgram)] as const
   followWrites(setting)
   return { process: new EngineProcess({ id: "pyrqlite", command, logPath }) }
 }

@@ -33,12 +33,7 @@ export const runApplications = Effect.fnUntraced(function* (options: TrialOption
     seedProcess: new URL("seedProcess.ts", import.meta.url),
     prepare: (plan, folder) => ({
       job: { plan, coterie, folder, installed, repository } satisfies Job,
-      variables: [
-        ...installEngine(plan.engine, folder, options),
-        "https_proxy=",
-        "HTTPS_PROXY=",
-        "http_proxy="
-      ],
+      variables: [...installEngine(plan.engine, folder, options), "https_proxy=", "HTTPS_PROXY=", "http_proxy="],
       minutes: 15
     }),
     judge

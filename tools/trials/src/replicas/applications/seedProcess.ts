@@ -1,4 +1,7 @@
-/** The process of one run, inside its namespaces. Its argument is a `Job` as JSON. It writes `history.json` into the job's directory. */
+/**
+ * The process of one run, inside its namespaces. Its argument is a `Job` as JSON. It writes `history.json` into the
+ * job's directory.
+ */
 import { execFileSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
@@ -48,10 +51,7 @@ const start = (name: ApplicationName, configuration: string, fleet: Fleet) => {
     if (failure !== undefined && writes.at(-1)?.hasFailed !== true) timeline.note(`  ${name}: ${failure}`)
     writes.push({ atMs: timeline.now(), hasFailed: failure !== undefined })
   }
-  const [logPath, password] = [
-    join(folder, `${name}.log`),
-    fs.readFileSync(join(folder, "shared/password"), "utf8")
-  ]
+  const [logPath, password] = [join(folder, `${name}.log`), fs.readFileSync(join(folder, "shared/password"), "utf8")]
   const application = applications[name]({ configuration, installed, logPath, password, report })
   const { check, losses = () => 0 } = application
   application.process.start()

@@ -101,9 +101,7 @@ export const steps: Record<StepName, (scene: Scene) => Promise<unknown>> = {
     type Status = { election: { voters: Array<string> } }
     const { election } = await fleet.site.askAgent<Status>(`${itemOf(fleet.machinesOn, 0).url}/v1/status`)
     const votes = ({ id }: Machine) => election.voters.includes(id)
-    const [survivor, ...lost] = holders(fleet).toSorted(
-      (one, other) => Number(votes(other)) - Number(votes(one))
-    )
+    const [survivor, ...lost] = holders(fleet).toSorted((one, other) => Number(votes(other)) - Number(votes(one)))
     await Promise.all(lost.map((machine) => kill(fleet, machine)))
     if (lost.every(votes)) await fleet.command("recover-quorum --yes", 0)
     await replacingAll(fleet, () => fleet.command(`group recover ${group} --from ${survivor?.id} --yes`, 0))

@@ -1,4 +1,7 @@
-/** Kills an agent at each step of a backup. Then it wipes all machines, and restores every group from the copies. Its history is a list of sentences. */
+/**
+ * Kills an agent at each step of a backup. Then it wipes all machines, and restores every group from the copies. Its
+ * history is a list of sentences.
+ */
 import assert from "node:assert/strict"
 import { createHash } from "node:crypto"
 import fs from "node:fs"
@@ -19,19 +22,14 @@ const { fleet, machines } = platform
 const groups = ["t1", "t2"]
 const history: Array<string> = []
 
-const filesLike = (pattern: string) =>
-  machines.flatMap((one) => fs.globSync(one.pathOf(`backups/${pattern}`)))
+const filesLike = (pattern: string) => machines.flatMap((one) => fs.globSync(one.pathOf(`backups/${pattern}`)))
 
 const sizeOf = (path: string) => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
 const assertWhole = (path: string): void => {
   if (plan.engine === "etcd") {
     const bytes = fs.readFileSync(path)
-    return assert.deepEqual(
-      createHash("sha256").update(bytes.subarray(0, -32)).digest(),
-      bytes.subarray(-32),
-      path
-    )
+    return assert.deepEqual(createHash("sha256").update(bytes.subarray(0, -32)).digest(), bytes.subarray(-32), path)
   }
   const database = new DatabaseSync(`file:${path}?immutable=1`, { readOnly: true })
   assert.equal(database.prepare("PRAGMA integrity_check").get()?.["integrity_check"], "ok", path)
@@ -72,9 +70,7 @@ const killAt = async (step: string, isReached: (path: string) => boolean): Promi
   })
   watching.abort()
   assert.ok(victim)
-  history.push(
-    `killed ${victim.id} at ${step}; bytes in drafts: [${filesLike(".*.partial").map(sizeOf).join()}]`
-  )
+  history.push(`killed ${victim.id} at ${step}; bytes in drafts: [${filesLike(".*.partial").map(sizeOf).join()}]`)
   await victim.crashAgent()
   await fleet.start(victim)
   await fleet.until("a draft is left", async () => filesLike(".*.partial")[0])

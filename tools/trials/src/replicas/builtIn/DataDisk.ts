@@ -6,7 +6,10 @@ import { join } from "node:path"
 const run = (program: string, ...words: ReadonlyArray<string>): string =>
   execFileSync(program, words, { encoding: "utf8" }).trim()
 
-/** A seed that is killed may leave a disk frozen, and no signal ends the processes that wait for it. Call this outside its namespaces. */
+/**
+ * A seed that is killed may leave a disk frozen, and no signal ends the processes that wait for it. Call this outside
+ * its namespaces.
+ */
 export const thawDisks = (folder: string): void => {
   for (const note of fs.globSync(join(folder, "disks/*/*.frozen"))) {
     const thaw = 'mount -o loop "$0.image" "$0" && fsfreeze --unfreeze "$0"'

@@ -129,7 +129,10 @@ export class Fleet {
     return election.voters.toSorted()
   }
 
-  /** Undefined once every group has its wanted voters on sound machines, all of them respond, and a majority confirms a leader. */
+  /**
+   * Undefined once every group has its wanted voters on sound machines, all of them respond, and a majority confirms a
+   * leader.
+   */
   async lackOfVoters(): Promise<string | undefined> {
     for (const { name, tenant, wanted } of this.groups.values()) {
       const { voters } = tenant
@@ -204,9 +207,7 @@ export class Fleet {
       note(`exits with ${String(code)}\n${output}`)
       // An attempt whose response was lost may have deleted the group, or begun its recovery.
       const isDone =
-        code === 0
-          ? !/under way|still copying/.test(output)
-          : /delete/.test(line) && /there is no group/.test(output)
+        code === 0 ? !/under way|still copying/.test(output) : /delete/.test(line) && /there is no group/.test(output)
       if (isDone) return machine
       await pause(1000)
       throw new Error(output)
@@ -264,25 +265,21 @@ export class Fleet {
     return replicas
   }
 
-  /** Waits until every group is whole, only their voters run, every agent sends clients to those, and Coterie has nothing left to do. */
+  /**
+   * Waits until every group is whole, only their voters run, every agent sends clients to those, and Coterie has
+   * nothing left to do.
+   */
   async settle(): Promise<void> {
     await this.until("the cluster did not come to rest", () => this.#unrest())
     for (const outage of this.#outages) outage.toMs = Math.min(outage.toMs, this.timeline.now())
-    this.timeline.note(
-      `at rest: ${this.machines.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`
-    )
+    this.timeline.note(`at rest: ${this.machines.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`)
   }
 
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
     const { backups, endings, healings, largeMoves, noises, restarts, usages } = this
-    const [groups, outages, directions, moves] = [
-      this.#finished,
-      this.#outages,
-      this.#directions,
-      this.seen.size
-    ]
+    const [groups, outages, directions, moves] = [this.#finished, this.#outages, this.#directions, this.seen.size]
     return {
       groups,
       outages,
@@ -323,8 +320,7 @@ export class Fleet {
     const voters = new Set<string>()
     for (const { name, tenant, wanted } of this.groups.values()) {
       const { members } = tenant
-      if (members === undefined || this.timeline.now() - members.askedMs > 5000)
-        return `${name} has no majority`
+      if (members === undefined || this.timeline.now() - members.askedMs > 5000) return `${name} has no majority`
       const names = [...members.voters, ...members.learners]
       if (new Set(members.voters.map(nodeOf)).size !== wanted || names.length !== wanted)
         return `${name} has the members ${listed(names)}`

@@ -1,4 +1,7 @@
-/** One machine: namespaces of its own for the network, mounts and processes. It sees only its own /etc/coterie and /var/lib/coterie. */
+/**
+ * One machine: namespaces of its own for the network, mounts and processes. It sees only its own /etc/coterie and
+ * /var/lib/coterie.
+ */
 import { execFile, execFileSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
@@ -66,7 +69,10 @@ export class Machine {
   #systemDisk: DataDisk | undefined
   #isSuspended = false
 
-  /** `coterie` is the program's command, and `variables` lead it to the agent. The machine's log goes into the directory, and its disk below that. */
+  /**
+   * `coterie` is the program's command, and `variables` lead it to the agent. The machine's log goes into the
+   * directory, and its disk below that.
+   */
   constructor(id: string, folder: string, coterie: ReadonlyArray<string>, variables?: Variables) {
     this.id = id
     this.url = `https://${addressOf(id)}:7480`
@@ -81,17 +87,7 @@ export class Machine {
     ip(`link add ${id} up master switch type veth peer name eth0 netns ${id}`)
     ip(`-netns ${id} address add ${addressOf(id)}/24 dev eth0`)
     for (const link of ["lo", "eth0"]) ip(`-netns ${id} link set ${link} up`)
-    const command = [
-      "unshare",
-      "--pid",
-      "--mount-proc",
-      "--kill-child",
-      "sh",
-      "-c",
-      boot,
-      "sh",
-      this.#disk
-    ] as const
+    const command = ["unshare", "--pid", "--mount-proc", "--kill-child", "sh", "-c", boot, "sh", this.#disk] as const
     this.#power = new EngineProcess({ id, command, namespace: id, logPath: this.#log })
   }
 
@@ -119,7 +115,10 @@ export class Machine {
     return this.#systemDisk !== undefined && this.#dataDisk === undefined
   }
 
-  /** It holds the agent's state and the backups, and without a data disk also the replicas. Call it before the first boot. */
+  /**
+   * It holds the agent's state and the backups, and without a data disk also the replicas. Call it before the first
+   * boot.
+   */
   addSystemDisk(megabytes: number): void {
     this.#systemDisk = new DataDisk(join(this.#disk, "lib"), megabytes)
     fs.mkdirSync(this.pathOf("replicas"), { recursive: true })
@@ -175,14 +174,7 @@ export class Machine {
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
     if (mounts) await this.mountDataDisk()
     // The agent ends with nsenter, which is the process that the trial can kill.
-    const words = [
-      "setpriv",
-      "--pdeathsig=KILL",
-      ...this.#coterie,
-      "agent",
-      "-c",
-      "/etc/coterie/coterie.yaml"
-    ]
+    const words = ["setpriv", "--pdeathsig=KILL", ...this.#coterie, "agent", "-c", "/etc/coterie/coterie.yaml"]
     this.#agent = new Program({ id: this.id, command: this.#inside(words), logPath: this.#log })
     this.#agent.start()
     await this.#agent.started(() => hasStarted(this.url))
@@ -266,10 +258,7 @@ export class Machine {
     if (name === undefined || address === undefined) return []
     const directory = fs.readlinkSync(`/proc/${pid}/cwd`)
     const group = /\bt\d+\b/.exec(directory)?.[0] ?? ""
-    const home = directory.replace(
-      dataDirectory,
-      this.#hasOneDisk ? this.pathOf("replicas") : join(this.#disk, "data")
-    )
+    const home = directory.replace(dataDirectory, this.#hasOneDisk ? this.pathOf("replicas") : join(this.#disk, "data"))
     return [{ group, name, url: `https://${address}`, peerAddress: "", pid: Number(pid), command, home }]
   }
 

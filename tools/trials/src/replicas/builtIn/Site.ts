@@ -77,8 +77,7 @@ export class Site {
     this.#folder = folder
     this.#shared = join(folder, "shared")
     fs.mkdirSync(this.#shared)
-    const write = (name: string, text: string) =>
-      fs.writeFileSync(join(this.#shared, name), text, { mode: 0o600 })
+    const write = (name: string, text: string) => fs.writeFileSync(join(this.#shared, name), text, { mode: 0o600 })
     const create = ["token", "create", "trial", "--role", "operator", "--file", join(this.#shared, "tokens")]
     const token = execFileSync(program, [...words, ...create], { encoding: "utf8", stdio: "pipe" }).trim()
     write("token", token)
@@ -94,14 +93,11 @@ export class Site {
     }
     this.#connections = new Agent({ keepAlive: true, secureContext: this.#contextOf("judge") })
     this.askAgent = askThrough(this.#connections, `Bearer ${token}`)
-    this.askEngine =
-      plan.engine === "etcd" ? this.#askEtcd() : askThrough(this.#connections, basicAuthorization)
+    this.askEngine = plan.engine === "etcd" ? this.#askEtcd() : askThrough(this.#connections, basicAuthorization)
   }
 
   get engine(): ReturnType<(typeof enginesThrough)[EngineName]> {
-    return (this.#plan.hasTenants === true ? tenantEnginesThrough : enginesThrough)[this.#engine](
-      this.askEngine
-    )
+    return (this.#plan.hasTenants === true ? tenantEnginesThrough : enginesThrough)[this.#engine](this.askEngine)
   }
 
   createCommand(group: string): string {

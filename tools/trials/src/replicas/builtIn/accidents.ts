@@ -38,10 +38,7 @@ const accidents: Record<AccidentKind, Accident> = {
     const { name, pid } = itemOf(machine.replicas, 0)
     fleet.beginOutage(machine)
     process.kill(pid, "SIGSTOP")
-    await fleet.until(
-      `${name} still hangs`,
-      async () => machine.replicas.find((one) => one.pid === pid)?.name
-    )
+    await fleet.until(`${name} still hangs`, async () => machine.replicas.find((one) => one.pid === pid)?.name)
   },
   hungAgent: async (_, machine) => machine.suspendAgent()
 }
@@ -73,8 +70,7 @@ export const lackOfVotes = async (fleet: Fleet): Promise<string | undefined> => 
 
 /** Retires the machines that are dead or have lost their disks, which would otherwise pile up in a long run. */
 export const retireBroken = async (fleet: Fleet): Promise<void> => {
-  for (const machine of fleet.machines.filter((one) => !fleet.soundMachines.includes(one)))
-    await fleet.retire(machine)
+  for (const machine of fleet.machines.filter((one) => !fleet.soundMachines.includes(one))) await fleet.retire(machine)
   await fleet.until("a retired machine kept its vote", () => lackOfVotes(fleet))
 }
 

@@ -1,4 +1,7 @@
-/** Faults after which a replica still accepts connections, so that only its health keeps clients and backups away. No command follows. */
+/**
+ * Faults after which a replica still accepts connections, so that only its health keeps clients and backups away. No
+ * command follows.
+ */
 import { execFileSync } from "node:child_process"
 import { once } from "node:events"
 import fs from "node:fs"
@@ -108,14 +111,15 @@ const untilPortsOpen = ({ fleet, group }: Scene): Promise<void> =>
 /** Resolves with the time at which the groups were whole. */
 const untilWhole = async ({ fleet, group, victim }: Scene, { effect, isDamaged = false }: Course) => {
   await fleet.until(`${victim.name} was not repaired after ${effect}`, async () =>
-    isDamaged && group.tenant.voters.some(({ url }) => url === victim.url)
-      ? "it still votes"
-      : fleet.lackOfVoters()
+    isDamaged && group.tenant.voters.some(({ url }) => url === victim.url) ? "it still votes" : fleet.lackOfVoters()
   )
   return fleet.timeline.now()
 }
 
-/** With a spare, the fault lasts until the replica is rebuilt there. Without one, it lasts long enough to tempt the agents. */
+/**
+ * With a spare, the fault lasts until the replica is rebuilt there. Without one, it lasts long enough to tempt the
+ * agents.
+ */
 const outlast = async (scene: Scene, course: Course): Promise<number> => {
   const { fleet, group, machine, plan } = scene
   const pardon = fleet.condemn(machine)
@@ -123,11 +127,7 @@ const outlast = async (scene: Scene, course: Course): Promise<number> => {
     await fleet.until(`the port of ${machine.id} stays open`, async () =>
       (await refuses(machine, group)) ? undefined : course.effect
     )
-    for (
-      const endMs = fleet.timeline.now() + 2.5 * replaceAfterMs;
-      fleet.timeline.now() < endMs;
-      await pause(200)
-    )
+    for (const endMs = fleet.timeline.now() + 2.5 * replaceAfterMs; fleet.timeline.now() < endMs; await pause(200))
       if (!(await refuses(machine, group)))
         throw new Error(`the port of ${machine.id} opened again while ${course.effect}`)
   }

@@ -14,8 +14,7 @@ import { heldValues, oddTables } from "./schemas.ts"
 const preparationMs = 5000
 
 /** The client's values that appear in a piece of a database's file. */
-export const valuesIn = (bytes: Buffer): ReadonlyArray<string> =>
-  bytes.toString("latin1").match(/t\d+\+*\/\d+/g) ?? []
+export const valuesIn = (bytes: Buffer): ReadonlyArray<string> => bytes.toString("latin1").match(/t\d+\+*\/\d+/g) ?? []
 
 /** Each rejects if the engine's own check of the pages fails. */
 const readers: Record<Plan["engine"], (file: string) => Promise<ReadonlyArray<string>>> = {
@@ -30,9 +29,7 @@ const readers: Record<Plan["engine"], (file: string) => Promise<ReadonlyArray<st
       const tables = column("SELECT name FROM sqlite_schema WHERE type = 'table'")
       const hasTenant = oddTables.some((table) => tables.includes(table))
       const scopes = hasTenant ? lacking(tables, oddTables).map((table) => `(${table})`) : [""]
-      const verdict = scopes
-        .flatMap((scope) => column(`PRAGMA integrity_check${scope}`))
-        .find((line) => line !== "ok")
+      const verdict = scopes.flatMap((scope) => column(`PRAGMA integrity_check${scope}`)).find((line) => line !== "ok")
       if (verdict !== undefined) throw new Error(verdict)
       return tables.includes("w") ? column(hasTenant ? heldValues : "SELECT value FROM w") : []
     } finally {
@@ -70,8 +67,7 @@ const read = async ({ backups }: Fleet, { engine }: Plan, file: string, expected
     backups.push({ name, lacks: lacking(expected, await readers[engine](file)).length })
   } catch (error) {
     // It may have just expired.
-    if (fs.existsSync(file))
-      backups.push({ name, lacks: 0, damage: String(error).replaceAll("\n", " ").slice(0, 300) })
+    if (fs.existsSync(file)) backups.push({ name, lacks: 0, damage: String(error).replaceAll("\n", " ").slice(0, 300) })
   }
 }
 

@@ -31,9 +31,7 @@ const checkFile = async (fleet: Fleet, { group, name, url }: Running, other: Run
   const path = join(fs.readlinkSync(`/proc/${other.pid}/cwd`), file)
   const request = () =>
     runSql(fleet.site.askEngine, `${url}/db/query?level=none`, `ATTACH '${path}' AS other`, "DETACH other")
-  return (await succeeds(fleet, /unable to open database/, request))
-    ? [`${name} of ${group} attaches ${path}`]
-    : []
+  return (await succeeds(fleet, /unable to open database/, request)) ? [`${name} of ${group} attaches ${path}`] : []
 }
 
 /** Call it at rest, when only voters run. Two groups on five machines always share one. Rejects with every breach. */

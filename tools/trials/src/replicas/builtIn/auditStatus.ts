@@ -28,16 +28,14 @@ const lagMs = 5000
 const readMachine = async ({ site }: Fleet, machine: Machine): Promise<MachineFacts> => {
   const { bavail, blocks } = fs.statfsSync(machine.dataDisk.path)
   const onDisk = new X509Certificate(fs.readFileSync(join(machine.etc, "node.pem")))
-  const certificates = [{ name: "the agent", url: machine.url }, ...machine.replicas].map(
-    async ({ name, url }) => {
-      const { raw, valid_to: end } = await site.certificateAt(url)
-      return {
-        process: name,
-        isOnDisk: raw.equals(onDisk.raw),
-        daysLeft: (Date.parse(end) - Date.now()) / dayMs
-      }
+  const certificates = [{ name: "the agent", url: machine.url }, ...machine.replicas].map(async ({ name, url }) => {
+    const { raw, valid_to: end } = await site.certificateAt(url)
+    return {
+      process: name,
+      isOnDisk: raw.equals(onDisk.raw),
+      daysLeft: (Date.parse(end) - Date.now()) / dayMs
     }
-  )
+  })
   return {
     name: machine.id,
     zone: site.zoneOf(machine),
@@ -46,11 +44,7 @@ const readMachine = async ({ site }: Fleet, machine: Machine): Promise<MachineFa
   }
 }
 
-const readGroup = async (
-  fleet: Fleet,
-  plan: Plan,
-  { name, port, tenant, wanted }: Group
-): Promise<GroupFacts> => {
+const readGroup = async (fleet: Fleet, plan: Plan, { name, port, tenant, wanted }: Group): Promise<GroupFacts> => {
   const [{ voters }, expected] = [tenant, tenant.acknowledged(lagMs)]
   /** Undefined if nothing listens there. */
   const hasData = (url: string) =>
@@ -58,9 +52,7 @@ const readGroup = async (
       (values) => lacking(expected, values).length === 0,
       (error) => (String(error).includes("ECONNREFUSED") ? undefined : false)
     )
-  const working = voters.map(async (voter) =>
-    (await hasData(voter.url)) === true ? [nodeOf(voter.name)] : []
-  )
+  const working = voters.map(async (voter) => ((await hasData(voter.url)) === true ? [nodeOf(voter.name)] : []))
   const ports = fleet.machinesOn.map(async ({ id, url }) => {
     const hasGroupsData = await hasData(url.replace(/\d+$/, String(port)))
     return hasGroupsData === undefined ? [] : [{ machine: id, hasGroupsData }]

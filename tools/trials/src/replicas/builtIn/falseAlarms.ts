@@ -31,13 +31,15 @@ const requests: Record<Plan["engine"], Record<"failingWrite" | "longRead", Reque
     longRead: (ask, url) => ask(`${url}/v3/kv/range`, { key: btoa("\0"), range_end: btoa("\0") })
   },
   rqlite: {
-    failingWrite: (ask, url, turn) =>
-      ask(`${url}/db/${itemOf(routes, turn)}`, [itemOf(failingStatements, turn)]),
+    failingWrite: (ask, url, turn) => ask(`${url}/db/${itemOf(routes, turn)}`, [itemOf(failingStatements, turn)]),
     longRead: (ask, url) => ask(`${url}/db/query?level=none&db_timeout=12s`, [endlessQuery])
   }
 }
 
-/** Sends to the replicas in turn, and ignores the responses. Returns a function that stops, and gives the number of requests. */
+/**
+ * Sends to the replicas in turn, and ignores the responses. Returns a function that stops, and gives the number of
+ * requests.
+ */
 const keepSending = ({ running, site }: Fleet, everyMs: number, request: Request): (() => number) => {
   let turn = 0
   const send = () => request(site.askEngine, itemOf(running, turn).url, turn++).catch(() => undefined)
@@ -59,8 +61,7 @@ const forceElection = async (fleet: Fleet, group: string): Promise<void> => {
 /** A new flag makes every replica outdated. */
 const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
   const [before, flag] = [fleet.running, itemOf(fleet.engine.flagsOf(round), 1)]
-  for (const machine of fleet.machines)
-    await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
+  for (const machine of fleet.machines) await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
   const isLeft = () => fleet.running.some(({ pid }) => before.some((one) => one.pid === pid))
   // On busy processors, a restart takes minutes, and may lose its coordinator. The next command resumes it.
   for (let attempt = 0; attempt < 4; attempt++) {

@@ -1,4 +1,7 @@
-/** Disks fill for a while, and nobody gives a command. Writes may fail meanwhile, but every replica must return with all acknowledged ones. */
+/**
+ * Disks fill for a while, and nobody gives a command. Writes may fail meanwhile, but every replica must return with all
+ * acknowledged ones.
+ */
 import { execFileSync } from "node:child_process"
 import fs from "node:fs"
 import { setTimeout as pause } from "node:timers/promises"
@@ -48,8 +51,7 @@ const timeToServe = async (fleet: Fleet, sinceMs: number): Promise<number> => {
     fleet.eventually(
       `${name} took no write once there was room`,
       async () =>
-        tenant.acknowledgedMs.find((atMs) => atMs > sinceMs) ??
-        Promise.reject(new Error(tenant.failures.at(-1)))
+        tenant.acknowledgedMs.find((atMs) => atMs > sinceMs) ?? Promise.reject(new Error(tenant.failures.at(-1)))
     )
   )
   return Math.max(...(await Promise.all(times))) - sinceMs

@@ -1,4 +1,7 @@
-/** The steps of a history, and of a seed with real tenants. The operator follows the guides, and the status must be ok afterwards. */
+/**
+ * The steps of a history, and of a seed with real tenants. The operator follows the guides, and the status must be ok
+ * afterwards.
+ */
 import { basename } from "node:path"
 
 import { lackOfVotes } from "./accidents.ts"
@@ -17,10 +20,7 @@ const zoneOutage: Run = async (fleet, step) => {
   const zone = fleet.site.zoneOf(await anyVoter(fleet, step))
   const lost = fleet.machines.filter((machine) => fleet.site.zoneOf(machine) === zone)
   await Promise.all(lost.map((machine) => fleet.powerOff(machine)))
-  await fleet.until(
-    `zone ${zone} was not replaced`,
-    async () => (await fleet.lackOfVoters()) ?? lackOfVotes(fleet)
-  )
+  await fleet.until(`zone ${zone} was not replaced`, async () => (await fleet.lackOfVoters()) ?? lackOfVotes(fleet))
   await Promise.all(lost.map((machine) => fleet.start(machine)))
 }
 
@@ -59,10 +59,7 @@ const restoreGroup = async (fleet: Fleet, { name, tenant }: Group, choice: numbe
   const [old, outage] = [tenant.voters, fleet.machines.map((machine) => fleet.beginOutage(machine))]
   tenant.isResting = true
   await fleet.command(`group backup ${name}`, choice)
-  const at = await fleet.command(
-    `group restore ${name} ${basename(newestBackup(fleet, name))} --again --yes`,
-    choice
-  )
+  const at = await fleet.command(`group restore ${name} ${basename(newestBackup(fleet, name))} --again --yes`, choice)
   const voters = await fleet.eventually(`${name} has no endpoint`, () => fleet.replicasOf(name, at))
   tenant.beginAgain(voters, tenant.acknowledged())
   tenant.isResting = false
@@ -70,10 +67,7 @@ const restoreGroup = async (fleet: Fleet, { name, tenant }: Group, choice: numbe
   await fleet.settle()
   for (const replica of fleet.seen.values()) tenant.discard(replica.name)
   await fleet.command(`group discard ${name} --old --yes`, choice)
-  await fleet.until(
-    "an old replica was not discarded",
-    async () => old.find(({ url }) => fleet.hasData(url))?.name
-  )
+  await fleet.until("an old replica was not discarded", async () => old.find(({ url }) => fleet.hasData(url))?.name)
 }
 
 /** The schemas of real tenants differ, so each of them is restored. */

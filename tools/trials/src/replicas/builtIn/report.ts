@@ -7,8 +7,7 @@ import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
 
-const describeStep = ({ fault, kind }: Step): string =>
-  fault === undefined ? kind : `${kind} with a ${fault.kind}`
+const describeStep = ({ fault, kind }: Step): string => (fault === undefined ? kind : `${kind} with a ${fault.kind}`)
 
 const describeHealing = ({ agentsMs, effect, groupsMs, kind, node, portMs }: Healing): string => {
   const whole = `the groups were whole after ${seconds(groupsMs)}`
@@ -57,10 +56,7 @@ const usageTable = (usages: ReadonlyArray<Usage>): string => {
   const labels = new Set(columns.flatMap(({ figures }) => Object.keys(figures)))
   return markdownTable(
     ["", ...columns.map(({ minute, node }) => `${node}, ${minute.toFixed(1)} min`)],
-    Array.from(labels, (label) => [
-      label,
-      ...columns.map(({ figures }) => figures[label]?.toLocaleString("en") ?? "")
-    ])
+    Array.from(labels, (label) => [label, ...columns.map(({ figures }) => figures[label]?.toLocaleString("en") ?? "")])
   )
 }
 
@@ -76,8 +72,6 @@ export const builtInTable = (results: ReadonlyArray<Result>): string =>
   markdownTable(
     ["seed", "replicas", "writes", "lost", "longest pause", "requests for endpoints"],
     results.flatMap(({ history, plan }) =>
-      history
-        ? [[`${plan.engine} ${plan.seed}`, ...seedCells(history), String(history.directions.length)]]
-        : []
+      history ? [[`${plan.engine} ${plan.seed}`, ...seedCells(history), String(history.directions.length)]] : []
     )
   )

@@ -27,8 +27,7 @@ const nodeAgent = resolve(import.meta.dirname, "../../../../../packages/node-age
 export const commandOf = Effect.fnUntraced(function* (
   program: string | undefined
 ): Effect.fn.Return<SeedJob["coterie"], never, Scope.Scope> {
-  if (program === "sources")
-    return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
+  if (program === "sources") return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
   if (program?.endsWith(".js") === true) return [process.execPath, resolve(program)]
   if (program !== undefined) return [resolve(program)]
   const folder = yield* tempDirectory("executable")

@@ -1,6 +1,7 @@
 /**
- * What real tenants store. Their files are sound, but they look damaged to a careless check: SQLite's integrity check rejects them, and each
- * replica computes its own defaults. A write goes into every table, and counts as held only if all deterministic tables have it.
+ * What real tenants store. Their files are sound, but they look damaged to a careless check: SQLite's integrity check
+ * rejects them, and each replica computes its own defaults. A write goes into every table, and counts as held only if
+ * all deterministic tables have it.
  */
 import { randomBytes } from "node:crypto"
 import { setTimeout as pause } from "node:timers/promises"
@@ -34,7 +35,10 @@ export const heldValues: string = [
 /** SQLite's integrity check rejects the content of these tables, also in a sound file. */
 export const oddTables: ReadonlyArray<string> = ["titles", "ledger", "profiles"]
 
-/** The first error ends an integrity check, so a group has at most one such row. Without one, the check reaches the full-text index. */
+/**
+ * The first error ends an integrity check, so a group has at most one such row. Without one, the check reaches the
+ * full-text index.
+ */
 const oddRows = ["INSERT INTO profiles VALUES ('old', '')", "INSERT INTO ledger VALUES ('no number')"]
 
 const unless = (expected: RegExp) => (cause: unknown) => {
@@ -57,8 +61,7 @@ export const createSchema = async (ask: Ask, url: string, variant: number): Prom
 const serialOf = (value: string): number => Number(value.split("/")[1])
 
 /** About every five seconds, a value spans many pages. */
-const bodyOf = (value: string): string =>
-  randomBytes(serialOf(value) % 25 === 0 ? 50_000 : 20).toString("hex")
+const bodyOf = (value: string): string => randomBytes(serialOf(value) % 25 === 0 ? 50_000 : 20).toString("hex")
 
 /** Only the leader knows the id that the client reads back, so the constraint refuses the update only there. */
 const renameInVain = async (ask: Ask, url: string, name: string): Promise<void> => {

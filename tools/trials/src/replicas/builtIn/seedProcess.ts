@@ -1,4 +1,7 @@
-/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+/**
+ * The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into
+ * the job's folder.
+ */
 import { join } from "node:path"
 
 import { recordHistory } from "../../harness/recordHistory.ts"
@@ -50,9 +53,7 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
   let unsettled: string | undefined
   try {
     await Promise.all(fleet.machines.map((machine) => fleet.start(machine)))
-    await Promise.all(
-      Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index))
-    )
+    await Promise.all(Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index)))
     await fleet.settle()
     await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
   } catch (error) {

@@ -66,9 +66,7 @@ export const soak = async (fleet: Fleet, { folder, plan }: SeedJob, minutes: num
     await fleet.audit()
     await pace
     for (const machine of spared) {
-      const usage = await fleet.eventually(`${machine.id} cannot be measured`, async () =>
-        usageOf(machine, minute())
-      )
+      const usage = await fleet.eventually(`${machine.id} cannot be measured`, async () => usageOf(machine, minute()))
       fleet.usages.push(usage)
       fs.appendFileSync(join(folder, "usage.jsonl"), `${JSON.stringify(usage)}\n`)
     }

@@ -51,28 +51,15 @@ const create: Run = async (fleet, { choice, fault }) => {
   await Promise.all([createGroup(fleet, `t${fleet.groups.size + 1}`, choice), fleet.strike(fault)])
 }
 
-const resize = async (
-  fleet: Fleet,
-  group: Group,
-  replicas: number,
-  { choice, fault }: Step
-): Promise<void> => {
+const resize = async (fleet: Fleet, group: Group, replicas: number, { choice, fault }: Step): Promise<void> => {
   group.wanted = replicas
-  await Promise.all([
-    fleet.command(`group set ${group.name} --replicas ${replicas}`, choice),
-    fleet.strike(fault)
-  ])
+  await Promise.all([fleet.command(`group set ${group.name} --replicas ${replicas}`, choice), fleet.strike(fault)])
 }
 
 const grow: Run = (fleet, step) => resize(fleet, groupOf(fleet, step.choice), 4 + (step.choice % 2), step)
 
 const shrink: Run = (fleet, step) =>
-  resize(
-    fleet,
-    [...fleet.groups.values()].find(({ wanted }) => wanted > 3) ?? groupOf(fleet, step.choice),
-    3,
-    step
-  )
+  resize(fleet, [...fleet.groups.values()].find(({ wanted }) => wanted > 3) ?? groupOf(fleet, step.choice), 3, step)
 
 /** One of the group's machines is down, and returns only after a new group has taken the name. */
 const deleteGroup: Run = async (fleet, step) => {
@@ -90,7 +77,10 @@ const deleteGroup: Run = async (fleet, step) => {
   await bringBack(fleet, [absent])
 }
 
-/** Two of a group's machines are lost, and the survivor lacks the last writes. They return together, so the old replicas are a majority again. */
+/**
+ * Two of a group's machines are lost, and the survivor lacks the last writes. They return together, so the old replicas
+ * are a majority again.
+ */
 const recover: Run = async (fleet, step) => {
   const ways = [...fleet.groups.values()].flatMap((group) =>
     group.tenant.voters.map((survivor, _, all) => ({
@@ -116,9 +106,7 @@ const recover: Run = async (fleet, step) => {
     step,
     `group recover ${group.name} --from ${nodeOf(survivor.name)} --yes`
   )
-  const voters = await fleet.eventually(`${group.name} has no endpoint`, () =>
-    fleet.replicasOf(group.name, at)
-  )
+  const voters = await fleet.eventually(`${group.name} has no endpoint`, () => fleet.replicasOf(group.name, at))
   group.tenant.beginAgain(voters, held)
   await fleet.until(`${group.name} did not grow again`, async () =>
     group.tenant.voters.length >= 3 ? undefined : `it has ${group.tenant.voters.length} voters`
@@ -159,7 +147,10 @@ const timesSince = (startMs: number, { timeline }: Fleet, { tenant }: Group) => 
 /** More than the gain at which a defragmentation begins. */
 const wastedMegabytes = 220
 
-/** For etcd. A tenant overwrites one key many times, and compacts its history. Every voter's database must then shrink by itself. */
+/**
+ * For etcd. A tenant overwrites one key many times, and compacts its history. Every voter's database must then shrink
+ * by itself.
+ */
 const defragment: Run = async (fleet, { choice }, { megabytes }) => {
   const [group, { site }] = [groupOf(fleet, choice), fleet]
   const { voters } = group.tenant
@@ -195,10 +186,7 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
   })
   const startMs = fleet.timeline.now()
   await fleet.command(`drain ${leaderNode}`, choice)
-  await fleet.until(
-    `${name} did not leave ${leaderNode}`,
-    async () => fleet.machineOf(leaderNode).replicas[0]?.name
-  )
+  await fleet.until(`${name} did not leave ${leaderNode}`, async () => fleet.machineOf(leaderNode).replicas[0]?.name)
   await fleet.settle()
   fleet.largeMoves.push({ megabytes, verb: "moved", ...timesSince(startMs, fleet, group) })
   await fleet.command(`undrain ${leaderNode}`, choice)

@@ -1,6 +1,9 @@
 /** The judge. It sees only what the engines said and what was on the nodes' disks, never what Coterie reports. */
 
-/** A time in which the trial kept a node's replicas from their groups. After a death it lasts until the replicas are rebuilt. */
+/**
+ * A time in which the trial kept a node's replicas from their groups. After a death it lasts until the replicas are
+ * rebuilt.
+ */
 export interface Outage {
   readonly node: string
   readonly fromMs: number
@@ -65,7 +68,10 @@ export interface History {
 /** Every group has this many voters. */
 export const wantedVoters = 3
 
-/** Several elections fit into this time, even on a busy machine. A group that takes no write for longer has lost its majority. */
+/**
+ * Several elections fit into this time, even on a busy machine. A group that takes no write for longer has lost its
+ * majority.
+ */
 const pauseMaxMs = 15_000
 
 /** A replica may be replaced this long after its node's outage, because a new coordinator counts anew. */
@@ -76,11 +82,11 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 /** The node that a replica's name stands for. */
 export const nodeOf = (name: string): string => name.split(".")[0] ?? name
 
-/** The times between acknowledged writes. Two outages at once may cost any group its majority, so that time does not count. */
-export const pausesOf = (
-  { acknowledgedMs }: Pick<GroupHistory, "acknowledgedMs">,
-  outages: ReadonlyArray<Outage>
-) => {
+/**
+ * The times between acknowledged writes. Two outages at once may cost any group its majority, so that time does not
+ * count.
+ */
+export const pausesOf = ({ acknowledgedMs }: Pick<GroupHistory, "acknowledgedMs">, outages: ReadonlyArray<Outage>) => {
   const overlaps = outages
     .flatMap((one, place) =>
       outages.slice(place + 1).map((other) => ({
@@ -105,10 +111,7 @@ const deletedMembers = ({ deletions, group, readings }: GroupHistory) =>
           (askedMs > atMs || index === readings.length - 1) && [...voters, ...learners].includes(name)
       )
     )
-    .map(
-      ({ atMs, name }) =>
-        `the data of ${name} was deleted at ${seconds(atMs)}, while it was a member of ${group}`
-    )
+    .map(({ atMs, name }) => `the data of ${name} was deleted at ${seconds(atMs)}, while it was a member of ${group}`)
 
 const isWithin = ({ fromMs, toMs }: Protected, atMs: number): boolean => fromMs < atMs && atMs < toMs
 
@@ -137,9 +140,7 @@ const earlyRemovals = ({ group, readings }: GroupHistory, outages: ReadonlyArray
       )
     return voters.length >= wantedVoters || removed.length === 0 || removed.some(wasOut)
       ? []
-      : [
-          `${group} was left with ${voters.length} voters at ${seconds(askedMs)}, though ${removed.join()} was healthy`
-        ]
+      : [`${group} was left with ${voters.length} voters at ${seconds(askedMs)}, though ${removed.join()} was healthy`]
   })
 
 const brokenInGroup = (history: GroupHistory, outages: ReadonlyArray<Outage>): ReadonlyArray<string> => [

@@ -1,4 +1,7 @@
-/** Judges what each voter of a group holds, and how it runs. A read through the leader would hide a follower that is wrong. */
+/**
+ * Judges what each voter of a group holds, and how it runs. A read through the leader would hide a follower that is
+ * wrong.
+ */
 
 /** What every voter must have. */
 export interface Expected {

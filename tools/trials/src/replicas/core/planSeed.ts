@@ -49,12 +49,18 @@ export interface Accident {
   readonly choice: number
 }
 
-/** One run. First a fifth node joins the first four without faults, and that is measured. The accidents follow, and then the rounds. */
+/**
+ * One run. First a fifth node joins the first four without faults, and that is measured. The accidents follow, and then
+ * the rounds.
+ */
 export interface Plan {
   readonly engine: EngineName
   readonly seed: number
   readonly groups: number
-  /** Whether the hosts restart rqlite with neither `-join` nor `-raft-non-voter`, so that an empty replica founds a cluster. */
+  /**
+   * Whether the hosts restart rqlite with neither `-join` nor `-raft-non-voter`, so that an empty replica founds a
+   * cluster.
+   */
   readonly isCareless: boolean
   readonly accidents: ReadonlyArray<Accident>
   readonly rounds: ReadonlyArray<Round>
@@ -113,8 +119,7 @@ const accidentsPerSeed = 4
 const accidentsOf = (seed: number): ReadonlyArray<AccidentKind> =>
   Array.from(
     { length: accidentsPerSeed },
-    (_, index) =>
-      accidentKinds.at(((seed - 1) * accidentsPerSeed + index) % accidentKinds.length) ?? "emptied"
+    (_, index) => accidentKinds.at(((seed - 1) * accidentsPerSeed + index) % accidentKinds.length) ?? "emptied"
   )
 
 /** Each round has a kind of change that the seed has not had yet, if there is one, and the kinds of fault take turns. */

@@ -23,12 +23,13 @@ const shardsMillis = 12_000
 const numbered = (count: number, name: (index: number) => string) =>
   Array.from({ length: count }, (_, index) => name(index))
 
-/** How long after the death each piece of work did a write in a survivor; Infinity if it has not. A job counts from its next tick. */
+/**
+ * How long after the death each piece of work did a write in a survivor; Infinity if it has not. A job counts from its
+ * next tick.
+ */
 export const resumptions = ({ jobs }: Plan, { deathAt, events, firstTickAt, victim }: Recording) => {
   const worked = Map.groupBy(
-    events.flatMap((event) =>
-      event.of === "worked" && event.process !== victim && event.at > deathAt ? event : []
-    ),
+    events.flatMap((event) => (event.of === "worked" && event.process !== victim && event.at > deathAt ? event : [])),
     ({ work }) => work
   )
   const since = (at: number, works: ReadonlyArray<string>) =>
@@ -51,11 +52,7 @@ export const deadlineOf = ({ firstTickAt }: Recording): number =>
   firstTickAt + timetable.periodMillis + leaseMillis + slackMillis
 
 /** One line for each demand that is broken. `stored` has the calls whose writes the database holds. */
-export const brokenDemands = (
-  plan: Plan,
-  recording: Recording,
-  stored: ReadonlySet<string>
-): ReadonlyArray<string> => {
+export const brokenDemands = (plan: Plan, recording: Recording, stored: ReadonlySet<string>): ReadonlyArray<string> => {
   const { deathAt, events, firstTickAt, victim } = recording
   const interrupted = events.flatMap((event) =>
     event.of === "interrupted" && event.at > firstTickAt ? event.work : []
@@ -83,9 +80,7 @@ export const brokenDemands = (
       "not resumed within about one lease",
       late.map(({ work }) => work)
     ),
-    ...(plan.store === "postgres" && !hasOpenTransaction
-      ? ["the machine did not die inside a transaction"]
-      : []),
+    ...(plan.store === "postgres" && !hasOpenTransaction ? ["the machine did not die inside a transaction"] : []),
     ...[...Map.groupBy(violations(recording, stored), ({ rule }) => rule)].flatMap(([rule, found]) =>
       listed(
         rule,
@@ -102,12 +97,8 @@ const origin = ({ at, process }: Event) => ({ at, process, awakeMillis: at, trou
 
 const violations = ({ events, victim }: Recording, stored: ReadonlySet<string>) => {
   const jobs = events.flatMap((event) => (event.of === "job" ? { ...event.report, ...origin(event) } : []))
-  const leaders = events.flatMap((event) =>
-    event.of === "leader" ? { ...event.report, ...origin(event) } : []
-  )
-  const shards = events.flatMap((event) =>
-    event.of === "shards" ? { ...event.report, ...origin(event) } : []
-  )
+  const leaders = events.flatMap((event) => (event.of === "leader" ? { ...event.report, ...origin(event) } : []))
+  const shards = events.flatMap((event) => (event.of === "shards" ? { ...event.report, ...origin(event) } : []))
   return [
     ...checkJobs(jobs, new Set([victim])),
     ...checkLeaders(leaders, leaseMillis),

@@ -1,4 +1,7 @@
-/** Three agents that place primaries, each on the host of one of the first primaries. The trial knows them only by their HTTP API. */
+/**
+ * Three agents that place primaries, each on the host of one of the first primaries. The trial knows them only by their
+ * HTTP API.
+ */
 import { join } from "node:path"
 
 import { freePorts, pollUntil } from "@coterie/tools-engines"
@@ -92,14 +95,15 @@ export class Agents {
     return (await Promise.all(this.#all.map(statusOf))).map(({ problems }) => problems)
   }
 
-  /** Gives an order, each time to another agent, and repeats it while no leader answers. Returns the refusal, if there is one. */
+  /**
+   * Gives an order, each time to another agent, and repeats it while no leader answers. Returns the refusal, if there
+   * is one.
+   */
   async order(method: "POST" | "DELETE", path: string, json?: unknown): Promise<string | undefined> {
     const running = this.#all.filter(({ process }) => process.exit === undefined)
     const { url } = running[this.#orders++ % running.length] as Agent
     const body =
-      json === undefined
-        ? {}
-        : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) }
+      json === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) }
     let refusal: string | undefined
     await pollUntil(async () => {
       const response = await fetch(`${url}${path}`, { method, signal: AbortSignal.timeout(30_000), ...body })
@@ -157,8 +161,7 @@ export class Agents {
 }
 
 const statusOf = async ({ id, process, url }: Agent): Promise<typeof Status.Type> => {
-  if (process.exit !== undefined)
-    throw new Error(`agent ${id} ended with ${process.exit}: ${process.logTail(5)}`)
+  if (process.exit !== undefined) throw new Error(`agent ${id} ended with ${process.exit}: ${process.logTail(5)}`)
   const response = await fetch(`${url}/v1/status`, { signal: AbortSignal.timeout(10_000) })
   return Schema.decodeUnknownSync(Status)(await response.json())
 }

@@ -22,18 +22,15 @@ type HostStage = Omit<Stage, "agents"> & { readonly agents?: Agents | undefined 
 const waits = { sync: 60_000, failOver: 25_000, placement: 45_000 }
 
 /**
- * Kills all on the host with SIGKILL, and returns whether replicas took its shards over. Replication is asynchronous, so the writers and the
- * moves rest until every replica has all data. A lost host is then no excuse for a lost write.
+ * Kills all on the host with SIGKILL, and returns whether replicas took its shards over. Replication is asynchronous,
+ * so the writers and the moves rest until every replica has all data. A lost host is then no excuse for a lost write.
  */
 export const loseHost = async (stage: HostStage, host: number): Promise<boolean> => {
   const { agents, observer, servers, timeline, workload } = stage
   await until(waits.sync, () => !observer.isMoving)
   await workload.whileResting(async () => {
     await awaitSync(stage)
-    await Promise.all([
-      ...onHost(servers.members, host).map((node) => servers.kill(node)),
-      agents?.kill(host)
-    ])
+    await Promise.all([...onHost(servers.members, host).map((node) => servers.kill(node)), agents?.kill(host)])
   })
   timeline.note(`host ${host} is gone`)
   return until(waits.failOver, () => onHost(observer.primaries, host).length === 0)
@@ -49,10 +46,7 @@ export const returnHost = async (stage: HostStage, host: number): Promise<void> 
 
 /** Whether every host came to hold at most one primary. */
 export const awaitSpread = ({ observer }: HostStage): Promise<boolean> =>
-  until(
-    waits.placement,
-    () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length
-  )
+  until(waits.placement, () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length)
 
 const onHost = (nodes: ReadonlyArray<Node>, host: number) => nodes.filter((node) => node.host === host)
 

@@ -1,4 +1,7 @@
-/** Reads the servers five times a second, and keeps what the checker needs: jobs, failovers, emptied shards, the size of the slot map. */
+/**
+ * Reads the servers five times a second, and keeps what the checker needs: jobs, failovers, emptied shards, the size of
+ * the slot map.
+ */
 import type { Timeline } from "../../harness/Timeline.ts"
 import type { History, Job, Promotion } from "./core/History.ts"
 import { fillOf, type Node, type Range, type Servers } from "./Servers.ts"
@@ -115,7 +118,6 @@ export class Observer {
 const unlessAway =
   (node: Node) =>
   (cause: unknown): undefined => {
-    if (node.state === "down" || (cause instanceof Error && cause.message.startsWith("LOADING")))
-      return undefined
+    if (node.state === "down" || (cause instanceof Error && cause.message.startsWith("LOADING"))) return undefined
     throw cause
   }

@@ -1,4 +1,7 @@
-/** Carries out the steps of a script, and records the orders and faults. It judges nothing: a wait that is in vain just ends. */
+/**
+ * Carries out the steps of a script, and records the orders and faults. It judges nothing: a wait that is in vain just
+ * ends.
+ */
 import { setTimeout as pause } from "node:timers/promises"
 
 import type { History, Order, StuckMove } from "./core/History.ts"
@@ -93,10 +96,7 @@ export class Operator {
         // Clients must meet it, and every agent must have seen the last failover.
         return pause(waits.watch)
       case "LoseHost":
-        await this.#expect(
-          await loseHost(stage, step.host),
-          `the loss of host ${step.host} stopped the cluster`
-        )
+        await this.#expect(await loseHost(stage, step.host), `the loss of host ${step.host} stopped the cluster`)
         return returnHost(stage, step.host)
       case "AwaitSpread":
         return this.#expect(await awaitSpread(stage), "a host kept two primaries")
@@ -119,10 +119,7 @@ export class Operator {
       to: replica?.address
     })
     const hasMoved = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
-    await this.#expect(
-      hasMoved,
-      `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`
-    )
+    await this.#expect(hasMoved, `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`)
   }
 
   /** This operator's part of the history; to be called after the last step. */
@@ -180,8 +177,7 @@ export class Operator {
     const replica = servers.members.find((node) => node.shard === shard && node !== primary)
     if (primary === undefined || replica === undefined) return
     const promoted = observer.observed.promotions.findLast(({ address }) => address === replica.address)
-    if (servers.make === "redis" && timeline.now() - (promoted?.seenAt ?? -Infinity) < electionRestMillis)
-      return
+    if (servers.make === "redis" && timeline.now() - (promoted?.seenAt ?? -Infinity) < electionRestMillis) return
     // The replica of a shard that has just been emptied may follow another shard's primary.
     if (!primary.address.endsWith(`:${(await readInfo(replica, "replication"))("master_port")}`)) return
     await replica.connection.call("CLUSTER", "FAILOVER")

@@ -24,7 +24,10 @@ redis.register_function('${counterFunction}', function(keys) return redis.call('
 /** One server. */
 export interface Node {
   readonly id: string
-  /** It changes when a future replica follows its primary, and when a server of an emptied shard takes another shard over. */
+  /**
+   * It changes when a future replica follows its primary, and when a server of an emptied shard takes another shard
+   * over.
+   */
   shard: number
   /** `down` lasts until the server has its data again. */
   state: "outside" | "member" | "down"
@@ -52,10 +55,7 @@ export interface ListedJob {
 }
 
 /** Starts the servers, with the function and without keys. They end with the scope. */
-export const startServers = (
-  server: Server,
-  setup: Setup
-): Effect.Effect<Servers, EngineStartError, Scope.Scope> =>
+export const startServers = (server: Server, setup: Setup): Effect.Effect<Servers, EngineStartError, Scope.Scope> =>
   Effect.gen(function* () {
     const hostOf = (index: number) => setup.servers[index]?.host ?? 0
     const { directory, primaries, spares } = yield* startCluster[server]({
@@ -72,20 +72,14 @@ export const startServers = (
     const servers = new Servers(server, directory, nodes)
     yield* Effect.promise(async () => {
       await Promise.all(servers.members.map(loadFunctions))
-      const replicas = nodes.filter(
-        ({ state }, index) => state === "outside" && setup.servers[index]?.isLate !== true
-      )
+      const replicas = nodes.filter(({ state }, index) => state === "outside" && setup.servers[index]?.isLate !== true)
       for (const replica of replicas) await servers.meet(replica)
       await Promise.all(replicas.map((replica) => servers.replicate(replica, nodes[replica.shard] as Node)))
     })
     return servers
   })
 
-const connect = Effect.fnUntraced(function* (
-  process: EngineNode,
-  { host, shard }: ServerPlace,
-  isMember: boolean
-) {
+const connect = Effect.fnUntraced(function* (process: EngineNode, { host, shard }: ServerPlace, isMember: boolean) {
   // A command to a server that was killed fails at once.
   const options = { commandTimeout: 15_000, maxRetriesPerRequest: 0, retryStrategy: () => 100 }
   const connection = yield* Effect.acquireRelease(
@@ -106,9 +100,7 @@ const patience = { timeoutMillis: 60_000 }
 const awaitCopy = (node: Node) =>
   pollUntil(
     async () =>
-      (await readInfo(node, "replication"))("master_link_status") === "up"
-        ? undefined
-        : `${node.address} has no copy`,
+      (await readInfo(node, "replication"))("master_link_status") === "up" ? undefined : `${node.address} has no copy`,
     patience
   )
 
@@ -172,15 +164,8 @@ export class Servers {
       host,
       process: { ports }
     } of members)
-      await node.connection.call(
-        "CLUSTER",
-        "MEET",
-        hostAddress(host),
-        String(ports["client"]),
-        String(ports["bus"])
-      )
-    const knows = async (one: Node, { id }: Node) =>
-      String(await one.connection.call("CLUSTER", "NODES")).includes(id)
+      await node.connection.call("CLUSTER", "MEET", hostAddress(host), String(ports["client"]), String(ports["bus"]))
+    const knows = async (one: Node, { id }: Node) => String(await one.connection.call("CLUSTER", "NODES")).includes(id)
     await pollUntil(async () => {
       const known = await Promise.all(members.flatMap((member) => [knows(member, node), knows(node, member)]))
       return known.includes(false) ? `${node.address} is joining` : undefined
@@ -242,7 +227,10 @@ export class Servers {
       }))
   }
 
-  /** The right that `setRight` takes from the user. Redis's servers need no rights at each other, so there it is always the agents'. */
+  /**
+   * The right that `setRight` takes from the user. Redis's servers need no rights at each other, so there it is always
+   * the agents'.
+   */
   rightOf(user: User): string {
     if (this.make === "redis") return "cluster|migration"
     return user === "agent" ? "cluster|migrateslots" : "cluster|syncslots"
@@ -278,10 +266,7 @@ const jobLists = {
 } as const
 
 const countSlots = (ranges: string): number =>
-  [...ranges.matchAll(/(\d+)-(\d+)/g)].reduce(
-    (sum, [, first, last]) => sum + Number(last) - Number(first) + 1,
-    0
-  )
+  [...ranges.matchAll(/(\d+)-(\d+)/g)].reduce((sum, [, first, last]) => sum + Number(last) - Number(first) + 1, 0)
 
 /** Reads one section of `INFO`, and returns its fields by name. */
 export const readInfo = async ({ connection }: Node, section: string): Promise<(name: string) => string> => {

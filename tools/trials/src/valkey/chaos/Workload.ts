@@ -1,6 +1,6 @@
 /**
- * A fixed set of keys, and writers that count in the first four bytes of each value. A write changes no key's size, so the writers alone
- * never fill a server. And no write hides the loss of an earlier one.
+ * A fixed set of keys, and writers that count in the first four bytes of each value. A write changes no key's size, so
+ * the writers alone never fill a server. And no write hides the loss of an earlier one.
  */
 import { randomBytes } from "node:crypto"
 import { setTimeout as pause } from "node:timers/promises"
@@ -46,19 +46,14 @@ export class Workload {
   /** Fills the servers, which must still have their first slots, and starts the writers. */
   static async start({ nodes }: Servers, { hotShard, shards }: Setup, draw: Draw): Promise<Workload> {
     const keys: Array<ReadonlyArray<Key>> = []
-    for (const [shard, data] of shards.entries())
-      keys.push(await fill(nodes[shard] as Node, data, shards.length, draw))
+    for (const [shard, data] of shards.entries()) keys.push(await fill(nodes[shard] as Node, data, shards.length, draw))
     return new Workload(nodes, keys, () => {
       const own = keys[draw.next() < 0.5 ? hotShard : draw.below(shards.length)] ?? []
       return own[draw.below(own.length)] as Key
     })
   }
 
-  private constructor(
-    nodes: ReadonlyArray<Node>,
-    keys: ReadonlyArray<ReadonlyArray<Key>>,
-    nextKey: () => Key
-  ) {
+  private constructor(nodes: ReadonlyArray<Node>, keys: ReadonlyArray<ReadonlyArray<Key>>, nextKey: () => Key) {
     this.#keysByShard = keys
     this.#client = new SlotClient(
       nodes.filter(({ state }) => state === "member").map(({ address }) => address),
@@ -80,10 +75,7 @@ export class Workload {
 
   /** The longest time in ms that a write has taken since the last call, with its retries, or is still taking. */
   takeLongestWait(): number {
-    const longest = Math.max(
-      this.#longestWait,
-      ...[...this.#underWay].map(({ since }) => performance.now() - since)
-    )
+    const longest = Math.max(this.#longestWait, ...[...this.#underWay].map(({ since }) => performance.now() - since))
     this.#longestWait = 0
     return longest
   }
@@ -130,16 +122,9 @@ export class Workload {
   }
 }
 
-const fill = async (
-  primary: Node,
-  data: ShardData,
-  shardCount: number,
-  draw: Draw
-): Promise<ReadonlyArray<Key>> => {
+const fill = async (primary: Node, data: ShardData, shardCount: number, draw: Draw): Promise<ReadonlyArray<Key>> => {
   const { connection, shard } = primary
-  const [first = 0, end = 0] = [shard, shard + 1].map((index) =>
-    Math.round((index * tags.length) / shardCount)
-  )
+  const [first = 0, end = 0] = [shard, shard + 1].map((index) => Math.round((index * tags.length) / shardCount))
   const replicas = Number((await readInfo(primary, "replication"))("connected_slaves"))
   // Random, so that a snapshot cannot compress it.
   const value = randomBytes(Math.max(...data.valueBytes)).fill(0, 0, 4)

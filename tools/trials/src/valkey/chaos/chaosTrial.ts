@@ -24,8 +24,7 @@ export const chaosTrial = (
     })
     const reports = yield* Effect.forEach(seeds, runSeed, { concurrency: jobs })
     const failed = reports.filter(({ broken }) => broken.length > 0).length
-    const total = (count: (history: History) => number) =>
-      reports.reduce((sum, { history }) => sum + count(history), 0)
+    const total = (count: (history: History) => number) => reports.reduce((sum, { history }) => sum + count(history), 0)
     console.error(
       `${seeds.length} seeds on ${server}, ${failed} broken: ${total(placed)} failovers by placement, ${total(({ writes }) => writes.acknowledged)} writes, ${total(({ writes }) => writes.lost)} lost`
     )

@@ -1,4 +1,7 @@
-/** Three hosts with two servers each: a host fails and returns, then another one fails. One cluster has agents, and one has none. */
+/**
+ * Three hosts with two servers each: a host fails and returns, then another one fails. One cluster has agents, and one
+ * has none.
+ */
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
@@ -75,8 +78,7 @@ const describe = ({ goesOn, longestWaitMillis: millis }: Phase): string => {
 const run = Effect.fnUntraced(function* (server: Server, program: string | undefined) {
   const servers = yield* startServers(server, setup)
   const timeline = new Timeline(join(servers.directory, "timeline.log"))
-  const agents =
-    program === undefined ? undefined : yield* startAgents(program, servers, { setup, movesSlots: false })
+  const agents = program === undefined ? undefined : yield* startAgents(program, servers, { setup, movesSlots: false })
   const workload = yield* Effect.acquireRelease(
     Effect.promise(() => Workload.start(servers, setup, drawFrom(1))),
     (started) => Effect.sync(() => started.close())
@@ -96,11 +98,8 @@ const run = Effect.fnUntraced(function* (server: Server, program: string | undef
     // The pause keeps the return of the host and the agents' failover apart, so that each wait has one cause.
     await agents?.order("POST", "/v1/pause", { forMs: 3_600_000 })
     await returnHost(stage, 0)
-    const placing =
-      agents && (await phase(agents.order("DELETE", "/v1/pause").then(() => awaitSpread(stage))))
-    const primariesByHost = setup.zones.map(
-      (_, host) => observer.primaries.filter((node) => node.host === host).length
-    )
+    const placing = agents && (await phase(agents.order("DELETE", "/v1/pause").then(() => awaitSpread(stage))))
+    const primariesByHost = setup.zones.map((_, host) => observer.primaries.filter((node) => node.host === host).length)
     const second = await phase(loseHost(stage, 1))
     const lost = second.goesOn ? (await workload.verify()).lost : undefined
     return { hasAgents: agents !== undefined, first, placing, primariesByHost, second, lost }

@@ -29,12 +29,11 @@ export interface ChaosReport {
 /** Ends the run's scope with a failure, so that the logs stay. */
 class PromisesBroken extends Data.TaggedError("PromisesBroken")<{ readonly report: ChaosReport }> {}
 
-/** Runs the script of a seed, with the `coterie` program at `program`. When a promise is broken, the logs and the timeline stay, and a line on standard error says where. */
-export const runChaos = (
-  program: string,
-  server: Server,
-  seed: number
-): Effect.Effect<ChaosReport, EngineStartError> =>
+/**
+ * Runs the script of a seed, with the `coterie` program at `program`. When a promise is broken, the logs and the
+ * timeline stay, and a line on standard error says where.
+ */
+export const runChaos = (program: string, server: Server, seed: number): Effect.Effect<ChaosReport, EngineStartError> =>
   run(program, server, seed).pipe(
     Effect.scoped,
     Effect.catchTag("PromisesBroken", ({ report }) => Effect.succeed(report))

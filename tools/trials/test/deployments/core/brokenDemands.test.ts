@@ -12,11 +12,7 @@ it.each([
   ["wrongYes", "clients fail after a yes", { ...question, unserved }],
   ["wrongYes", "the node does not rejoin", { ...question, incomplete: "n1 receives no writes" }],
   ["wrongSuccess", "a write is lost", { ...change, lost: "main lost 1 of 9" }],
-  [
-    "wrongSuccess",
-    "a handover to another replica loses a write",
-    { ...change, code: 7, lost: "main lost 1 of 9" }
-  ],
+  ["wrongSuccess", "a handover to another replica loses a write", { ...change, code: 7, lost: "main lost 1 of 9" }],
   ["wrongSuccess", "two primaries are left", { ...change, unserved }],
   ["wrongSuccess", "a replica is cut off", { ...change, incomplete: "n1 receives no writes" }],
   ["wrongSuccess", "a node is left out", { ...change, skipped: "n2 did not restart" }],
@@ -33,10 +29,7 @@ it.each([
 
 it.each([
   ["a success", { ...change, changed: "processes", pausedMillis: 30_000, followsCleanDryRun: true }],
-  [
-    "an accepted stop of a leader",
-    { ...change, command: "restart --allow-downtime", ledAtStop: "n1 led main" }
-  ],
+  ["an accepted stop of a leader", { ...change, command: "restart --allow-downtime", ledAtStop: "n1 led main" }],
   ["a stop after one harmful turn", { ...change, code: 1, harmedTurns: 1 }],
   ["a no", { ...question, code: 4 }],
   ["a failure that names the repair", { ...change, code: 6, unserved, said: "run REPLICAOF 10.0.0.2 6379" }]

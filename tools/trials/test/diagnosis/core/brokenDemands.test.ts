@@ -53,8 +53,7 @@ const history = ({ sick = [silent], more = [], ...changes } = {}) => ({
 })
 const demands = (changes = {}) => brokenDemands(history(changes)).map((line) => line.split(":")[0])
 
-const at = (findings = [silent]) =>
-  demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2" }] })
+const at = (findings = [silent]) => demands({ looksAtHurt: [{ ...look("check", "sick", 31, findings), member: "n2" }] })
 
 const faults = (words) => [{ name: "quota", members: [], affected: ["n2"], words }]
 
@@ -106,9 +105,7 @@ describe("the checker of the diagnosis", () => {
   it.each([{ error: "exit code 1" }, { isFindingGone: false }, { isServed: false }])(
     "fails a remedy with %o",
     (change) =>
-      expect(demands({ remedies: [{ command: "mend", isFindingGone: true, ...change }] })).toEqual([
-        "failedRemedy"
-      ])
+      expect(demands({ remedies: [{ command: "mend", isFindingGone: true, ...change }] })).toEqual(["failedRemedy"])
   )
 
   it.each([

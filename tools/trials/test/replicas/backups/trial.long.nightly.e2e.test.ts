@@ -8,9 +8,7 @@ const suite = "the trial of backups"
 const program = new URL("../../../src/replicas/backups/seedProcess.ts", import.meta.url)
 
 for (const engine of ["etcd", "rqlite"] as const)
-  it.live.skipIf(
-    !requireCapability("network-namespaces", suite).available || !requireEngine(engine, suite).available
-  )(
+  it.live.skipIf(!requireCapability("network-namespaces", suite).available || !requireEngine(engine, suite).available)(
     `backups of ${engine} survive killed agents, and their copies restore a wiped platform`,
     () =>
       Effect.gen(function* () {

@@ -79,9 +79,7 @@ describe("the judge of the trial of replicas", () => {
       foreignMembers: [{ name: "reader", fromMs: 0, toMs }]
     })
     assert.deepStrictEqual(judge(until(1500)), [])
-    assert.deepStrictEqual(judge(until(2500)), [
-      "reader was removed from t1, though it is named after no node"
-    ])
+    assert.deepStrictEqual(judge(until(2500)), ["reader was removed from t1, though it is named after no node"])
   })
 
   it("lets only a voter that was out be removed before its successor votes", () => {

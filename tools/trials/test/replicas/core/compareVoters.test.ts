@@ -13,9 +13,7 @@ describe("the comparison of a group's voters", () => {
   })
 
   it("finds an acknowledged write that only a follower lacks", () => {
-    assert.deepStrictEqual(besideSound({ values: ["t1/0"] }), [
-      "the voter n2 of t1 lacks 1 acknowledged writes"
-    ])
+    assert.deepStrictEqual(besideSound({ values: ["t1/0"] }), ["the voter n2 of t1 lacks 1 acknowledged writes"])
   })
 
   it("finds voters that differ in a write that was not acknowledged", () => {
@@ -31,8 +29,6 @@ describe("the comparison of a group's voters", () => {
   })
 
   it("finds a flag that a voter has lost", () => {
-    assert.deepStrictEqual(besideSound({ command: ["rqlited", "data"] }), [
-      "the voter n2 of t1 runs without -fk"
-    ])
+    assert.deepStrictEqual(besideSound({ command: ["rqlited", "data"] }), ["the voter n2 of t1 runs without -fk"])
   })
 })

@@ -6,9 +6,7 @@ it("the first five seeds have every kind of change and of fault", () => {
   const rounds = [1, 2, 3, 4, 5].flatMap(
     (seed) => planSeed("etcd", seed, { groups: 12, rounds: 3, accidents: [] }).rounds
   )
-  const kinds = new Set(
-    rounds.flatMap(({ change, faults }) => [change, faults].flat()).map(({ kind }) => kind)
-  )
+  const kinds = new Set(rounds.flatMap(({ change, faults }) => [change, faults].flat()).map(({ kind }) => kind))
   assert.sameMembers([...kinds], ["join", "drain", "undrain", "death", "return", "crash", "reboot", "cut"])
 })
 

@@ -10,11 +10,7 @@ const began = (process, at) => ({
   at,
   report: { _tag: "Began", job: "job-0", tick: 0, token: at }
 })
-const works = [
-  "the leader",
-  "tick 1 of job-0",
-  ...Array.from({ length: shardCount }, (_, shard) => `shard ${shard}`)
-]
+const works = ["the leader", "tick 1 of job-0", ...Array.from({ length: shardCount }, (_, shard) => `shard ${shard}`)]
 const good = [began("a", 100), ...works.map((work) => ({ of: "worked", work, process: "b", at: 27_000 }))]
 
 const judge = (events) =>
@@ -23,10 +19,7 @@ const judge = (events) =>
 it("passes a run whose work resumes in about one lease", () => expect(judge(good)).toEqual([]))
 
 it.each([
-  [
-    /^interrupted on a healthy store/,
-    [...good, { of: "interrupted", work: "the leader", process: "a", at: 9000 }]
-  ],
+  [/^interrupted on a healthy store/, [...good, { of: "interrupted", work: "the leader", process: "a", at: 9000 }]],
   [/^not started before/, good.slice(1)],
   [/^not resumed .*: shard 5$/, good.slice(0, -1)],
   [/^not resumed .*: the leader$/, good.with(1, { ...good[1], at: 30_000 })],

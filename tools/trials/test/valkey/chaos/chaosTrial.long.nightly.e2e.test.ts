@@ -13,10 +13,7 @@ it.live.skipIf(!requireEngine("valkey", "the chaos trial").available)(
       const results = yield* chaosTrial("valkey", [seed])
       // Speed is judged by the trial on an idle machine, not beside other tests.
       const broken = results.broken.filter((line) => !line.includes("too slow:"))
-      assert.isEmpty(
-        broken,
-        [`npm run trial:valkey -- --scenario chaos --seed ${seed}`, ...broken].join("\n")
-      )
+      assert.isEmpty(broken, [`npm run trial:valkey -- --scenario chaos --seed ${seed}`, ...broken].join("\n"))
     }),
   600_000
 )

@@ -6,5 +6,4 @@ export const groupName = ({ kind, name }: ReplicaGroup): string =>
   kind === "group" && name === "default" ? "the cluster" : `${kind} ${name}`
 
 /** The group's name at `ConsensusGroups`, such as "default" or "stream/ORDERS". */
-export const driverIdOf = ({ kind, name }: ReplicaGroup): string =>
-  kind === "group" ? name : `${kind}/${name}`
+export const driverIdOf = ({ kind, name }: ReplicaGroup): string => (kind === "group" ? name : `${kind}/${name}`)

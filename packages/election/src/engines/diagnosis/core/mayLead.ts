@@ -19,7 +19,10 @@ export const whyMayNotLead = (
   return copy.state === "current" ? undefined : `${member} has not caught up with ${title}`
 }
 
-/** The group as it will be once each replica that runs has caught up, and every wait has ended. What `whyMayNotLead` then says needs an operator. */
+/**
+ * The group as it will be once each replica that runs has caught up, and every wait has ended. What `whyMayNotLead`
+ * then says needs an operator.
+ */
 export const settled = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
   copies: group.copies.map((copy) => ({
@@ -31,11 +34,12 @@ export const settled = (group: ReplicaGroup): ReplicaGroup => ({
 
 /** The members among which an engine chooses when it replaces the leader by itself. */
 export const possibleSuccessors = ({ copies, leader }: ReplicaGroup): ReadonlyArray<string> =>
-  copies.flatMap(({ canLead, member, state }) =>
-    canLead && state !== "down" && member !== leader ? [member] : []
-  )
+  copies.flatMap(({ canLead, member, state }) => (canLead && state !== "down" && member !== leader ? [member] : []))
 
-/** Why an automatic handover avoids the member, however well it keeps up: it has a lasting fault, or is a last resort beside a voter that fits. */
+/**
+ * Why an automatic handover avoids the member, however well it keeps up: it has a lasting fault, or is a last resort
+ * beside a voter that fits.
+ */
 export const whyPassedOver = (
   reading: Pick<EngineReading, "findings">,
   group: ReplicaGroup,
@@ -44,11 +48,7 @@ export const whyPassedOver = (
   const successors = possibleSuccessors(group)
   if (!successors.includes(member)) return undefined
   const lastResortOf = (name: string) => group.copies.find((one) => one.member === name)?.lastResort
-  const fits = (name: string) =>
-    lastResortOf(name) === undefined && whyMayNotLead(reading, group, name) === undefined
+  const fits = (name: string) => lastResortOf(name) === undefined && whyMayNotLead(reading, group, name) === undefined
   const isAvoided = lastResortOf(member) !== undefined && successors.some(fits)
-  return (
-    whyMayNotLead(reading, settled(group), member) ??
-    (isAvoided ? `${member} ${lastResortOf(member)}` : undefined)
-  )
+  return whyMayNotLead(reading, settled(group), member) ?? (isAvoided ? `${member} ${lastResortOf(member)}` : undefined)
 }

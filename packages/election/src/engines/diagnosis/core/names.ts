@@ -2,9 +2,7 @@
 
 /** "n1", "n1 and n2", "n1, n2 and n3". */
 export const listed = (names: ReadonlyArray<string>, conjunction: "and" | "or" = "and"): string =>
-  names.length < 2
-    ? names.join("")
-    : `${names.slice(0, -1).join(", ")} ${conjunction} ${names[names.length - 1]}`
+  names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} ${conjunction} ${names[names.length - 1]}`
 
 /** Names that `fewOf` shows at most. */
 const shownMax = 4

@@ -19,7 +19,10 @@ export interface Resolved {
 export const findingKey = ({ code, members, subject }: Finding): string =>
   JSON.stringify([code, members.toSorted(), subject])
 
-/** A finding that must last is a note until it has. From then on it has its own level, and a note becomes a problem or an outage. */
+/**
+ * A finding that must last is a note until it has. From then on it has its own level, and a note becomes a problem or
+ * an outage.
+ */
 export const afterLasting = (finding: Finding, ageMillis: number): Finding => {
   if (finding.problemAfterMillis === undefined) return finding
   if (ageMillis < finding.problemAfterMillis)
@@ -29,8 +32,8 @@ export const afterLasting = (finding: Finding, ageMillis: number): Finding => {
 }
 
 /**
- * Escalates notes that have lasted long enough, merges equal findings, applies muting, and drops findings that another one explains. A
- * muted finding explains nothing.
+ * Escalates notes that have lasted long enough, merges equal findings, applies muting, and drops findings that another
+ * one explains. A muted finding explains nothing.
  */
 export const resolve = (
   all: ReadonlyArray<Finding>,
@@ -51,15 +54,19 @@ export const resolve = (
 
 const rankOf = ({ level }: Finding): number => ["outage", "problem", "note"].indexOf(level)
 
-/** Earlier agents and engines without rules give no `subject`, so their findings may differ although their keys are equal. */
+/**
+ * Earlier agents and engines without rules give no `subject`, so their findings may differ although their keys are
+ * equal.
+ */
 const firstOfEach = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> =>
   [
-    ...Map.groupBy(findings, (finding) =>
-      finding.explains === undefined ? finding : findingKey(finding)
-    ).values()
+    ...Map.groupBy(findings, (finding) => (finding.explains === undefined ? finding : findingKey(finding))).values()
   ].flatMap((same) => same.slice(0, 1))
 
-/** A finding goes only if one that stays explains it, directly or not. So of findings that explain each other, the first stays. */
+/**
+ * A finding goes only if one that stays explains it, directly or not. So of findings that explain each other, the first
+ * stays.
+ */
 const withoutConsequences = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
   const byCode = Map.groupBy(findings, ({ code }) => code)
   const effectsOf = (cause: Finding) =>

@@ -46,7 +46,10 @@ export interface RuleInfo {
   readonly impairs?: Finding["impairs"]
   /** Whether its members, though they work now, would not follow a leader after a restart or a failover. */
   readonly blocksRejoin?: boolean | undefined
-  /** Whether its members' stop is `unsafe` or `unsafeAsLeader`. `safe` if no stop can worsen it, and `tolerated` if a restart also goes on when it appears. */
+  /**
+   * Whether its members' stop is `unsafe` or `unsafeAsLeader`. `safe` if no stop can worsen it, and `tolerated` if a
+   * restart also goes on when it appears.
+   */
   readonly atStop?: Finding["atStop"]
   /** Whether `--ignore` lets a stop go ahead in spite of it. Default false. */
   readonly isWaivable?: boolean | undefined
@@ -60,7 +63,10 @@ export interface RuleInfo {
 
 /** `rule` of `@coterie/election/rules` declares one code of the diagnosis. */
 export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo {
-  /** A pure function from the facts to the cases, each with its `members`. Cases with the same members need a `subject` each, or they count as one. */
+  /**
+   * A pure function from the facts to the cases, each with its `members`. Cases with the same members need a `subject`
+   * each, or they count as one.
+   */
   readonly detect: (facts: Facts) => ReadonlyArray<Case>
   /** One short line for a case. Leave out figures that change while the finding lasts. */
   readonly summary: (found: Case, facts: Facts) => string
@@ -123,7 +129,10 @@ export interface EarlierLook<Facts> {
   readonly millisAgo: number
 }
 
-/** Returns the findings of all rules, including consequences. If the `earlier` check shows a finding too, it counts as having held since then. */
+/**
+ * Returns the findings of all rules, including consequences. If the `earlier` check shows a finding too, it counts as
+ * having held since then.
+ */
 export const applyRules = <Facts>(
   rules: ReadonlyArray<Rule<Facts>>,
   facts: Facts,
@@ -132,9 +141,7 @@ export const applyRules = <Facts>(
   rules.flatMap(({ find }) => {
     const findings = find(facts)
     const isTimed = earlier !== undefined && findings.some((one) => one.problemAfterMillis !== undefined)
-    const held = new Map(
-      isTimed ? find(earlier.facts).map((one) => [findingKey(one), earlier.millisAgo]) : []
-    )
+    const held = new Map(isTimed ? find(earlier.facts).map((one) => [findingKey(one), earlier.millisAgo]) : [])
     return findings.map((finding) => afterLasting(finding, held.get(findingKey(finding)) ?? 0))
   })
 

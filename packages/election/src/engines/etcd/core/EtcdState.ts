@@ -38,7 +38,10 @@ export const listedOf = (
   origin: origins.find((origin) => !isDowngrade(local, origin)) ?? origins[0]
 })
 
-/** In older versions, `member update` makes a learner a voter in the list and in its status, but not in Raft. Only its metrics still tell. */
+/**
+ * In older versions, `member update` makes a learner a voter in the list and in its status, but not in Raft. Only its
+ * metrics still tell.
+ */
 export const lacksVote = ({ isLearner }: EtcdStatus, metrics: EtcdMetrics | undefined): boolean =>
   !isLearner && metrics?.isLearner === true && !metrics.isLeader
 

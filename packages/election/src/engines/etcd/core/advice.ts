@@ -11,15 +11,16 @@ export interface Advice {
   readonly command?: string
 }
 
-/** Advice that ends in calls of `etcdctl`, each with the members that it goes to. Where they need credentials, the remedy only names them. */
+/**
+ * Advice that ends in calls of `etcdctl`, each with the members that it goes to. Where they need credentials, the
+ * remedy only names them.
+ */
 export const advise = (
   { needsCredentials }: EtcdFacts,
   remedy: string,
   ...calls: ReadonlyArray<readonly [ReadonlyArray<EtcdRunning>, string]>
 ): Advice => {
-  const lines = calls.map(
-    ([to, call]) => `etcdctl --endpoints=${to.map(({ origin }) => origin).join(",")} ${call}`
-  )
+  const lines = calls.map(([to, call]) => `etcdctl --endpoints=${to.map(({ origin }) => origin).join(",")} ${call}`)
   const command = lines.join(" && ")
   // A member chooses its own URL, and the command goes to a shell.
   const isPlain = lines.every((line) => /^[\w ,./:=-]+$/.test(line))

@@ -1,6 +1,6 @@
 /**
- * Interprets the responses of etcd's JSON gateway. It goes by the gRPC code and the message in the body, not by the HTTP status: etcd 3.4
- * returns 412 where 3.5 returns 400, and 3.4 has an `error` field beside `message`.
+ * Interprets the responses of etcd's JSON gateway. It goes by the gRPC code and the message in the body, not by the
+ * HTTP status: etcd 3.4 returns 412 where 3.5 returns 400, and 3.4 has an `error` field beside `message`.
  *
  * Based on the source of etcd 3.4 to 3.7-dev, and tested on 3.4.23 and 3.5.16.
  */
@@ -38,7 +38,10 @@ export const etcdFailure = (path: string, answer: EtcdAnswer): EtcdFailure | und
   return error === undefined ? bareFailure(answer.status, detail) : { _tag: tagOf(error), detail }
 }
 
-/** Whether a request was refused before any part of etcd read it: there is no JSON gateway, or it wants nothing to do with us. */
+/**
+ * Whether a request was refused before any part of etcd read it: there is no JSON gateway, or it wants nothing to do
+ * with us.
+ */
 export const isRefusedUnread = ({ body, status }: EtcdAnswer): boolean =>
   status >= 400 && status < 500 && readError(body) === undefined
 

@@ -1,6 +1,6 @@
 /**
- * Encodes etcd's calls as gRPC, for members without a JSON gateway. It covers only the fields that the driver uses. The field numbers come
- * from etcd's `rpc.proto`, and are the same in 3.4 to 3.7.
+ * Encodes etcd's calls as gRPC, for members without a JSON gateway. It covers only the fields that the driver uses. The
+ * field numbers come from etcd's `rpc.proto`, and are the same in 3.4 to 3.7.
  */
 import type { EtcdAnswer } from "./etcdAnswers.ts"
 
@@ -123,12 +123,11 @@ export const grpcRequest = (path: string, json: string, more?: GrpcCalls): Uint8
   return Uint8Array.from([0, ...bigEndian(message.length), ...message])
 }
 
-/** The answer as the gateway would give it: JSON without what is zero, empty or false, or the code and message of a failure. */
-export const gatewayAnswer = (
-  path: string,
-  { code, frame, message }: GrpcAnswer,
-  more?: GrpcCalls
-): EtcdAnswer => {
+/**
+ * The answer as the gateway would give it: JSON without what is zero, empty or false, or the code and message of a
+ * failure.
+ */
+export const gatewayAnswer = (path: string, { code, frame, message }: GrpcAnswer, more?: GrpcCalls): EtcdAnswer => {
   if (code !== 0) return { status: 500, body: JSON.stringify({ code, message }) }
   const values = decode(frame.subarray(5), callAt(path, more)?.answer ?? new Map<number, Field>())
   return { status: 200, body: values === undefined ? "" : JSON.stringify(values) }
@@ -136,7 +135,10 @@ export const gatewayAnswer = (
 
 const bigEndian = (length: number) => [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff)
 
-/** A flag, a number, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or empty is left out. */
+/**
+ * A flag, a number, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or
+ * empty is left out.
+ */
 const encode = (number: number, holds: Field["holds"], value: unknown): ReadonlyArray<number> => {
   if (Array.isArray(value)) return value.flatMap((item) => encode(number, holds, item))
   if (typeof value === "number") return encode(number, holds, String(value))
@@ -144,9 +146,7 @@ const encode = (number: number, holds: Field["holds"], value: unknown): Readonly
   if (typeof value !== "string" || value === "") return []
   if (holds === "uint64") return [...varint(BigInt(number << 3)), ...varint(BigInt(value))]
   const text =
-    holds === "base64"
-      ? Uint8Array.from(atob(value), (byte) => byte.charCodeAt(0))
-      : new TextEncoder().encode(value)
+    holds === "base64" ? Uint8Array.from(atob(value), (byte) => byte.charCodeAt(0)) : new TextEncoder().encode(value)
   return [...varint(BigInt((number << 3) | 2)), ...varint(BigInt(text.length)), ...text]
 }
 

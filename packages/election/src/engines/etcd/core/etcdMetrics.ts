@@ -17,18 +17,12 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
   const syncsOver = (seconds: string) =>
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
   const network = linesWith(text, "etcd_network_")
-  const peers = network.matchAll(
-    /^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm
-  )
+  const peers = network.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
   const byPeer = (series: string) => {
-    const lines = network.matchAll(
-      new RegExp(`^etcd_network_${series}\\{\\w+="([\\da-f]{1,16})"\\} (\\S+)$`, "gm")
-    )
+    const lines = network.matchAll(new RegExp(`^etcd_network_${series}\\{\\w+="([\\da-f]{1,16})"\\} (\\S+)$`, "gm"))
     return new Map([...lines].map(([, peer = "", figure]) => [peer, Number(figure)]))
   }
-  const snapshots = network.matchAll(
-    /^etcd_network_snapshot_send_inflights_total\{To="([\da-f]{1,16})"\} [1-9]/gm
-  )
+  const snapshots = network.matchAll(/^etcd_network_snapshot_send_inflights_total\{To="([\da-f]{1,16})"\} [1-9]/gm)
   // oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
   const uptimeSeconds = Date.parse(date) / 1000 - (value("process_start_time_seconds") ?? NaN)
   return {
@@ -52,7 +46,10 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
   }
 }
 
-/** From the first to the last line that begins with the prefix. Most of the text is about other things, and is slow to search. */
+/**
+ * From the first to the last line that begins with the prefix. Most of the text is about other things, and is slow to
+ * search.
+ */
 const linesWith = (text: string, prefix: string): string => {
   const first = text.startsWith(prefix) ? 0 : text.indexOf(`\n${prefix}`)
   const end = text.indexOf("\n", text.lastIndexOf(`\n${prefix}`) + 1)
@@ -67,8 +64,7 @@ export const hasStallingDisk = (metrics: EtcdMetrics): boolean =>
   hasStalled(metrics) && metrics.syncs.stalled > metrics.syncs.count / 10
 
 /** Whether over a tenth of its syncs were slow. Fewer than three are chance. */
-export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean =>
-  slow >= 3 && slow > count / 10
+export const hasSlowDisk = ({ syncs: { count, slow } }: EtcdMetrics): boolean => slow >= 3 && slow > count / 10
 
 /** The syncs between its two readings; none if it was read once. */
 export const recentSyncs = ({ laterSyncs, syncs }: EtcdMetrics): Syncs => {

@@ -1,9 +1,10 @@
 /**
  * Round trips between etcd members, from the histogram that each member keeps of its probes of every peer.
  *
- * The first sample, 5 s after the start, is a quarter of the true value, and skews the all-time mean for good. So we use only the samples
- * since the last reading, and none until two connections to the peer have two samples each, about 40 s after the start. The values are
- * smoothed, and include the peer's response time, which adds up to 5 ms. Measured on etcd 3.4.23 and 3.5.16.
+ * The first sample, 5 s after the start, is a quarter of the true value, and skews the all-time mean for good. So we
+ * use only the samples since the last reading, and none until two connections to the peer have two samples each, about
+ * 40 s after the start. The values are smoothed, and include the peer's response time, which adds up to 5 ms. Measured
+ * on etcd 3.4.23 and 3.5.16.
  */
 
 /** Sum in s and number of the records of one peer. */

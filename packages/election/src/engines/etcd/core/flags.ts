@@ -1,4 +1,7 @@
-/** The members' command lines, which `/debug/vars` shows. etcd ignores the flags about its cluster once it has a data directory. */
+/**
+ * The members' command lines, which `/debug/vars` shows. etcd ignores the flags about its cluster once it has a data
+ * directory.
+ */
 import { flagsIn } from "../../raft/core/flagsIn.ts"
 import type { EtcdData } from "../EtcdSurvey.ts"
 import type { EtcdView } from "./EtcdFacts.ts"
@@ -38,10 +41,12 @@ export const withFlags = ({ members, running }: EtcdView, all: Flags) =>
     return flags === undefined || isAnothers ? [] : [{ member, flags }]
   })
 
-const originOf = (url: string): string | undefined =>
-  /^https?:/.test(url) ? URL.parse(url)?.origin : undefined
+const originOf = (url: string): string | undefined => (/^https?:/.test(url) ? URL.parse(url)?.origin : undefined)
 
-/** Entries of `--initial-cluster` that are no members. Most were removed in good order, so only an answer from one counts. */
+/**
+ * Entries of `--initial-cluster` that are no members. Most were removed in good order, so only an answer from one
+ * counts.
+ */
 export const outsiders = (view: EtcdView, all: Flags) => {
   const entries = withFlags(view, all)
     .flatMap(({ flags }) => flags["initial-cluster"]?.split(",") ?? [])
@@ -54,14 +59,15 @@ export const outsiders = (view: EtcdView, all: Flags) => {
     )
 }
 
-/** Members that were started with another peer URL than the listed one. That is harmless while the listed one leads to them. */
+/**
+ * Members that were started with another peer URL than the listed one. That is harmless while the listed one leads to
+ * them.
+ */
 export const withOtherPeerUrls = (view: EtcdView, all: Flags) =>
   withFlags(view, all).flatMap(({ flags, member }) => {
     const own = flags["initial-advertise-peer-urls"]?.split(",").flatMap((url) => originOf(url) ?? []) ?? []
     const { peerOrigin: listedAt } = member
-    return listedAt === undefined || own.length === 0 || own.includes(listedAt)
-      ? []
-      : [{ member, listedAt, own }]
+    return listedAt === undefined || own.length === 0 || own.includes(listedAt) ? [] : [{ member, listedAt, own }]
   })
 
 /** The peer ports whose answers the rules need; none if the flags fit the cluster. */

@@ -25,9 +25,7 @@ export const comparableHashes = ({ data, running }: EtcdFacts): ReadonlyArray<Di
     const hash = data?.hashes.get(id)
     return hash === undefined ? [] : [{ name, value: hash.value, basis: `${hash.compacted} ${last.version}` }]
   })
-  const [largest = []] = [...Map.groupBy(hashes, ({ basis }) => basis).values()].toSorted(
-    (a, b) => b.length - a.length
-  )
+  const [largest = []] = [...Map.groupBy(hashes, ({ basis }) => basis).values()].toSorted((a, b) => b.length - a.length)
   return largest.length > 1 ? largest : []
 }
 

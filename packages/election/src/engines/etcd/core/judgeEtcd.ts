@@ -24,7 +24,10 @@ export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {
   })
 }
 
-/** Whether a read has failed that may succeed after an election, or revisions differ that may only have been read at different times. */
+/**
+ * Whether a read has failed that may succeed after an election, or revisions differ that may only have been read at
+ * different times.
+ */
 export const isUnsureOfEtcd = ({ leader, running }: EtcdView): boolean =>
   leader !== undefined &&
   (running.some(({ last }) => last.isConfirmed === false) ||
@@ -35,9 +38,7 @@ const position = { name: "revision", of: ({ revision }: EtcdState) => revision }
 
 const storageOf = (state: EtcdState): EngineMember["storage"] => {
   const quota = quotaOf(state)
-  return (
-    state.status && { usedBytes: state.status.sizeBytes, limitBytes: quota === Infinity ? undefined : quota }
-  )
+  return state.status && { usedBytes: state.status.sizeBytes, limitBytes: quota === Infinity ? undefined : quota }
 }
 
 const unchecked = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {

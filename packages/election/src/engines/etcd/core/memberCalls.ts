@@ -1,4 +1,7 @@
-/** The gRPC calls that change etcd's members, for members without a JSON gateway. Field numbers are those of `rpc.proto`. */
+/**
+ * The gRPC calls that change etcd's members, for members without a JSON gateway. Field numbers are those of
+ * `rpc.proto`.
+ */
 import type { GrpcCalls } from "./etcdGrpc.ts"
 
 const byId = new Map([[1, { name: "ID", holds: "uint64" }]] as const)
@@ -15,12 +18,6 @@ export const etcdMemberCalls: GrpcCalls = new Map([
       answer: new Map()
     }
   ],
-  [
-    "/v3/cluster/member/promote",
-    { method: "/etcdserverpb.Cluster/MemberPromote", request: byId, answer: new Map() }
-  ],
-  [
-    "/v3/cluster/member/remove",
-    { method: "/etcdserverpb.Cluster/MemberRemove", request: byId, answer: new Map() }
-  ]
+  ["/v3/cluster/member/promote", { method: "/etcdserverpb.Cluster/MemberPromote", request: byId, answer: new Map() }],
+  ["/v3/cluster/member/remove", { method: "/etcdserverpb.Cluster/MemberRemove", request: byId, answer: new Map() }]
 ])

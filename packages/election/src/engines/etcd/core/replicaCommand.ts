@@ -1,4 +1,7 @@
-/** The command line for a new replica of a group, with all flags that the voters share. Other groups on its node may hold any further port. */
+/**
+ * The command line for a new replica of a group, with all flags that the voters share. Other groups on its node may
+ * hold any further port.
+ */
 import type { CopiedFlag, ReplicaCommand } from "../../../GroupMembers.ts"
 import { chooseModel, type Flag, parseFlags, spelled } from "../../raft/core/copiedFlags.ts"
 import {
@@ -19,8 +22,7 @@ const ownValues =
 /** etcd refuses to rotate a log that is no file. */
 const ownSwitches = /^(force-.*|discovery-insecure-.*|enable-log-rotation)$/
 
-const flagsOf = (cmdline: ReadonlyArray<string>) =>
-  parseFlags(cmdline.slice(1), (name) => ownValues.test(name))
+const flagsOf = (cmdline: ReadonlyArray<string>) => parseFlags(cmdline.slice(1), (name) => ownValues.test(name))
 
 const sharedAmong = (flags: ReadonlyArray<Flag>): ReadonlyArray<CopiedFlag> =>
   flags
@@ -53,9 +55,7 @@ export const replicaCommand = (
   const model = chooseModel(
     voters.map(({ cmdline, name }) => ({
       flags: sharedAmong(flagsOf(cmdline)),
-      hasJoined: ["--initial-cluster-state=existing", `--data-dir=${name}.etcd`].every((word) =>
-        cmdline.includes(word)
-      )
+      hasJoined: ["--initial-cluster-state=existing", `--data-dir=${name}.etcd`].every((word) => cmdline.includes(word))
     }))
   )
   return {
@@ -65,7 +65,10 @@ export const replicaCommand = (
   }
 }
 
-/** Voters that listen on all addresses may advertise one that they cannot bind, as behind NAT. The port stays the reserved one. */
+/**
+ * Voters that listen on all addresses may advertise one that they cannot bind, as behind NAT. The port stays the
+ * reserved one.
+ */
 const widened = (word: string, theirs: ReadonlyArray<Flag>): string => {
   const [, flag, url = ""] = /^--(listen-[\w-]+)=(.*)$/.exec(word) ?? []
   const { host, port, scheme } = partsOf(url)

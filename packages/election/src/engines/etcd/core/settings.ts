@@ -34,7 +34,10 @@ export const differingSettings = (facts: EtcdFacts): ReadonlyArray<Difference> =
 /** These only change how fast a failover is. */
 const timings: ReadonlySet<string> = new Set(["--election-timeout", "--heartbeat-interval"])
 
-/** The settings that matter, in which a learner differs from every voter. The smallest quota stops the cluster, so a larger one does no harm. */
+/**
+ * The settings that matter, in which a learner differs from every voter. The smallest quota stops the cluster, so a
+ * larger one does no harm.
+ */
 export const learnerDifferences = (facts: EtcdFacts, name: string): ReadonlyArray<string> => {
   const voters = facts.members.filter(({ isVoter }) => isVoter).map((voter) => voter.name)
   const smallestQuota = (names: ReadonlyArray<string>) =>

@@ -1,4 +1,7 @@
-/** The command line for a new member. It is modelled on that of a running member, so that clients and scrapers find the same listeners. */
+/**
+ * The command line for a new member. It is modelled on that of a running member, so that clients and scrapers find the
+ * same listeners.
+ */
 import { listed } from "../../diagnosis/core/names.ts"
 import { copyOfFlags, flagsIn } from "../../raft/core/flagsIn.ts"
 import { sharedFlags } from "./flags.ts"
@@ -53,12 +56,11 @@ const listenerFlags = {
   "listen-metrics-urls": "value"
 } as const
 
-/** The command, and what the operator must know about it. Without a model, it has only the listeners that the new member advertises. */
-export const startCommand = (
-  members: ReadonlyArray<MemberUrls>,
-  joiner: Joiner,
-  model: Model | undefined
-) => {
+/**
+ * The command, and what the operator must know about it. Without a model, it has only the listeners that the new member
+ * advertises.
+ */
+export const startCommand = (members: ReadonlyArray<MemberUrls>, joiner: Joiner, model: Model | undefined) => {
   const { clientUrl, name, peerUrl } = joiner
   const others = members
     .flatMap((member) => member.peerUrls.map((url) => ({ name: member.name, url })))
@@ -84,9 +86,7 @@ export const startCommand = (
       ...(files.size === 0 ? [] : [`It needs ${listed([...files])}, with certificates for its own address.`]),
       ...(leftOut.length === 0 ? [] : [`${model?.name} also listens at ${listed(leftOut)}; add its own.`]),
       ...(flagsIn(cmdline, listenerFlags)["listen-client-urls"] === undefined
-        ? [
-            "Add the TLS files and further listeners that the other members have; their flags do not show them."
-          ]
+        ? ["Add the TLS files and further listeners that the other members have; their flags do not show them."]
         : [])
     ]
   }
@@ -123,7 +123,10 @@ export const isLoopback = (host: string): boolean => /^(127\.[\d.]+|localhost|\[
 export const isEverywhere = (host: string): boolean => host === "0.0.0.0" || host === "[::]"
 const machineOf = (url: string): string => (isLoopback(partsOf(url).host) ? "" : partsOf(url).host)
 
-/** A listener of the member that advertises `from`, for the one that advertises `to`. Undefined if it is on an address that we cannot match. */
+/**
+ * A listener of the member that advertises `from`, for the one that advertises `to`. Undefined if it is on an address
+ * that we cannot match.
+ */
 const moved = (url: string, from: string, to: string): string | undefined => {
   const [{ host, port, scheme }, old, next] = [partsOf(url), partsOf(from), partsOf(to)]
   const isOwn = host !== "" && host === old.host
@@ -134,9 +137,7 @@ const moved = (url: string, from: string, to: string): string | undefined => {
 /** A listener on all addresses leaves no room for another one at its port. */
 const withoutOverlaps = (urls: ReadonlyArray<string>): ReadonlyArray<string> =>
   urls.filter((url) => {
-    const widest = urls.find(
-      (one) => isEverywhere(partsOf(one).host) && partsOf(one).port === partsOf(url).port
-    )
+    const widest = urls.find((one) => isEverywhere(partsOf(one).host) && partsOf(one).port === partsOf(url).port)
     return widest === undefined || widest === url
   })
 

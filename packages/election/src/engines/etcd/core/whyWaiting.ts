@@ -17,10 +17,8 @@ export interface PeerAnswers {
 }
 
 /** A member that has never had a quorum knows no client URLs, so each member's own port must tell its own. */
-export const clientUrlOf = (
-  { peerOrigin }: ListedMember,
-  port: EtcdPeerPort | undefined
-): string | undefined => port?.members?.find((entry) => entry.peerOrigin === peerOrigin)?.origin
+export const clientUrlOf = ({ peerOrigin }: ListedMember, port: EtcdPeerPort | undefined): string | undefined =>
+  port?.members?.find((entry) => entry.peerOrigin === peerOrigin)?.origin
 
 /** The facts in these answers. */
 export const peersOf = (all: ReadonlyArray<PeerAnswers>): ReadonlyArray<AskedPeer> =>
@@ -51,7 +49,10 @@ export interface AskedPeer {
   readonly isNew?: boolean
 }
 
-/** `own` is the port beside the client port `host`, and `peers` are the members that it lists. Undefined if nothing points to etcd. */
+/**
+ * `own` is the port beside the client port `host`, and `peers` are the members that it lists. Undefined if nothing
+ * points to etcd.
+ */
 export const whyWaiting = (
   host: string,
   own: AskedPeer,
@@ -62,9 +63,7 @@ export const whyWaiting = (
     // A handshake does not show that the server is etcd, nor which host its peers expect.
     const chain = own.chain.map((one) => ({ ...one, isForOtherHost: false }))
     const [fault] = certificateFaults([{ ...own, chain }], nowMillis)
-    return fault === undefined
-      ? undefined
-      : `${host} accepts connections but does not answer; if it is etcd, ${fault}`
+    return fault === undefined ? undefined : `${host} accepts connections but does not answer; if it is etcd, ${fault}`
   }
   const self = peers.find(({ origin }) => origin === own.origin)
   const serving = peers.filter(({ isServing }) => isServing === true)
@@ -115,15 +114,10 @@ const otherClusters = (own: AskedPeer, peers: ReadonlyArray<AskedPeer>): Readonl
 }
 
 /** `unlisted` is the member's own port, if no listed URL is known to lead to it. */
-const silentPorts = (
-  peers: ReadonlyArray<AskedPeer>,
-  unlisted: AskedPeer | undefined
-): ReadonlyArray<string> => {
+const silentPorts = (peers: ReadonlyArray<AskedPeer>, unlisted: AskedPeer | undefined): ReadonlyArray<string> => {
   const labelled = (some: ReadonlyArray<AskedPeer>) =>
     listed(
-      some.map(
-        ({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never joined" : ""})`
-      )
+      some.map(({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never joined" : ""})`)
     )
   const silent = peers.filter(({ port }) => port === undefined || port.state === "refused")
   // The member that gave this list runs, so the list lacks an address that leads to it.

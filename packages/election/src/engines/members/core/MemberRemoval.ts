@@ -5,7 +5,10 @@ import type { GroupMember, MembersReading, Newcomer, ReplicaMove, ReplicaSet } f
 export interface MemberRemoval {
   /** The member that leaves, resolved to its id once. */
   readonly old: { readonly id: string; readonly name: string }
-  /** The member that takes its place. `wasListed`: it was in the group before the operation began, so a cancel leaves it there. */
+  /**
+   * The member that takes its place. `wasListed`: it was in the group before the operation began, so a cancel leaves it
+   * there.
+   */
   readonly replacement?: (Newcomer & { readonly wasListed: boolean }) | undefined
   /** The operator says that the old member is gone for good. */
   readonly isDead?: boolean | undefined
@@ -55,13 +58,12 @@ export const findNewcomer = (
   { joinsAs, members }: MembersReading,
   { name, peerAddress }: Newcomer
 ): GroupMember | undefined =>
-  members.find((member) =>
-    joinsAs === "learner" ? member.peerAddress === peerAddress : member.name === name
-  )
+  members.find((member) => (joinsAs === "learner" ? member.peerAddress === peerAddress : member.name === name))
 
 /**
- * Whether the new member is to take the old one's seat. Where members join as voters, the name is the id: the engine takes an empty node of that
- * name for the old member, and fills it. Removing the old one first would gain nothing, and NATS would ban the name for five minutes.
+ * Whether the new member is to take the old one's seat. Where members join as voters, the name is the id: the engine
+ * takes an empty node of that name for the old member, and fills it. Removing the old one first would gain nothing, and
+ * NATS would ban the name for five minutes.
  */
 export const keepsSeat = ({ old, replacement }: MemberRemoval, { joinsAs }: MembersReading): boolean =>
   joinsAs === "voter" && replacement?.name === old.name
@@ -73,10 +75,7 @@ export const lossWith = (
 ): string | undefined => {
   if (replicaSets === undefined) return undefined
   // Sets of one or two copies have no quorum without the dead member.
-  const known = [
-    ...(offlineSets ?? []),
-    ...held.filter((set) => set.copiesWanted <= 2).map(({ name }) => name)
-  ]
+  const known = [...(offlineSets ?? []), ...held.filter((set) => set.copiesWanted <= 2).map(({ name }) => name)]
   const unknown = offlineSets === undefined ? ["any account"] : (unlisted ?? ["other accounts"])
   const parts = [
     ...(known.length === 0 ? [] : [`these streams and consumers: ${known.join(", ")}`]),
@@ -93,15 +92,16 @@ export const moveOf = ({ candidates, moves }: ReplicaSet, holder: string): Repli
 
 /** Says which moves off a running member may lose acknowledged writes; undefined when none may. */
 export const lossByMoves = ({ held, old }: Roles): string | undefined => {
-  const risky = held.filter(
-    (set) => old?.answers === true && !set.isMoving && moveOf(set, old.id).mayLoseWrites
-  )
+  const risky = held.filter((set) => old?.answers === true && !set.isMoving && moveOf(set, old.id).mayLoseWrites)
   return risky.length === 0
     ? undefined
     : `moving ${someNames(risky.map(({ name }) => name))} can lose acknowledged messages, because NATS before 2.15 cannot safely move a stream with one replica`
 }
 
-/** The facts on which the removal depends, and that the reading could not check. A new member's limits are unknown until it runs. */
+/**
+ * The facts on which the removal depends, and that the reading could not check. A new member's limits are unknown until
+ * it runs.
+ */
 export const uncheckedFor = (
   { replacement }: MemberRemoval,
   { held, newcomer, old }: Roles

@@ -15,9 +15,15 @@ export interface GroupMember {
   readonly answers: boolean
   /** For how long consecutive readings have found it silent, in ms; 0 while it answers. */
   readonly silentMillis: number
-  /** It answers, follows this leader with the same voters, has applied all that the group had when the reading began, and is not ahead. */
+  /**
+   * It answers, follows this leader with the same voters, has applied all that the group had when the reading began,
+   * and is not ahead.
+   */
   readonly isCaughtUp: boolean
-  /** It has applied entries that the leader still lacked afterwards, so its data comes from another history. Absent where that is not known. */
+  /**
+   * It has applied entries that the leader still lacked afterwards, so its data comes from another history. Absent
+   * where that is not known.
+   */
   readonly isAhead?: boolean | undefined
   /** Log entries that it has yet to apply, where that is known. */
   readonly entriesBehind?: number | undefined
@@ -37,7 +43,10 @@ export interface ReplicaMove {
   readonly refusals: ReadonlyArray<string>
   /** Why a new member could not take it either, as a clause. */
   readonly newcomerRefusal?: string | undefined
-  /** What a new member needs for the holder's replicas that fit nowhere else, if the holder itself has less. Such as "at least 2 MiB of file storage". */
+  /**
+   * What a new member needs for the holder's replicas that fit nowhere else, if the holder itself has less. Such as "at
+   * least 2 MiB of file storage".
+   */
   readonly newcomerNeeds?: ReadonlyArray<string> | undefined
   /** The holder is dead, and the engine may replace its replica on a member that must not take it. */
   readonly isMisplaced: boolean
@@ -73,14 +82,18 @@ export interface MembersReading {
   readonly joinsAs: "learner" | "voter"
   /** Absent where every member holds everything. */
   readonly replicaSets?: ReadonlyArray<ReplicaSet> | undefined
-  /** Replica sets that exist, though no answering member has a copy. The list may be incomplete, and is absent when it cannot be read. */
+  /**
+   * Replica sets that exist, though no answering member has a copy. The list may be incomplete, and is absent when it
+   * cannot be read.
+   */
   readonly offlineSets?: ReadonlyArray<string> | undefined
-  /** What `offlineSets` does not cover, such as "account B". Empty when that list is complete; absent when that is not known. */
+  /**
+   * What `offlineSets` does not cover, such as "account B". Empty when that list is complete; absent when that is not
+   * known.
+   */
   readonly unlisted?: ReadonlyArray<string> | undefined
   /** Nodes that are no members but still serve replica sets, by name. */
-  readonly leftovers?:
-    | ReadonlyArray<{ readonly name: string; readonly sets: ReadonlyArray<string> }>
-    | undefined
+  readonly leftovers?: ReadonlyArray<{ readonly name: string; readonly sets: ReadonlyArray<string> }> | undefined
   /** The permission to change members that the driver's user is known to lack, such as "the role root". */
   readonly missingPermission?: string | undefined
   /** Tells the group from another one whose members may have the same names and addresses: the JetStream domain. */

@@ -1,9 +1,9 @@
 /**
- * Computes the next step of a removal from its intent and one fresh reading. There is no other state, so any process can resume after a
- * crash.
+ * Computes the next step of a removal from its intent and one fresh reading. There is no other state, so any process
+ * can resume after a crash.
  *
- * A dead member is removed first, and a live one last. One change is sent at a time, and its reported outcome is never trusted: the next
- * reading shows what happened.
+ * A dead member is removed first, and a live one last. One change is sent at a time, and its reported outcome is never
+ * trusted: the next reading shows what happened.
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import {
@@ -41,8 +41,7 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
   const { old } = roles
   if (old?.answers === false && old.silentMillis < deadAfterMillis)
     return wait(`${old.name} to stay unreachable for 5 s`)
-  if (removal.replacement !== undefined && keepsSeat(removal, reading))
-    return refill(removal.replacement, roles)
+  if (removal.replacement !== undefined && keepsSeat(removal, reading)) return refill(removal.replacement, roles)
   if (old?.answers === false) return remove(old)
   return (
     bringIn(removal.replacement, reading, roles.newcomer) ??
@@ -59,10 +58,7 @@ export const nextAdditionStep = (newcomer: Newcomer, reading: MembersReading): R
 }
 
 /** An empty node has forgotten what it acknowledged. So it may start only when all other voters and copies have that. */
-const refill = (
-  { clientAddress, name, peerAddress }: Newcomer,
-  { held, old, others }: Roles
-): RemovalStep => {
+const refill = ({ clientAddress, name, peerAddress }: Newcomer, { held, old, others }: Roles): RemovalStep => {
   const isBack = old?.answers === true
   const behind = (isBack ? [old] : others).find((member) => member.isVoter && !member.isCaughtUp)
   if (behind !== undefined) return catchUp(behind)
@@ -92,10 +88,7 @@ const bringIn = (
   }
   if (!newcomer.answers) {
     return newcomer.isVoter
-      ? blocked(
-          `${name} has a vote and does not answer`,
-          "start it, or cancel and decommission it with --dead"
-        )
+      ? blocked(`${name} has a vote and does not answer`, "start it, or cancel and decommission it with --dead")
       : start
   }
   if (!newcomer.isVoter && reading.joinsAs === "voter") {
@@ -114,8 +107,8 @@ const promote = (learner: GroupMember, { members }: MembersReading): RemovalStep
 }
 
 /**
- * Undefined once the member holds nothing. A move drops the old copy without waiting for the new one. So all copies must be good first, and
- * so must those of the previous move, whose set this member no longer holds.
+ * Undefined once the member holds nothing. A move drops the old copy without waiting for the new one. So all copies
+ * must be good first, and so must those of the previous move, whose set this member no longer holds.
  */
 const moveOff = (
   old: GroupMember,
@@ -155,22 +148,16 @@ const awaitCopies = ({ members, replicaSets = [] }: MembersReading): RemovalStep
     const listed = holders.filter((id) => members.some((member) => member.id === id))
     const isFilling = goodHolders.length > 0 && listed.length < copiesWanted && candidates.length > 0
     return (
-      isFilling ||
-      (goodHolders.length > 0 && goodHolders.length < holders.filter((id) => answering.has(id)).length)
+      isFilling || (goodHolders.length > 0 && goodHolders.length < holders.filter((id) => answering.has(id)).length)
     )
   })
   return short && wait(`all replicas of ${short.name} to catch up`)
 }
 
 /** A voter stays: taking its vote away is an operation of its own, with its own check. */
-const undo = (
-  { replacement }: MemberRemoval,
-  { joinsAs }: MembersReading,
-  { held, newcomer }: Roles
-): RemovalStep => {
+const undo = ({ replacement }: MemberRemoval, { joinsAs }: MembersReading, { held, newcomer }: Roles): RemovalStep => {
   const moving = held.find(({ isMoving }) => isMoving)
-  if (moving !== undefined)
-    return change({ _tag: "CancelMove", set: moving.name }, `cancel the move of ${moving.name}`)
+  if (moving !== undefined) return change({ _tag: "CancelMove", set: moving.name }, `cancel the move of ${moving.name}`)
   return joinsAs === "learner" && replacement?.wasListed === false && newcomer?.isVoter === false
     ? change({ _tag: "Remove", member: newcomer.id }, `remove the learner ${replacement.name}`)
     : { _tag: "Done" }

@@ -1,5 +1,6 @@
 /**
- * Why a member must not be removed or replaced now. The same rules hold before an operation begins and before each of its changes.
+ * Why a member must not be removed or replaced now. The same rules hold before an operation begins and before each of
+ * its changes.
  *
  * The engines' own checks are not enough: rqlite and NATS have none, and etcd overlooks a member that hangs.
  */
@@ -89,8 +90,7 @@ const quorumIsLost: Rule = ({ newcomer, old, others, removal }) => {
   const isNext = removal.replacement === undefined || old?.answers === false || newcomer?.isVoter === true
   const voters = [...others, ...(newcomer === undefined ? [] : [newcomer])].filter(({ isVoter }) => isVoter)
   const healthy = voters.filter(isHealthyVoter).length
-  if (old === undefined || !isNext || voters.length === 0 || healthy >= quorumSize(voters.length))
-    return undefined
+  if (old === undefined || !isNext || voters.length === 0 || healthy >= quorumSize(voters.length)) return undefined
   const unfit = voters.filter((voter) => !isHealthyVoter(voter)).map(({ name }) => name)
   return {
     problem: `without ${old.name} there would be no quorum: ${healthy} of ${voters.length} voters answer and are caught up`,
@@ -124,8 +124,7 @@ const replacedHasNoVote: Rule = ({ old, removal }) =>
 
 const foreignLearner: Rule<JoinFacts> = ({ newcomer, others, reading, removal }) => {
   const learner = others.find(({ isVoter }) => !isVoter)
-  if (reading.joinsAs !== "learner" || removal.replacement === undefined || newcomer !== undefined)
-    return undefined
+  if (reading.joinsAs !== "learner" || removal.replacement === undefined || newcomer !== undefined) return undefined
   return (
     learner && {
       problem: `${learner.name} is a learner already, and the engine admits one at a time`,
@@ -177,8 +176,7 @@ const copiesHaveNoRoom: Rule = (facts) => {
   const [first] = stuck
   if (first === undefined) return undefined
   const { isMisplaced, refusals } = moveOf(first, old.id)
-  const why =
-    refusals.length === 0 ? "" : `${stuck.length > 1 ? `; for ${first.name}` : ""}: ${refusals.join("; ")}`
+  const why = refusals.length === 0 ? "" : `${stuck.length > 1 ? `; for ${first.name}` : ""}: ${refusals.join("; ")}`
   const remedies = [
     ...(refusals.length === 0 ? [] : ["fix that"]),
     "add a member that fits the placement",
@@ -199,9 +197,7 @@ const newcomerCannotHelp: Rule = ({ held, newcomer, old, reading, removal }) => 
   if (old === undefined || replacement === undefined || newcomer?.answers === true) return undefined
   const stuck = (keepsSeat(removal, reading) ? [] : held).flatMap((set) => {
     const { newcomerRefusal, targets } = moveOf(set, old.id)
-    return set.isMoving || targets.length > 0 || newcomerRefusal === undefined
-      ? []
-      : [{ set, newcomerRefusal }]
+    return set.isMoving || targets.length > 0 || newcomerRefusal === undefined ? [] : [{ set, newcomerRefusal }]
   })
   return [...Map.groupBy(stuck, ({ newcomerRefusal }) => newcomerRefusal)].map(([refusal, same]) => ({
     problem: `${replacement.name} could not take the replica of ${namesOf(same.map(({ set }) => set))}: a server like ${old.name} ${refusal}`,
@@ -277,8 +273,7 @@ const dataIsLeft: Rule = ({ held, reading, removal }) => {
 }
 
 /** Sets come in the order of their sizes, and a sentence must stay the same while they grow. */
-const namesOf = (sets: ReadonlyArray<ReplicaSet>): string =>
-  someNames(sets.map(({ name }) => name).toSorted())
+const namesOf = (sets: ReadonlyArray<ReplicaSet>): string => someNames(sets.map(({ name }) => name).toSorted())
 
 const rules: ReadonlyArray<Rule> = [
   permissionIsMissing,

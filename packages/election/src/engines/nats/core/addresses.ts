@@ -12,9 +12,10 @@ export const normalized = (address: string): ReadonlyArray<string> => {
 
 /** The others stop advertising a dead server at once, but keep the route that their configuration names. */
 export const configuredRoutes = ({ system }: NatsLook): ReadonlyArray<string> =>
-  [
-    ...new Set((system?.servers ?? []).flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized))
-  ].slice(0, addressesMax)
+  [...new Set((system?.servers ?? []).flatMap(({ data }) => data.cluster.urls ?? []).flatMap(normalized))].slice(
+    0,
+    addressesMax
+  )
 
 /** Servers of one cluster are set up alike, so a client port is as far from its route's port as it is on the others. */
 export const clientAddressBeside = ({ system }: NatsLook, route: string): string | undefined => {

@@ -37,13 +37,14 @@ export const assetsOf = (look: Look): ReadonlyArray<Asset> => {
     ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(look, metas) }]),
     ...reported,
     // The list has a stream without any server if the meta leader has not met its only one.
-    ...listedAssets(look).filter(
-      (one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`)
-    )
+    ...listedAssets(look).filter((one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`))
   ])
 }
 
-/** If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list none. */
+/**
+ * If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list
+ * none.
+ */
 const metaView = (look: Look, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
   const view = leadersView(metas, unreported(look))
   return view.peers.length + 1 === metaSizeOf(look) ? view : leadersView(metas)
@@ -52,9 +53,7 @@ const metaView = (look: Look, metas: ReadonlyArray<Held<{ readonly cluster: Clus
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */
 export const unreported = ({ contacts, system }: NatsLook): ReadonlyArray<string> =>
   (system === undefined ? [] : contacts)
-    .flatMap(({ info, silence }) =>
-      info?.jetstream === true && silence === undefined ? [info.server_name] : []
-    )
+    .flatMap(({ info, silence }) => (info?.jetstream === true && silence === undefined ? [info.server_name] : []))
     .filter((name) => !(system?.jetStream ?? []).some(({ server }) => server.name === name))
 
 /** A leader that has restarted knows a dead server only by its peer id, while other leaders still know its name. */
@@ -85,7 +84,10 @@ export const holdersOf = ({ leader, peers }: Asset): ReadonlyArray<string> =>
 export const metaSizeOf = ({ system }: Look): number =>
   Math.max(0, ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0))
 
-/** Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of those that run proves nothing. */
+/**
+ * Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of
+ * those that run proves nothing.
+ */
 export const hasUncertainVoters = (look: Look, { kind, leader, peers }: Asset): boolean => {
   const { streams } = look
   const size = metaSizeOf(look)
@@ -103,38 +105,34 @@ export const hasUnreportedConsumers = ({ state }: Stream, reports: ReadonlyArray
   new Set(reports.flatMap(({ consumer_detail }) => consumer_detail ?? []).map(({ name }) => name)).size
 
 /** A consumer whose servers are all down is listed with its configuration alone. */
-export const nameOf = ({ config, name }: Consumer): string =>
-  name || (config?.name ?? config?.durable_name ?? "")
+export const nameOf = ({ config, name }: Consumer): string => name || (config?.name ?? config?.durable_name ?? "")
 
 /** The leader puts a sentence in place of a name that it has forgotten. */
 const named = (one: Peer): Peer =>
-  one.peer !== undefined && (one.name === "" || one.name.includes(one.peer))
-    ? { ...one, name: one.peer }
-    : one
+  one.peer !== undefined && (one.name === "" || one.name.includes(one.peer)) ? { ...one, name: one.peer } : one
 
-const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> =>
-  (cluster?.replicas ?? []).map(named)
+const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> => (cluster?.replicas ?? []).map(named)
 
 const listedAssets = ({ consumers, entry, streams }: Look): ReadonlyArray<Asset> => {
   const assetOf = (name: string, listed: Consumer | Stream): Asset => ({
     name,
     ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer", consumer: listed }),
     // A server that is not clustered names no leader.
-    leader:
-      listed.cluster === undefined || listed.cluster === null ? entry?.server_name : listed.cluster.leader,
+    leader: listed.cluster === undefined || listed.cluster === null ? entry?.server_name : listed.cluster.leader,
     peers: peersOf(listed.cluster)
   })
   return [
     ...("found" in streams ? streams.found : []).map((stream) => assetOf(stream.config.name, stream)),
     ...[...consumers].flatMap(([stream, listing]) =>
-      ("found" in listing ? listing.found : [])
-        .filter(isDurable)
-        .map((one) => assetOf(`${stream}/${nameOf(one)}`, one))
+      ("found" in listing ? listing.found : []).filter(isDurable).map((one) => assetOf(`${stream}/${nameOf(one)}`, one))
     )
   ]
 }
 
-/** A server that has met no meta leader since its start may not know a stream's other servers, and then calls itself the leader. */
+/**
+ * A server that has met no meta leader since its start may not know a stream's other servers, and then calls itself the
+ * leader.
+ */
 const isUnassigned = ({ meta_cluster }: JetStreamReport["data"], { cluster, config }: Stream): boolean =>
   meta_cluster !== undefined &&
   meta_cluster.leader === undefined &&
@@ -152,9 +150,7 @@ const reportedAssets = (
     )
   )
   const own = account ?? (all.every(({ id }) => id === all[0]?.id) ? all[0]?.id : undefined)
-  const streams = Map.groupBy(all, ({ held, id }) =>
-    id === own ? held.config.name : `${id}/${held.config.name}`
-  )
+  const streams = Map.groupBy(all, ({ held, id }) => (id === own ? held.config.name : `${id}/${held.config.name}`))
   return [...streams].flatMap(([name, copies]) => streamWithConsumers(name, copies, unheard))
 }
 
@@ -204,11 +200,8 @@ const leadersView = (
     ...peersOf(cluster).map(({ name }) => name)
   ])
   // The ids let `withNames` merge a server's name with its id, which is all that other servers may know.
-  const ids = new Map(
-    views.flatMap(({ held }) => peersOf(held.cluster)).map(({ name, peer }) => [name, peer])
-  )
-  const peerOf = (name: string, peer = ids.get(name)): Peer =>
-    peer === undefined ? { name } : { name, peer }
+  const ids = new Map(views.flatMap(({ held }) => peersOf(held.cluster)).map(({ name, peer }) => [name, peer]))
+  const peerOf = (name: string, peer = ids.get(name)): Peer => (peer === undefined ? { name } : { name, peer })
   return { leader: undefined, peers: [...new Set(names)].map((name) => peerOf(name)) }
 }
 

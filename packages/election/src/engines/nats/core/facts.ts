@@ -31,10 +31,7 @@ export interface NatsFacts extends Look, PeerFacts {
 }
 
 /** The order in which the servers answered changes nothing. */
-export const factsOf = (
-  { atMillis, later, search, ...survey }: NatsSurvey,
-  nameOfPeer: NameOfPeer
-): NatsFacts => {
+export const factsOf = ({ atMillis, later, search, ...survey }: NatsSurvey, nameOfPeer: NameOfPeer): NatsFacts => {
   const first = lookOf(survey.look, nameOfPeer)
   const look = search ? withSearch(first, search, missingServers(membersOf(first, assetsOf(first)))) : first
   const assets = assetsOf(look)
@@ -42,8 +39,7 @@ export const factsOf = (
   const meta = assets[0]?.kind === "group" ? assets[0] : undefined
   const isCore = isCoreNats(look)
   const [routeGaps, isolation] = [routeGapsOf(look), isolationOf(look, members, meta)]
-  const unrouted =
-    isolation === undefined ? routeGaps.flatMap((gap) => gap.members) : members.map(({ name }) => name)
+  const unrouted = isolation === undefined ? routeGaps.flatMap((gap) => gap.members) : members.map(({ name }) => name)
   return {
     ...look,
     nowMillis: atMillis,
@@ -73,14 +69,14 @@ const lookOf = ({ system, ...look }: NatsLook, nameOfPeer: NameOfPeer): Look => 
 })
 
 /**
- * A route forms in either direction, so one certificate for another host does no harm. Two servers that both have one cannot connect. If
- * they have a route all the same, they skip that check, unless a reload has brought the certificates in since.
+ * A route forms in either direction, so one certificate for another host does no harm. Two servers that both have one
+ * cannot connect. If they have a route all the same, they skip that check, unless a reload has brought the certificates
+ * in since.
  */
 const peersOf = ({ routePorts, system }: Look, unrouted: ReadonlyArray<string>): PeerFacts["peers"] => {
   const misnamed = routePorts.filter(({ chain }) => chain[0]?.isForOtherHost === true).map(({ name }) => name)
   const isReloaded = (system?.servers ?? []).some(
-    ({ data, server }) =>
-      misnamed.includes(server.name) && millisOf(data.config_load_time) > millisOf(data.start)
+    ({ data, server }) => misnamed.includes(server.name) && millisOf(data.config_load_time) > millisOf(data.start)
   )
   const isHostVerified = misnamed.length > 1 && isReloaded
   return routePorts.map(({ chain, name }) => ({

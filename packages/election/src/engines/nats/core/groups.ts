@@ -30,15 +30,12 @@ interface Context {
 export const groupsOf = (facts: NatsFacts): ReadonlyArray<ReplicaGroup> => {
   const { assets, entry, isCore, isolation, members, meta, streams, turnedOff } = facts
   if (isCore) return []
-  const namesOf = (is: (member: EngineMember) => boolean) =>
-    new Set(members.filter(is).map(({ name }) => name))
+  const namesOf = (is: (member: EngineMember) => boolean) => new Set(members.filter(is).map(({ name }) => name))
   const context: Context = {
     up: namesOf((member) => isRunning(member) && !turnedOff.includes(member.name)),
     stuck: namesOf(({ isOutOfReach, silence }) => silence?.cause === "timedOut" && isOutOfReach !== true),
     hosts: hostsOf(facts.system?.jetStream ?? []),
-    memoryStreams: new Set(
-      assets.filter(({ stream }) => stream?.config.storage === "memory").map(({ name }) => name)
-    )
+    memoryStreams: new Set(assets.filter(({ stream }) => stream?.config.storage === "memory").map(({ name }) => name))
   }
   const isClustered = entry === undefined || entry.cluster !== undefined
   // Without a meta leader, servers that all run are only a part of the voters.
@@ -75,7 +72,10 @@ const groupOf = (facts: NatsFacts, asset: Asset, context: Context): ReplicaGroup
   }
 }
 
-/** Removing messages, even all of them, keeps a stream's last sequence. Only the leader's counts, since a follower may still be copying. */
+/**
+ * Removing messages, even all of them, keeps a stream's last sequence. Only the leader's counts, since a follower may
+ * still be copying.
+ */
 const positionOf = ({ copies, leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
   if (stream === undefined) return {}
   const isFromLeader = leader !== undefined && (copies?.some(({ server }) => server.name === leader) ?? true)
@@ -83,7 +83,10 @@ const positionOf = ({ copies, leader, stream }: Asset): Pick<ReplicaGroup, "posi
   return { position: { name: "last sequence", value, created: stream.created } }
 }
 
-/** It counts deliveries, because a consumer with a filter skips stream sequences without storing that. Only the leader's counts. */
+/**
+ * It counts deliveries, because a consumer with a filter skips stream sequences without storing that. Only the leader's
+ * counts.
+ */
 const ackFloorOf = (facts: NatsFacts, { consumer, leader }: Asset): Pick<ReplicaGroup, "position"> => {
   if (consumer === undefined) return {}
   const isFromLeader = leader !== undefined && !unreported(facts).includes(leader)
@@ -91,12 +94,7 @@ const ackFloorOf = (facts: NatsFacts, { consumer, leader }: Asset): Pick<Replica
   return { position: { name: "ack floor", value, created: consumer.created } }
 }
 
-const stateOf = (
-  facts: NatsFacts,
-  asset: Asset,
-  member: string,
-  { stuck, up }: Context
-): ReplicaCopy["state"] => {
+const stateOf = (facts: NatsFacts, asset: Asset, member: string, { stuck, up }: Context): ReplicaCopy["state"] => {
   const peer = asset.peers.find((one) => one.name === member)
   if (peer === undefined) return stuck.has(member) ? "unknown" : "current"
   if (!up.has(member)) return "down"
@@ -122,8 +120,7 @@ const canElect = (holders: ReadonlyArray<string>, { stuck, up }: Context): boole
 
 /** A consumer has the storage of its stream, unless it asks for memory. */
 const isVolatile = (asset: Asset, { memoryStreams }: Context): boolean =>
-  asset.kind !== "group" &&
-  (asset.consumer?.config?.mem_storage === true || memoryStreams.has(streamNameOf(asset)))
+  asset.kind !== "group" && (asset.consumer?.config?.mem_storage === true || memoryStreams.has(streamNameOf(asset)))
 
 /** A rescue lowers the meta group's quorum. Without these servers, which are down, a majority is that quorum. */
 const excusedByRescue = ({ system }: NatsFacts, meta: Asset, { up }: Context): ReadonlyArray<string> => {
@@ -140,9 +137,7 @@ const candidatesOf = (asset: Asset, { hosts, up }: Context): ReadonlyArray<strin
   const holder = copies?.[0]?.server
   if (holder === undefined) return (stream.config.placement?.tags ?? []).length === 0 ? [...up] : undefined
   const replica = { stream, cluster: holder.cluster, staying: [] }
-  const fitting = hosts.filter(
-    (host) => up.has(host.name) && whyMayNotTake(host, replica)?.isEnforced !== true
-  )
+  const fitting = hosts.filter((host) => up.has(host.name) && whyMayNotTake(host, replica)?.isEnforced !== true)
   return [...new Set([...holdersOf(asset), ...fitting.map(({ name }) => name)])]
 }
 

@@ -15,8 +15,7 @@ export const errorsOf = ({ system }: NatsLook, name: string): ReadonlyArray<stri
 export const isAboutOff = (error: string): boolean => error.includes("(10076)")
 
 /** Whether the error only says that a copy is catching up. Any error of a stream begins with "is not current". */
-export const isAboutProgress = (error: string): boolean =>
-  /is not current$|catching up$|node unhealthy$/.test(error)
+export const isAboutProgress = (error: string): boolean => /is not current$|catching up$|node unhealthy$/.test(error)
 
 /** Whether the server is not current with the meta leader. Its health check then ends before it looks at any stream. */
 export const isAboutMeta = (error: string): boolean => /meta leader|still recovering/.test(error)
@@ -39,7 +38,10 @@ export const subjectOfError = (error: string): ErrorSubject => {
 export const isAboutUnassigned = (error: string): boolean =>
   /^JetStream (stream ".+" not found on account ".+"|account ".+" not found)$/.test(error)
 
-/** Whether the error says that the server's copy of this is not current. An error always names the account, and an asset's name may not. */
+/**
+ * Whether the error says that the server's copy of this is not current. An error always names the account, and an
+ * asset's name may not.
+ */
 export const isAbout = ({ kind, name }: Asset, error: string): boolean => {
   if (kind === "group") return error.includes("is not current with the meta leader")
   const [, about, path = ""] = /^JetStream (\w+) '(.+)' is not current/.exec(error) ?? []

@@ -2,16 +2,16 @@
 import type { EngineReading } from "../../../EngineReading.ts"
 import type { NatsLook } from "../NatsSurvey.ts"
 
-/** An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is forgotten after this time. */
+/**
+ * An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is
+ * forgotten after this time.
+ */
 const forgetMillis = 900_000
 
 /** What earlier inspections have shown. */
 export interface Memory {
   /** By name: where the server was, and when it last answered or held something. */
-  readonly servers: ReadonlyMap<
-    string,
-    { readonly address: string | undefined; readonly seenAtMillis: number }
-  >
+  readonly servers: ReadonlyMap<string, { readonly address: string | undefined; readonly seenAtMillis: number }>
   /** The local server when it was last asked, or else the first that was. Its cluster is ours. */
   readonly entry?: NatsLook["entry"]
   readonly streamCount?: number | undefined
@@ -38,8 +38,7 @@ export const remember = (
   })
   return {
     servers: new Map(servers.filter(([, { seenAtMillis }]) => nowMillis - seenAtMillis < forgetMillis)),
-    entry:
-      memory.entry === undefined || (entry !== undefined && entry === local?.info) ? entry : memory.entry,
+    entry: memory.entry === undefined || (entry !== undefined && entry === local?.info) ? entry : memory.entry,
     streamCount: "found" in streams ? streams.found.length + streams.silent.length : memory.streamCount
   }
 }

@@ -59,10 +59,12 @@ const tagOfCode: Readonly<Record<number, NatsFailure["_tag"]>> = {
 }
 
 /** Whether a failure leaves open what happened to leadership, so that only reading who leads can tell. */
-export const isUncertain = ({ _tag }: NatsFailure): boolean =>
-  _tag === "Unavailable" || _tag === "ProtocolViolation"
+export const isUncertain = ({ _tag }: NatsFailure): boolean => _tag === "Unavailable" || _tag === "ProtocolViolation"
 
-/** Whether a server version such as `2.15.1` obeys the target of a step-down: 2.11 and newer. A version that cannot be read counts as new. */
+/**
+ * Whether a server version such as `2.15.1` obeys the target of a step-down: 2.11 and newer. A version that cannot be
+ * read counts as new.
+ */
 export const obeysTarget = (version: string): boolean => {
   const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version) ?? []
   return major === undefined || Number(major) > 2 || (Number(major) === 2 && Number(minor) >= 11)
@@ -76,7 +78,10 @@ export interface ReplicaHealth {
   readonly silentMillis: number | undefined
 }
 
-/** Silence after which a JetStream leader no longer counts on a replica: it would say yes, and hand over to another one or to nobody. */
+/**
+ * Silence after which a JetStream leader no longer counts on a replica: it would say yes, and hand over to another one
+ * or to nobody.
+ */
 const lostMillis = 3000
 
 /** Why the leader does not reach a replica; undefined when it does. */

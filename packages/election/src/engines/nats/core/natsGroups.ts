@@ -44,8 +44,8 @@ export type NatsRequest =
       readonly consumers: boolean
     }
   /**
-   * The Raft state that one server has of a group, or with the id `PING` every server. No `account` stands for the system account, and no
-   * `raftGroup` for all groups of the account.
+   * The Raft state that one server has of a group, or with the id `PING` every server. No `account` stands for the
+   * system account, and no `raftGroup` for all groups of the account.
    */
   | {
       readonly _tag: "RaftState"

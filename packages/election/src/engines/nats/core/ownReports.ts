@@ -2,13 +2,19 @@
 import type { ServerInfo } from "../greeting.ts"
 import type { JetStreamReport, ServerReport } from "../reports.ts"
 
-/** Whether two reports come from one server. A name is unique only within a cluster, and a cluster's only within a domain. */
+/**
+ * Whether two reports come from one server. A name is unique only within a cluster, and a cluster's only within a
+ * domain.
+ */
 export const isSameServer = (
   { server: one }: Pick<ServerReport, "server">,
   { server: other }: Pick<ServerReport, "server">
 ): boolean => one.name === other.name && one.cluster === other.cluster && one.domain === other.domain
 
-/** The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too. `routed` are the ids of servers that belong, whatever their domain. */
+/**
+ * The reports of the entry's own JetStream cluster. Leaf nodes and gateways that share the system account answer too.
+ * `routed` are the ids of servers that belong, whatever their domain.
+ */
 export const ownReports = (
   reports: ReadonlyArray<JetStreamReport>,
   { cluster, domain, server_name }: ServerInfo,
@@ -25,8 +31,6 @@ export const ownReports = (
   const peers = new Set(near.flatMap(({ data }) => data.meta_cluster?.replicas ?? []).map(({ name }) => name))
   return inDomain.filter(
     (report) =>
-      near.includes(report) ||
-      peers.has(report.server.name) ||
-      leaders.has(report.data.meta_cluster?.leader ?? "")
+      near.includes(report) || peers.has(report.server.name) || leaders.has(report.data.meta_cluster?.leader ?? "")
   )
 }

@@ -1,4 +1,7 @@
-/** Whether a NATS server may take a replica of a stream. NATS checks the tags by itself, but it checks room only against `max_bytes`. */
+/**
+ * Whether a NATS server may take a replica of a stream. NATS checks the tags by itself, but it checks room only against
+ * `max_bytes`.
+ */
 import type { JetStreamReport, ServerReport, Stream } from "../reports.ts"
 
 /** The tag that keeps new streams off a server. */
@@ -189,7 +192,6 @@ export const sizeOf = ({ config, state }: Stream): number => Math.max(state.byte
 const storeOf = ({ config }: Stream): Store => (config.storage === "memory" ? "memory" : "file")
 
 /** An upper bound, as some of its consumers may have one replica. */
-const assetsOf = ({ config, state }: Stream): number =>
-  config.num_replicas > 1 ? 1 + (state.consumer_count ?? 0) : 0
+const assetsOf = ({ config, state }: Stream): number => (config.num_replicas > 1 ? 1 + (state.consumer_count ?? 0) : 0)
 
 const mebibytes = (bytes: number): string => `${(Math.max(0, bytes) / 2 ** 20).toFixed(1)} MiB`

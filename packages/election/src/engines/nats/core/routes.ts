@@ -27,15 +27,18 @@ export const routeGapsOf = (look: NatsLook): ReadonlyArray<RouteGap> =>
   [missingRoutes, strays, tooFewRoutes].map((find) => find(look)).find(({ length }) => length > 0) ?? []
 
 /**
- * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a reload of its configuration,
- * a server misses roll calls over routes that work.
+ * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a
+ * reload of its configuration, a server misses roll calls over routes that work.
  */
 export const inTouch = ({ heardBy = new Map() }: NatsLook): ReadonlyArray<string> =>
   [...heardBy].flatMap(([id, heard]) =>
     [...heardBy].some(([other, theirs]) => other !== id && heard.has(other) && theirs.has(id)) ? [id] : []
   )
 
-/** A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still carry nothing. */
+/**
+ * A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still
+ * carry nothing.
+ */
 const missingRoutes = (look: NatsLook): ReadonlyArray<RouteGap> => {
   const { contacts, entry, heardBy } = look
   const running = contacts.flatMap(({ address, info, silence }) =>
@@ -85,9 +88,7 @@ const unrouted = (look: NatsLook): ReadonlyArray<string> =>
 const strays = (look: NatsLook): ReadonlyArray<RouteGap> => {
   const { contacts, entry } = look
   return unrouted(look)
-    .filter((name) =>
-      contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster)
-    )
+    .filter((name) => contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster))
     .map((name) => ({ members: [name], others: withoutOtherRoutes(look) }))
 }
 
@@ -133,9 +134,7 @@ const outnumbered = (look: NatsLook, meta: Asset | undefined): Isolation | undef
   const isInTouch =
     meta?.leader !== undefined &&
     (far.includes(meta.leader) || meta.peers.some((peer) => far.includes(peer.name) && isHeard(peer)))
-  return meta === undefined || far.length <= near.length || isInTouch
-    ? undefined
-    : { near, far, areOpen: true }
+  return meta === undefined || far.length <= near.length || isInTouch ? undefined : { near, far, areOpen: true }
 }
 
 /** Just after a cut, a former leader still counts its followers as active, but the roll call already goes unanswered. */

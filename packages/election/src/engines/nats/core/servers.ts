@@ -12,18 +12,16 @@ export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.
 
 /** A server that only rejects us is still running. */
 export const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
-  silence === undefined ||
-  isReachedByPeers === true ||
-  silence.cause === "login" ||
-  silence.cause === "certificate"
+  silence === undefined || isReachedByPeers === true || silence.cause === "login" || silence.cause === "certificate"
 
 /** The greetings of the servers in the entry's cluster. */
 export const routedServers = ({ contacts, entry }: Look): ReadonlyArray<ServerInfo> =>
-  contacts.flatMap(({ info }) =>
-    info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []
-  )
+  contacts.flatMap(({ info }) => (info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []))
 
-/** Whether no server is set up for JetStream. Servers that have turned it off still take its requests, and fail their health check. */
+/**
+ * Whether no server is set up for JetStream. Servers that have turned it off still take its requests, and fail their
+ * health check.
+ */
 export const isCoreNats = (look: NatsLook): boolean =>
   "failure" in look.streams &&
   look.streams.failure === "noJetStream" &&
@@ -53,12 +51,13 @@ export const withoutJetStream = (
 export const membersOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
   const heard = heardFrom(look, assets)
   const members = namesOf(look, assets).map((name) => memberOf(look, name, heard.has(name)))
-  return (outOfReach(look, members, heard) ?? withUnnamed(look, members)).toSorted((a, b) =>
-    a.name < b.name ? -1 : 1
-  )
+  return (outOfReach(look, members, heard) ?? withUnnamed(look, members)).toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** The members if only the address that was given answers, as through a forwarded port, and the cluster hears from another server. */
+/**
+ * The members if only the address that was given answers, as through a forwarded port, and the cluster hears from
+ * another server.
+ */
 const outOfReach = (
   { contacts: [given, ...others] }: Look,
   members: ReadonlyArray<EngineMember>,
@@ -76,27 +75,20 @@ const outOfReach = (
 }
 
 /**
- * The servers that have answered by way of the cluster. Without the system account, a leader's word counts, too. That is up to 3 s old,
- * so it does not count for a server that the cluster has stopped advertising, which it does as soon as the route closes. The other
- * clusters of a supercluster are never advertised.
+ * The servers that have answered by way of the cluster. Without the system account, a leader's word counts, too. That
+ * is up to 3 s old, so it does not count for a server that the cluster has stopped advertising, which it does as soon
+ * as the route closes. The other clusters of a supercluster are never advertised.
  */
 const heardFrom = ({ contacts, entry, system }: Look, assets: ReadonlyArray<Asset>): ReadonlySet<string> => {
   if (system !== undefined) return new Set(system.jetStream.map(({ server }) => server.name))
-  const areAllNamed =
-    (entry?.connect_urls ?? []).length > 0 && contacts.every(({ info }) => info !== undefined)
-  const isAdvertised = (name: string) =>
-    !areAllNamed || contacts.some(({ info }) => info?.server_name === name)
+  const areAllNamed = (entry?.connect_urls ?? []).length > 0 && contacts.every(({ info }) => info !== undefined)
+  const isAdvertised = (name: string) => !areAllNamed || contacts.some(({ info }) => info?.server_name === name)
   return new Set(
     assets.flatMap(({ consumer, leader, peers, stream }) => {
       const isFar = (stream ?? consumer)?.cluster?.name !== entry?.cluster
       // Without a leader, the replica that has answered calls only itself current.
-      const heard = peers.filter((peer) =>
-        leader === undefined ? isFar && peer.current === true : isHeard(peer)
-      )
-      return [
-        leader ?? [],
-        heard.map(({ name }) => name).filter((name) => isFar || isAdvertised(name))
-      ].flat()
+      const heard = peers.filter((peer) => (leader === undefined ? isFar && peer.current === true : isHeard(peer)))
+      return [leader ?? [], heard.map(({ name }) => name).filter((name) => isFar || isAdvertised(name))].flat()
     })
   )
 }
@@ -112,11 +104,8 @@ const namesOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<string
   if (meta?.leader !== undefined) return holdersOf(meta)
   // Servers without a cluster have nothing to do with each other.
   const isOurs = ({ cluster, server_name }: ServerInfo) =>
-    entry === undefined ||
-    (cluster === entry.cluster && (cluster !== undefined || server_name === entry.server_name))
-  const running = contacts.flatMap(({ info }) =>
-    info?.jetstream === true && isOurs(info) ? [info.server_name] : []
-  )
+    entry === undefined || (cluster === entry.cluster && (cluster !== undefined || server_name === entry.server_name))
+  const running = contacts.flatMap(({ info }) => (info?.jetstream === true && isOurs(info) ? [info.server_name] : []))
   return [...new Set([...assets.flatMap(holdersOf), ...running, ...remembered.keys()])]
 }
 
@@ -171,8 +160,7 @@ const storageOf = (data: JetStreamReport["data"] | undefined): Pick<EngineMember
 /** The address that was given may be that of a proxy, which is not the server's host. */
 const hostOf = (look: Look, name: string, contact: Contact | undefined): string | undefined => {
   const advertised = contact?.info?.connect_urls
-  if (contact !== undefined && (advertised === undefined || advertised.includes(contact.address)))
-    return undefined
+  if (contact !== undefined && (advertised === undefined || advertised.includes(contact.address))) return undefined
   const direct = look.contacts.find(
     ({ address, info }) => info?.server_name === name && advertised?.includes(address) === true
   )
@@ -199,8 +187,9 @@ const silenceAt = (
 }
 
 /**
- * A server that hangs does not say its name, and one that is dead is no longer advertised. An address at which nothing answers belongs to the
- * server that is missing, if there is only one of each. With several, they share the cause if they agree on it.
+ * A server that hangs does not say its name, and one that is dead is no longer advertised. An address at which nothing
+ * answers belongs to the server that is missing, if there is only one of each. With several, they share the cause if
+ * they agree on it.
  */
 const withUnnamed = (look: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const addressless = members.filter(({ address }) => address === undefined)
@@ -217,20 +206,13 @@ const withUnnamed = (look: Look, members: ReadonlyArray<EngineMember>): Readonly
   const place = dead.length > 1 ? {} : unnamed.length > 0 ? { address: first.address } : { host }
   const silence = unnamed.length > 0 ? first.silence : { ...first.silence, isOfPeerPort: true }
   return members.map((member) =>
-    missing.includes(member)
-      ? { ...member, ...place, silence, isReachedByPeers: member.silence === undefined }
-      : member
+    missing.includes(member) ? { ...member, ...place, silence, isReachedByPeers: member.silence === undefined } : member
   )
 }
 
 /** The advertised addresses at which nothing answers, and that belong to no known server. */
-export const unnamedContacts = (
-  { contacts }: Look,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<Contact> =>
-  contacts.filter(
-    ({ address, info }) => info === undefined && !members.some((member) => member.address === address)
-  )
+export const unnamedContacts = ({ contacts }: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<Contact> =>
+  contacts.filter(({ address, info }) => info === undefined && !members.some((member) => member.address === address))
 
 const listeningAddress = ({ system }: Look, name: string): string | undefined => {
   const data = system?.servers.find(({ server }) => server.name === name)?.data
@@ -248,6 +230,4 @@ const zoneOf = (tags: ReadonlyArray<string>): string | undefined =>
 
 /** The servers that are silent, and whose address is not known. */
 export const missingServers = (members: ReadonlyArray<EngineMember>): ReadonlyArray<string> =>
-  members.flatMap(({ address, name, silence }) =>
-    address === undefined && silence?.cause === "unknown" ? [name] : []
-  )
+  members.flatMap(({ address, name, silence }) => (address === undefined && silence?.cause === "unknown" ? [name] : []))

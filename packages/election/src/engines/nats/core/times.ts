@@ -20,7 +20,10 @@ export const isSettled = (time = "", now = ""): boolean => millisOf(now) - milli
 export const leadersTime = ({ copies = [], leader, stream }: Asset): string | undefined =>
   copies.find(({ server }) => server.name === leader)?.server.time ?? stream?.ts
 
-/** Whether the stream has taken no message for a while. Only then can answers of different moments be compared. A mirror copies old times. */
+/**
+ * Whether the stream has taken no message for a while. Only then can answers of different moments be compared. A mirror
+ * copies old times.
+ */
 export const isIdle = (asset: Asset): boolean =>
   (asset.stream?.mirror?.lag ?? 0) === 0 && isSettled(asset.stream?.state.last_ts, leadersTime(asset))
 

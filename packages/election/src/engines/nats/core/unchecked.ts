@@ -52,7 +52,10 @@ export const uncheckedOf = (facts: NatsFacts, judged: Judged): ReadonlyArray<Unc
 
 type Candidates = ReadonlyArray<Unchecked | false>
 
-/** A permission is named only if the request was denied. Recordings of earlier releases don't say, and a denial is the usual cause. */
+/**
+ * A permission is named only if the request was denied. Recordings of earlier releases don't say, and a denial is the
+ * usual cause.
+ */
 const needsOf = (denied: NatsFacts["denied"], kind: string, subject: string): string =>
   denied?.includes(kind) === false ? `a response to ${subject} in time` : subject
 
@@ -71,18 +74,12 @@ const ofSystem = (facts: NatsFacts): Candidates => {
 /** NATS gives this account JetStream only on a server that has no other account but the system account. */
 const globalAccount = "$G"
 
-/** Another account may have a stream that a stop destroys. An operator who gives the system account also counts on its other checks. */
-const withoutReports = ({
-  account,
-  denied,
-  entry,
-  hasSystemLogin,
-  isCore,
-  members,
-  streams
-}: NatsFacts): Unchecked => {
-  const isOnlyAccount =
-    account === globalAccount && !("failure" in streams && streams.failure === "noJetStream")
+/**
+ * Another account may have a stream that a stop destroys. An operator who gives the system account also counts on its
+ * other checks.
+ */
+const withoutReports = ({ account, denied, entry, hasSystemLogin, isCore, members, streams }: NatsFacts): Unchecked => {
+  const isOnlyAccount = account === globalAccount && !("failure" in streams && streams.failure === "noJetStream")
   const what = isCore
     ? `the servers' health and settings${entry?.cluster === undefined ? "" : ", and which servers are missing"}`
     : `the servers' storage, health and settings, ${isOnlyAccount ? "" : "other accounts, "}and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`
@@ -97,7 +94,10 @@ const withoutReports = ({
   return { what, needs, ...blocking }
 }
 
-/** A copy that looks current may be unable to serve, and only its server's health check shows that. So no other server may stop. */
+/**
+ * A copy that looks current may be unable to serve, and only its server's health check shows that. So no other server
+ * may stop.
+ */
 const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates => {
   const { isCore, later, members, meta, system } = facts
   const healthOf = (name: string) =>
@@ -110,21 +110,12 @@ const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates =>
   const unread = reporting.filter((name) => healthOf(name) === undefined)
   const isExplained = (name: string) =>
     (meta !== undefined && meta.leader === undefined) ||
-    findings.some(
-      (one) => one.code === unhealthy.code && one.level !== "note" && one.members.includes(name)
-    ) ||
+    findings.some((one) => one.code === unhealthy.code && one.level !== "note" && one.members.includes(name)) ||
     groups.some(({ copies }) => copies.some(({ member, state }) => member === name && state !== "current"))
   return [
     unread.length > 0 && {
-      what:
-        unread.length < reporting.length
-          ? `the health of ${namesOf(unread)}`
-          : "the servers' own health checks",
-      needs: needsOf(
-        unread.length < reporting.length ? [] : facts.denied,
-        "HEALTHZ",
-        "$SYS.REQ.SERVER.PING.HEALTHZ"
-      ),
+      what: unread.length < reporting.length ? `the health of ${namesOf(unread)}` : "the servers' own health checks",
+      needs: needsOf(unread.length < reporting.length ? [] : facts.denied, "HEALTHZ", "$SYS.REQ.SERVER.PING.HEALTHZ"),
       blocks: blocking(unread)
     },
     ...reporting.map((name) => {

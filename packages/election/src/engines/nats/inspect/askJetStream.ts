@@ -1,4 +1,7 @@
-/** Asks JetStream, by way of one server, for everything that the user may see. No call fails: what is missing is part of the answer. */
+/**
+ * Asks JetStream, by way of one server, for everything that the user may see. No call fails: what is missing is part of
+ * the answer.
+ */
 import { Duration, Effect, Result } from "effect"
 
 import type { NatsSilence } from "../connections.ts"
@@ -28,7 +31,10 @@ export interface Inquiry {
   readonly routed: () => ReadonlyArray<string>
   /** The time that is left. */
   readonly left: Effect.Effect<Duration.Duration>
-  /** Gives undefined for a request that has no answer. One that was forbidden is not sent again for a while, since the server logs each. */
+  /**
+   * Gives undefined for a request that has no answer. One that was forbidden is not sent again for a while, since the
+   * server logs each.
+   */
   readonly optional: <A>(kind: string, request: Effect.Effect<A, NatsSilence>) => Effect.Effect<A | undefined>
 }
 
@@ -146,7 +152,10 @@ interface Kind<A> {
   readonly decode: (text: string) => A | undefined
 }
 
-/** Asks again for those that the pages miss. Without a leader any replica answers, and one that was deleted meanwhile is no fault. */
+/**
+ * Asks again for those that the pages miss. Without a leader any replica answers, and one that was deleted meanwhile is
+ * no fault.
+ */
 const listingOf = Effect.fnUntraced(function* <A>(
   inquiry: Inquiry,
   pages: ReadonlyArray<ListPage>,
@@ -160,10 +169,7 @@ const listingOf = Effect.fnUntraced(function* <A>(
     missing,
     (name) =>
       isAssetName(name)
-        ? Effect.orElseSucceed(
-            ask(inquiry, { _tag: "Info", group: groupOf(name) }, Duration.millis(500)),
-            () => ""
-          )
+        ? Effect.orElseSucceed(ask(inquiry, { _tag: "Info", group: groupOf(name) }, Duration.millis(500)), () => "")
         : Effect.succeed(""),
     { concurrency }
   )
@@ -180,9 +186,7 @@ const listStreams = Effect.fnUntraced(function* (
   inquiry: Inquiry,
   firstCount: number
 ): Effect.fn.Return<Listing<Stream> | ListFailure> {
-  const listed = yield* Effect.result(
-    readPages(inquiry, (offset) => ({ _tag: "StreamList", offset }), firstCount)
-  )
+  const listed = yield* Effect.result(readPages(inquiry, (offset) => ({ _tag: "StreamList", offset }), firstCount))
   if (Result.isFailure(listed)) return listed.failure
   return yield* listingOf(
     inquiry,
@@ -213,9 +217,7 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
       // With all its servers up, a consumer that has just expired is the likelier cause of a wait.
       const wait = (cluster?.replicas ?? []).every(isHeard) ? listTimeout : reportTimeout
       const isLate = Duration.isLessThan(yield* inquiry.left, wait)
-      const pages = yield* Effect.result(
-        readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1)
-      )
+      const pages = yield* Effect.result(readPages(inquiry, (offset) => ({ _tag: "ConsumerList", stream, offset }), 1))
       if (Result.isFailure(pages))
         return [stream, isLate && pages.failure.failure === "noAnswer" ? noTime : pages.failure] as const
       const listing = yield* listingOf(
@@ -235,9 +237,7 @@ const listConsumers = (inquiry: Inquiry, streams: ReadonlyArray<Stream>) =>
 
 const noTime: ListFailure = { failure: "noTime", detail: "no time was left" }
 
-const askServers = Effect.fnUntraced(function* (
-  inquiry: Inquiry
-): Effect.fn.Return<SystemReports | undefined> {
+const askServers = Effect.fnUntraced(function* (inquiry: Inquiry): Effect.fn.Return<SystemReports | undefined> {
   const all = yield* survey(inquiry, "JSZ", decodeJetStream, (reports) =>
     haveAllAnswered(ownReports(reports, inquiry.server, inquiry.routed()), inquiry.server)
   )
@@ -257,8 +257,7 @@ const haveAllAnswered = (
   reports: ReadonlyArray<JetStreamReport>,
   { cluster, connect_urls = [] }: ServerInfo
 ): boolean => {
-  const meta = reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)?.data
-    .meta_cluster
+  const meta = reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)?.data.meta_cluster
   if (cluster === undefined && meta === undefined) return reports.length > 0
   // Without JetStream, only the advertised addresses tell how many servers there are.
   if (meta === undefined)
@@ -282,8 +281,5 @@ const survey = <A>(
     }
     // The client waits twice this long for a connection that is stuck.
     const wait = Duration.min(reportTimeout, Duration.divideUnsafe(timeout, 2))
-    return Effect.as(
-      optional(report, driver.client.survey({ _tag: "Report", report }, wait, add, address)),
-      reports
-    )
+    return Effect.as(optional(report, driver.client.survey({ _tag: "Report", report }, wait, add, address)), reports)
   })

@@ -2,12 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schema } from "effect"
 
-import {
-  type ConsensusGroups,
-  type InspectOptions,
-  Unauthorized,
-  Unavailable
-} from "../../../ConsensusGroups.ts"
+import { type ConsensusGroups, type InspectOptions, Unauthorized, Unavailable } from "../../../ConsensusGroups.ts"
 import { during } from "../../transferLeadership.ts"
 import { type Memory, remember } from "../core/memory.ts"
 import { needsSecondLook, planSearch, refusalOf } from "../core/nextQuestions.ts"
@@ -68,9 +63,7 @@ const unlessForbidden = () => {
       return request.pipe(
         Effect.tapErrorTag("Unauthorized", ({ detail }) =>
           // Credentials that were refused are tried again at once.
-          Effect.sync(() =>
-            forbiddenUntil.set(kind, now + (/permission/i.test(detail) ? forbiddenMillis : 0))
-          )
+          Effect.sync(() => forbiddenUntil.set(kind, now + (/permission/i.test(detail) ? forbiddenMillis : 0)))
         ),
         Effect.orElseSucceed(() => undefined)
       )

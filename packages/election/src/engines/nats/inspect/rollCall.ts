@@ -1,4 +1,7 @@
-/** Asks by way of each server which servers answer. A route that drops its packets stays listed for a minute or more, and only this shows it. */
+/**
+ * Asks by way of each server which servers answer. A route that drops its packets stays listed for a minute or more,
+ * and only this shows it.
+ */
 import { Duration, Effect, Fiber } from "effect"
 
 import type { Contact, NatsLook } from "../NatsSurvey.ts"
@@ -12,8 +15,8 @@ const replyTimeout = Duration.millis(1500)
 const decodeReply = decoderOf(RollCallReply)
 
 /**
- * Leaves out each server that gives no reply itself, as when the user may not ask. Undefined if there are too few or too many servers, or
- * no time.
+ * Leaves out each server that gives no reply itself, as when the user may not ask. Undefined if there are too few or
+ * too many servers, or no time.
  */
 export const rollCall = Effect.fnUntraced(function* (
   { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,

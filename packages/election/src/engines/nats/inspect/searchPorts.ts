@@ -45,7 +45,10 @@ const tryGreeting = (address: string, timeout: Duration.Duration): Effect.Effect
 const tryHandshake = (address: string, timeout: Duration.Duration): AtRoute =>
   Effect.map(readPeerChain(`https://${address}`, undefined, timeout), (chain) => ({ address, chain }))
 
-/** A route port with TLS says nothing before the handshake. One without it would log ours as an error, so it gets time to speak first. */
+/**
+ * A route port with TLS says nothing before the handshake. One without it would log ours as an error, so it gets time
+ * to speak first.
+ */
 const tryRoute = (address: string, timeout: Duration.Duration): AtRoute =>
   Effect.raceFirst(
     Effect.map(tryGreeting(address, timeout), (contact) => ({ ...contact, chain: [] })),

@@ -31,10 +31,7 @@ export const takeLook = Effect.fnUntraced(function* (
     Effect.forEach(addresses.flatMap(normalized), (address) =>
       attempts.has(address) || attempts.size >= addressesMax
         ? Effect.void
-        : Effect.map(
-            Effect.forkChild(contact(driver, address, left)),
-            (fiber) => void attempts.set(address, fiber)
-          )
+        : Effect.map(Effect.forkChild(contact(driver, address, left)), (fiber) => void attempts.set(address, fiber))
     )
   yield* tryAll([
     driver.options.url,
@@ -86,7 +83,10 @@ const idIfGreeted = (attempt: Fiber.Fiber<Contact>) => {
   return (exit?._tag === "Success" ? exit.value.info?.server_id : undefined) ?? []
 }
 
-/** The local server comes first, unless it hangs or has left the cluster. If no server is left in it, the cluster may have a new name. */
+/**
+ * The local server comes first, unless it hangs or has left the cluster. If no server is left in it, the cluster may
+ * have a new name.
+ */
 const chooseEntry = (attempts: ReadonlyArray<Fiber.Fiber<Contact>>, known: Memory["entry"]) => {
   const race = Effect.raceAll(
     usable(attempts, known).map((attempt, index) => Effect.delay(attempt, index === 0 ? 0 : 300))
@@ -94,7 +94,10 @@ const chooseEntry = (attempts: ReadonlyArray<Fiber.Fiber<Contact>>, known: Memor
   return known === undefined ? race : Effect.firstSuccessOf([race, ...usable(attempts, undefined)])
 }
 
-/** Each succeeds if its server takes requests and is in the cluster of `known`. Otherwise it fails with what the server said about itself. */
+/**
+ * Each succeeds if its server takes requests and is in the cluster of `known`. Otherwise it fails with what the server
+ * said about itself.
+ */
 const usable = (attempts: Iterable<Fiber.Fiber<Contact>>, known: Memory["entry"]) =>
   [...attempts].map((attempt) =>
     Effect.flatMap(Fiber.join(attempt), ({ address, info, silence }) =>
@@ -119,8 +122,6 @@ const contact = Effect.fnUntraced(function* (
       : // The message of `Unavailable` speaks of the whole engine.
         silenceOf(failure._tag === "Unavailable" ? failure.detail : failure)
   const mayGreet = !["nameNotFound", "refused", "timedOut"].includes(silence.cause)
-  const info = mayGreet
-    ? yield* Effect.orElseSucceed(within(yield* left)(greet(address)), () => undefined)
-    : undefined
+  const info = mayGreet ? yield* Effect.orElseSucceed(within(yield* left)(greet(address)), () => undefined) : undefined
   return { address, info, silence }
 })

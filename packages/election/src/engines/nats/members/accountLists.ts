@@ -18,8 +18,7 @@ export const listStreams = Effect.fnUntraced(function* (link: Link) {
 })
 
 /** The consumers of one of its streams. */
-export const listConsumers = (link: Link, stream: string) =>
-  listNames(link, `$JS.API.CONSUMER.NAMES.${stream}`)
+export const listConsumers = (link: Link, stream: string) => listNames(link, `$JS.API.CONSUMER.NAMES.${stream}`)
 
 const ask = ({ connections, options }: Link, subject: string, payload: string) =>
   connections.use({ address: options.url, account: "own" }, options.statusTimeout, async (connection) =>
@@ -32,9 +31,7 @@ const listNames = Effect.fnUntraced(function* (link: Link, subject: string) {
   const names: Array<string> = []
   for (;;) {
     const request = ask(link, subject, JSON.stringify({ offset: names.length }))
-    const page = decodePage(
-      yield* Effect.catchTag(request, "NoResponders", () => Effect.fail(new NoJetStream()))
-    )
+    const page = decodePage(yield* Effect.catchTag(request, "NoResponders", () => Effect.fail(new NoJetStream())))
     if (page?.error?.err_code === notEnabledForAccount) return yield* new NoJetStream()
     // An error comes with a total of 0, and must not pass for an empty list.
     if (page === undefined || page.error !== undefined)

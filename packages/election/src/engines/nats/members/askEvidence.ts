@@ -1,4 +1,7 @@
-/** Asks for what shows the streams that a running server has failed to load: the health checks, and the own account's list. */
+/**
+ * Asks for what shows the streams that a running server has failed to load: the health checks, and the own account's
+ * list.
+ */
 import { Effect } from "effect"
 
 import type { ReplicaSet } from "../../members/core/MembersReading.ts"
@@ -19,10 +22,7 @@ export const askEvidence = (
   servers: ReadonlyArray<JetStreamReport>,
   served: ReadonlyArray<ReplicaSet>
 ): Effect.Effect<Evidence> =>
-  Effect.all(
-    { health: askHealth(link, servers), unserved: askUnserved(link, servers, served) },
-    { concurrency: 2 }
-  )
+  Effect.all({ health: askHealth(link, servers), unserved: askUnserved(link, servers, served) }, { concurrency: 2 })
 
 const askHealth = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
   untilCaughtUp(surveyHealth(link, servers), (reports) => !reports.flatMap(errorsIn).some(isAboutMeta)).pipe(
@@ -31,11 +31,7 @@ const askHealth = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
     )
   )
 
-const askUnserved = (
-  link: Link,
-  servers: ReadonlyArray<JetStreamReport>,
-  served: ReadonlyArray<ReplicaSet>
-) =>
+const askUnserved = (link: Link, servers: ReadonlyArray<JetStreamReport>, served: ReadonlyArray<ReplicaSet>) =>
   Effect.gen(function* () {
     const { account, streams } = yield* listStreams(link)
     const outside = (names: ReadonlySet<string>) => (stream: string) => !names.has(`${account}/${stream}`)
@@ -46,10 +42,7 @@ const askUnserved = (
     return yield* Effect.forEach(
       unserved,
       (stream, index) =>
-        (index < tracedStreamsMax
-          ? surveyHealth(link, servers, { account, stream })
-          : Effect.succeed([])
-        ).pipe(
+        (index < tracedStreamsMax ? surveyHealth(link, servers, { account, stream }) : Effect.succeed([])).pipe(
           Effect.orElseSucceed(() => []),
           Effect.map((health) => ({ name: `${account}/${stream}`, health }))
         ),
@@ -57,8 +50,7 @@ const askUnserved = (
     )
   }).pipe(
     Effect.catch((failure) => {
-      const hasNoAccount =
-        failure._tag === "Unauthorized" && link.options.auth === undefined && !isDenied(failure)
+      const hasNoAccount = failure._tag === "Unauthorized" && link.options.auth === undefined && !isDenied(failure)
       return Effect.succeed<Evidence["unserved"]>(
         failure instanceof NoJetStream || hasNoAccount
           ? []

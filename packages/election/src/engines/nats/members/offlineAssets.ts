@@ -1,4 +1,7 @@
-/** The streams and consumers that depend on a silent server. Only an account's own users can list those of which no running server has a copy. */
+/**
+ * The streams and consumers that depend on a silent server. Only an account's own users can list those of which no
+ * running server has a copy.
+ */
 import { Effect } from "effect"
 
 import type { MembersReading } from "../../members/core/MembersReading.ts"
@@ -16,8 +19,7 @@ export const offlineAssets = Effect.fnUntraced(
     const consumers = yield* Effect.option(
       Effect.forEach(
         streams,
-        (stream) =>
-          Effect.map(listConsumers(link, stream), (names) => names.map((name) => `${stream}/${name}`)),
+        (stream) => Effect.map(listConsumers(link, stream), (names) => names.map((name) => `${stream}/${name}`)),
         { concurrency }
       )
     )

@@ -28,17 +28,11 @@ export const servedIn = (reports: ReadonlyArray<JetStreamReport>): ReadonlySet<s
 /** The last sequence of each stream, which a good copy must have reached in a later survey. */
 export const lastSequences = (reports: ReadonlyArray<JetStreamReport>): ReadonlyMap<string, number> =>
   new Map(
-    [...copiesIn(reports)].map(([key, copies]) => [
-      key,
-      Math.max(...copies.map(({ stream }) => stream.state.last_seq))
-    ])
+    [...copiesIn(reports)].map(([key, copies]) => [key, Math.max(...copies.map(({ stream }) => stream.state.last_seq))])
   )
 
 /** Whether every copy has reached its mark. JetStream's own `current` flickers under writes. */
-export const haveReached = (
-  reports: ReadonlyArray<JetStreamReport>,
-  marks: ReadonlyMap<string, number>
-): boolean =>
+export const haveReached = (reports: ReadonlyArray<JetStreamReport>, marks: ReadonlyMap<string, number>): boolean =>
   [...copiesIn(reports)].every(([key, copies]) =>
     copies.every(({ stream }) => stream.state.last_seq >= (marks.get(key) ?? 0))
   )
@@ -74,8 +68,7 @@ export const replicaSetsIn = (
     const peers = (stream.cluster?.replicas ?? []).flatMap(({ peer }) => peer ?? [])
     const holders = [...new Set([...copies.map((copy) => idOf(copy.server.name)), ...peers])]
     const good = copies.filter(
-      (copy) =>
-        leader !== undefined && answers(copy.server) && copy.stream.state.last_seq >= (marks.get(name) ?? 0)
+      (copy) => leader !== undefined && answers(copy.server) && copy.stream.state.last_seq >= (marks.get(name) ?? 0)
     )
     const names = members.filter(({ id }) => holders.includes(id)).map((member) => member.name)
     const held: HeldStream = { account, stream, cluster: server.cluster, holders: names }

@@ -1,6 +1,7 @@
 /**
- * Asks all NATS servers at once, through the system account, what they hold and where they listen. Leaf nodes that share that account answer
- * too, maybe under the same names, so only the answers of the local server's JetStream cluster are kept.
+ * Asks all NATS servers at once, through the system account, what they hold and where they listen. Leaf nodes that
+ * share that account answer too, maybe under the same names, so only the answers of the local server's JetStream
+ * cluster are kept.
  */
 import { Duration, Effect, type Schema } from "effect"
 
@@ -21,7 +22,10 @@ export interface Link {
 /** Without a limit, the answer ends after 1024 accounts. */
 const streams = { accounts: true, streams: true, config: true, limit: 1_000_000 }
 
-/** The streams that each server holds. Ends when the meta leader and all its peers have answered, or after `probeTimeout`. */
+/**
+ * The streams that each server holds. Ends when the meta leader and all its peers have answered, or after
+ * `probeTimeout`.
+ */
 export const surveyJetStream = (link: Link, local: ServerInfo) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.JSZ",
@@ -36,11 +40,7 @@ export const surveyJetStream = (link: Link, local: ServerInfo) =>
   })
 
 /** The streams of these servers again, and their consumers if asked for. */
-export const surveyStreams = (
-  link: Link,
-  servers: ReadonlyArray<JetStreamReport>,
-  { consumer = false } = {}
-) =>
+export const surveyStreams = (link: Link, servers: ReadonlyArray<JetStreamReport>, { consumer = false } = {}) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.JSZ",
     payload: JSON.stringify({ ...streams, consumer }),
@@ -110,9 +110,7 @@ const survey = <A>(
     })
     .pipe(
       Effect.catchTag("NoResponders", () =>
-        Effect.fail(
-          new Unavailable({ detail: `no responders for ${subject}; is this user in the system account?` })
-        )
+        Effect.fail(new Unavailable({ detail: `no responders for ${subject}; is this user in the system account?` }))
       )
     )
 }

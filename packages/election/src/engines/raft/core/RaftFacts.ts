@@ -50,9 +50,7 @@ export const raftFacts = <State extends NodeState>(
     ownChain: survey.ownChain ?? [],
     handshakes: view.running.map(({ name, origin }) => {
       const outcome = survey.handshakes?.get(origin) ?? []
-      return "cause" in outcome
-        ? { name, chain: [], failure: outcome }
-        : { name, chain: outcome, failure: undefined }
+      return "cause" in outcome ? { name, chain: [], failure: outcome } : { name, chain: outcome, failure: undefined }
     }),
     peers: view.members.flatMap((member) => {
       const { isOutOfReach, name, peerOrigin = "" } = member

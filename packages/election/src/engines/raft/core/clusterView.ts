@@ -29,9 +29,7 @@ export const clusterView = <State extends NodeState>(given: RaftSurvey<State>): 
       .filter(
         ({ last, origin }) =>
           last.id !== undefined &&
-          !members.some(
-            (member) => member.origin === origin || (member.answers !== undefined && isNode(member, last))
-          )
+          !members.some((member) => member.origin === origin || (member.answers !== undefined && isNode(member, last)))
       )
   }
 }

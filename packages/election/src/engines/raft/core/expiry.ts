@@ -3,7 +3,10 @@ import type { Validity } from "../Validity.ts"
 
 const dayMillis = 86_400_000
 
-/** A note in the last 30 days, a problem in the last 7. Short-lived certificates are renewed later: for them, the last fifth and tenth count. */
+/**
+ * A note in the last 30 days, a problem in the last 7. Short-lived certificates are renewed later: for them, the last
+ * fifth and tenth count.
+ */
 const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
   const [left, lifetime] = [toMillis - nowMillis, toMillis - fromMillis]
   if (left < Math.min(7 * dayMillis, lifetime / 10)) return "problem"

@@ -3,7 +3,10 @@
 /** How a flag is kept: its value, whether a switch is on, or only that it is set. */
 export type FlagKind = "value" | "switch" | "secret"
 
-/** The flags of these names that the command line has. A switch is "on" or "off", and a secret is "set". The last value counts. */
+/**
+ * The flags of these names that the command line has. A switch is "on" or "off", and a secret is "set". The last value
+ * counts.
+ */
 export const flagsIn = (
   words: ReadonlyArray<string>,
   kinds: Readonly<Record<string, FlagKind>>

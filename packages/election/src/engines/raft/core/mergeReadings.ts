@@ -2,8 +2,8 @@
 import type { EngineMember, EngineReading } from "../../../EngineReading.ts"
 
 /**
- * Merges readings by group name. Nodes of one name on one host are one member, as they are for `drain`; it is silent if any of them is.
- * A name that is used on several hosts becomes `group/name`.
+ * Merges readings by group name. Nodes of one name on one host are one member, as they are for `drain`; it is silent if
+ * any of them is. A name that is used on several hosts becomes `group/name`.
  */
 export const mergeReadings = (readings: ReadonlyMap<string, EngineReading>): EngineReading => {
   const byName = Map.groupBy(
@@ -32,11 +32,7 @@ export const mergeReadings = (readings: ReadonlyMap<string, EngineReading>): Eng
 const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> =>
   same.toSorted((a, b) => Number(b.silence !== undefined) - Number(a.silence !== undefined)).slice(0, 1)
 
-const qualified = (
-  reading: EngineReading,
-  group: string,
-  rename: (name: string) => string
-): EngineReading => ({
+const qualified = (reading: EngineReading, group: string, rename: (name: string) => string): EngineReading => ({
   members: reading.members.map(({ aliases = [], name, ...member }) => ({
     ...member,
     name: rename(name),

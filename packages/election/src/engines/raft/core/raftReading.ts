@@ -35,9 +35,7 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
       name: group,
       rule: "quorum",
       leader: facts.leader?.name,
-      copies: facts.members.map((member) =>
-        copyOf(facts, member, member.isVoter ? [] : differsIn(member.name))
-      ),
+      copies: facts.members.map((member) => copyOf(facts, member, member.isVoter ? [] : differsIn(member.name))),
       position: { name: position.name, value: highestOf(facts, position.of) },
       ...(isElecting(facts) && { isFailingOver: true }),
       ...(facts.leader === undefined && {
@@ -74,9 +72,7 @@ export const choiceOfLeader = ({ members }: View): Unchecked["blocks"] => {
 }
 
 const unreadCertificates = ({ handshakes, members, peers }: RaftFacts): ReadonlyArray<Unchecked> => {
-  const clients = namesOf(
-    handshakes.filter(({ failure }) => (failure?.cause ?? "certificate") !== "certificate")
-  )
+  const clients = namesOf(handshakes.filter(({ failure }) => (failure?.cause ?? "certificate") !== "certificate"))
   const down = namesOf(members.filter(({ state }) => state === "down"))
   const unread = namesOf(peers.filter(({ chain, name }) => chain.length === 0 && !down.includes(name)))
   return [

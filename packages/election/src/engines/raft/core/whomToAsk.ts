@@ -28,8 +28,8 @@ export const memoryOf = (view: View, first: View): Memory => ({
 })
 
 /**
- * The address that the configured node announces to clients. That node is read at the configured URL, so nothing else tries it.
- * It is tried only where other members answer: from behind a tunnel, no announced address would work.
+ * The address that the configured node announces to clients. That node is read at the configured URL, so nothing else
+ * tries it. It is tried only where other members answer: from behind a tunnel, no announced address would work.
  */
 export const announcedToTry = (view: View): string | undefined => {
   const { local, running } = view
@@ -48,8 +48,8 @@ export const securePeerOrigins = ({ members }: View): ReadonlyArray<string> =>
   members.flatMap(({ peerOrigin }) => (peerOrigin?.startsWith("https:") === true ? [peerOrigin] : []))
 
 /**
- * Origins to try for a silent member that its peers still reach: the host of its peer address, with the port that it announces or the local
- * node's port. Maps each origin to that peer address.
+ * Origins to try for a silent member that its peers still reach: the host of its peer address, with the port that it
+ * announces or the local node's port. Maps each origin to that peer address.
  */
 export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string, string> =>
   new Map(
@@ -62,7 +62,10 @@ export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string
       )
   )
 
-/** The view in which the configured node has the address that it announces. The configured URL may lead to another member at each request. */
+/**
+ * The view in which the configured node has the address that it announces. The configured URL may lead to another
+ * member at each request.
+ */
 export const atOwnAddresses = <State extends NodeState>(
   view: ClusterView<State>,
   announced: string | undefined

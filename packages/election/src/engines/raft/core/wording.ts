@@ -33,10 +33,12 @@ const linkFaults: Readonly<Record<string, readonly [string, string]>> = {
   certificate: ["a certificate is refused", "correct the peer certificates, or the CA that the members trust"]
 }
 
-/** Why a connection between members fails, to append to a sentence, and what to do. The error's own text holds ports and times that change. */
+/**
+ * Why a connection between members fails, to append to a sentence, and what to do. The error's own text holds ports and
+ * times that change.
+ */
 export const linkFault = ({ cause, detail }: MemberSilence, peerAddress: string) => {
-  const [why, remedy = "check the network, the peer addresses and the peer certificates"] =
-    linkFaults[cause] ?? []
+  const [why, remedy = "check the network, the peer addresses and the peer certificates"] = linkFaults[cause] ?? []
   const mayBeStale = (cause === "refused" || cause === "timedOut") && !/^(\[|[\d.]+:)/.test(peerAddress)
   return {
     why: why === undefined ? "" : ` (${/x509: [^:]*/.exec(detail)?.[0] ?? why})`,

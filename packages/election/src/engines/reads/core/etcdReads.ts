@@ -1,4 +1,7 @@
-/** What bounded reads need to know about etcd: the gRPC form of a range, and which versions can confirm a stale revision. */
+/**
+ * What bounded reads need to know about etcd: the gRPC form of a range, and which versions can confirm a stale
+ * revision.
+ */
 import type { GrpcCalls } from "../../etcd/core/etcdGrpc.ts"
 
 /** The range that reports a revision, for members without a JSON gateway. Field numbers are those of `rpc.proto`. */
@@ -31,7 +34,10 @@ export const etcdRangeCall: GrpcCalls = new Map([
 
 const firstSafePatch: Readonly<Record<string, number>> = { "3.4": 42, "3.5": 28, "3.6": 9 }
 
-/** The release to upgrade to, if this version's linearizable reads can be stale after a pause of the process (etcd-io/etcd#20418). */
+/**
+ * The release to upgrade to, if this version's linearizable reads can be stale after a pause of the process
+ * (etcd-io/etcd#20418).
+ */
 export const neededEtcdUpgrade = (version: string): string | undefined => {
   const [, series = "", patch] = /^(\d+\.\d+)\.(\d+)/.exec(version) ?? []
   const safe = firstSafePatch[series]

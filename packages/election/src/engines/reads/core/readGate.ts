@@ -1,7 +1,9 @@
 /**
- * Decides whether a replica may serve a read from its local data. All times are on the monotonic clock of the process that decides.
+ * Decides whether a replica may serve a read from its local data. All times are on the monotonic clock of the process
+ * that decides.
  *
- * A replica closes a timestamp in two steps: it notes the time, and only then fetches and applies all that is committed.
+ * A replica closes a timestamp in two steps: it notes the time, and only then fetches and applies all that is
+ * committed.
  */
 
 /** How far a replica has come. */
@@ -22,16 +24,17 @@ export interface ReadDemand {
   readonly askedAtMillis: number
 }
 
-/** The most real time that can have passed between the closed timestamp and `atMillis`, on a clock that runs slow by up to `drift`, a part of 1. */
-export const replicaAgeMillis = (
-  { closedMillis }: ReplicaProgress,
-  atMillis: number,
-  drift: number
-): number => Math.max(0, atMillis - closedMillis) / (1 - drift)
+/**
+ * The most real time that can have passed between the closed timestamp and `atMillis`, on a clock that runs slow by up
+ * to `drift`, a part of 1.
+ */
+export const replicaAgeMillis = ({ closedMillis }: ReplicaProgress, atMillis: number, drift: number): number =>
+  Math.max(0, atMillis - closedMillis) / (1 - drift)
 
 /**
- * Whether the replica may answer at once. Otherwise the read waits for a catch-up that begins after it arrived, and fails if the position is still
- * below `after` then. A strong read always waits: equal clock readings don't show which event came first.
+ * Whether the replica may answer at once. Otherwise the read waits for a catch-up that begins after it arrived, and
+ * fails if the position is still below `after` then. A strong read always waits: equal clock readings don't show which
+ * event came first.
  */
 export const mayServeRead = (replica: ReplicaProgress, demand: ReadDemand, drift: number): boolean =>
   demand.stalenessMillis > 0 &&

@@ -1,8 +1,9 @@
 /**
  * Tells whether two responses of rqlite's `/debug/vars` came from the same process, with the same database.
  *
- * That route has no start time. But Go's runtime lists when each of its last 256 garbage collections ended, in ns, and a new process begins
- * with an empty list. So a collection that is still listed identifies the process as well as its start time does.
+ * That route has no start time. But Go's runtime lists when each of its last 256 garbage collections ended, in ns, and
+ * a new process begins with an empty list. So a collection that is still listed identifies the process as well as its
+ * start time does.
  */
 
 /** What `/debug/vars` says about the process. */
@@ -21,9 +22,5 @@ export const isSameProcess = (earlier: ProcessVars, later: ProcessVars): boolean
   const { NumGC: collections, PauseEnd: ends } = earlier.memstats
   const index = (collections - 1) % ends.length
   const end = ends[index] ?? 0
-  return (
-    end > 0 &&
-    later.memstats.PauseEnd[index] === end &&
-    later.store.num_restores === earlier.store.num_restores
-  )
+  return end > 0 && later.memstats.PauseEnd[index] === end && later.store.num_restores === earlier.store.num_restores
 }

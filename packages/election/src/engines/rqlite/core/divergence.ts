@@ -1,4 +1,7 @@
-/** Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and never compares its nodes. */
+/**
+ * Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and
+ * never compares its nodes.
+ */
 import type { Unchecked } from "../../../EngineReading.ts"
 import { fewOf, listed } from "../../diagnosis/core/names.ts"
 import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
@@ -14,8 +17,7 @@ export const mayDiverge = (view: RqliteView): boolean => {
   const looks = Math.min(...current.map(({ last }) => last.looks.count))
   const errors = new Set(current.flatMap(({ last }) => last.counters?.statementErrors ?? []))
   const isAtOnePosition = new Set(current.map(({ last }) => last.log?.applied)).size === 1
-  const isAtRest =
-    isAtOnePosition && current.every(({ first, last }) => first.log?.applied === last.log?.applied)
+  const isAtRest = isAtOnePosition && current.every(({ first, last }) => first.log?.applied === last.log?.applied)
   if (looks < looksMin && (errors.size > 1 || (!isAtRest && sizesApart(current).length > 0))) return true
   return looks < 2 && oddSizes(current).length > 0
 }
@@ -25,7 +27,10 @@ const pagesTolerated = 8
 
 const pagesOf = ({ last }: RqliteRunning): number => last.health?.database?.usedPages ?? 0
 
-/** The smaller side, if nodes at one position of the log use different numbers of pages. Each node runs VACUUM at its own time. */
+/**
+ * The smaller side, if nodes at one position of the log use different numbers of pages. Each node runs VACUUM at its
+ * own time.
+ */
 export const oddSizes = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<RqliteRunning> => {
   const compared = members.filter((member) => pagesOf(member) > 0 && member.last.health?.vacuums === false)
   if (new Set(compared.map(({ last }) => last.log?.applied)).size > 1) return []
@@ -45,16 +50,17 @@ const sizesApart = (members: ReadonlyArray<RqliteRunning>) => {
   return usual === undefined
     ? []
     : sizes
-        .filter(
-          ({ max, min }) => Math.max(usual.min - max, min - usual.max) > pagesTolerated + usual.max / 100
-        )
+        .filter(({ max, min }) => Math.max(usual.min - max, min - usual.max) > pagesTolerated + usual.max / 100)
         .map(({ member }) => ({ odd: member, usual: usual.member }))
 }
 
 const hasReached = (one: RqliteRunning, other: RqliteRunning): boolean =>
   (one.last.health?.fsmIndex ?? 0) > (other.first.health?.fsmIndex ?? Infinity)
 
-/** Under constant writes no two responses share a position. But nodes that pass through the same part of the log pass through the same sizes. */
+/**
+ * Under constant writes no two responses share a position. But nodes that pass through the same part of the log pass
+ * through the same sizes.
+ */
 export const oddSizesUnderWrites = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<RqliteRunning> =>
   sizesApart(members.filter(({ last }) => last.looks.count >= looksMin))
     .filter(({ odd, usual }) => hasReached(odd, usual) && hasReached(usual, odd))
@@ -73,12 +79,18 @@ const isComparable = (facts: RqliteFacts, part: "rows" | "values"): boolean =>
   soundOf(facts).every((reading) => reading[part] !== undefined) &&
   (part === "rows" || new Set(facts.running.map(({ last }) => last.version)).size === 1)
 
-/** The columns that each node fills in by itself. A restart makes them differ, because the node applies its log later than the others. */
+/**
+ * The columns that each node fills in by itself. A restart makes them differ, because the node applies its log later
+ * than the others.
+ */
 const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<string> => [
   ...new Set(data.flatMap(({ computed = [] }) => computed))
 ]
 
-/** The columns and tables in which sound nodes may differ. That is so for the derived ones only once a computed column does. */
+/**
+ * The columns and tables in which sound nodes may differ. That is so for the derived ones only once a computed column
+ * does.
+ */
 export const varyingParts = (facts: RqliteFacts): ReadonlyArray<string> => {
   const [{ data = [] }, computed] = [facts, computedColumns(facts)]
   const areEqual = isComparable(facts, "values") && differingComputed(facts).length === 0
@@ -87,22 +99,17 @@ export const varyingParts = (facts: RqliteFacts): ReadonlyArray<string> => {
 
 /** The computed columns whose values differ. */
 export const differingComputed = (facts: RqliteFacts): ReadonlyArray<string> =>
-  computedColumns(facts).filter(
-    (column) => new Set(soundOf(facts).map(({ values }) => values?.get(column))).size > 1
-  )
+  computedColumns(facts).filter((column) => new Set(soundOf(facts).map(({ values }) => values?.get(column))).size > 1)
 
-/** The nodes whose counts of rows or digests of columns differ, with the first table or column that does. It leaves out the `ignored` ones. */
-export const differingData = (
-  facts: RqliteFacts,
-  part: "rows" | "values",
-  ignored: ReadonlyArray<string> = []
-) => {
+/**
+ * The nodes whose counts of rows or digests of columns differ, with the first table or column that does. It leaves out
+ * the `ignored` ones.
+ */
+export const differingData = (facts: RqliteFacts, part: "rows" | "values", ignored: ReadonlyArray<string> = []) => {
   const sound = isComparable(facts, part) ? soundOf(facts).toSorted((a, b) => (a.name < b.name ? -1 : 1)) : []
   const skipped = new Set(ignored)
   const partOf = (name: string | undefined) =>
-    new Map(
-      [...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(([key]) => !skipped.has(key))
-    )
+    new Map([...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(([key]) => !skipped.has(key)))
   const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
   return differingCopies(facts, digests).map(({ members, others }) => {
     const [few, many] = [partOf(members[0]), partOf(others[0])]

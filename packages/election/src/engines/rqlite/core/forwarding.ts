@@ -1,4 +1,7 @@
-/** Whether the requests that a follower forwards keep failing. rqlite counts them since its start, so only a rise shows a fault. */
+/**
+ * Whether the requests that a follower forwards keep failing. rqlite counts them since its start, so only a rise shows
+ * a fault.
+ */
 import type { RqliteRunning, RqliteView } from "./RqliteFacts.ts"
 
 /** Forwarded requests also fail for a moment during a transfer. */
@@ -16,13 +19,15 @@ const surplusOf = ({ first, last }: RqliteRunning, { leader }: RqliteView): numb
 export const failsToForward = (member: RqliteRunning, view: RqliteView): boolean =>
   (member.millisBetween ?? 0) >= watchMillis && surplusOf(member, view) > 1
 
-/** Whether to ask again: once if any forwarded request has ever failed, and for longer if most have, or if they still do. */
+/**
+ * Whether to ask again: once if any forwarded request has ever failed, and for longer if most have, or if they still
+ * do.
+ */
 export const mayFailToForward = (member: RqliteRunning, view: RqliteView): boolean => {
   const { id, last, millisBetween } = member
   const { failed = 0, passed = 0 } = last.counters?.forwarded ?? {}
   if (failed === 0 || id === view.leader?.id) return false
   return (
-    millisBetween === undefined ||
-    (millisBetween < watchMillis && (failed > passed || surplusOf(member, view) > 0))
+    millisBetween === undefined || (millisBetween < watchMillis && (failed > passed || surplusOf(member, view) > 0))
   )
 }

@@ -10,11 +10,13 @@ export const whyNotJoined = ({ counters, health }: RqliteState): string =>
     ? `check that its flags lead to a cluster with a leader, or to enough new nodes (${counters?.joinFlags ?? "-join"}); then its Raft address, TLS and -join-as`
     : `its discovery fails (${health.discoveryError.slice(0, 200)}); check DNS and -disco-config`
 
-/** rqlite lists a node's URL only while it reaches that node. But nodes on hosts of their own mostly share one HTTP port. */
+/**
+ * rqlite lists a node's URL only while it reaches that node. But nodes on hosts of their own mostly share one HTTP
+ * port.
+ */
 export const guessOrigins = (view: RqliteView): ReadonlyMap<string, string> => {
   const { local, members, running, strays } = view
-  const sample =
-    running.flatMap(({ last }) => last.members).find(({ origin }) => origin !== undefined)?.origin ?? local
+  const sample = running.flatMap(({ last }) => last.members).find(({ origin }) => origin !== undefined)?.origin ?? local
   const at = (peer: string) => atPeerHost(sample, peer)
   if (members.length === 0) {
     // The cluster that a new node joins may list it already, and fail to reach it.
@@ -32,7 +34,10 @@ export const guessOrigins = (view: RqliteView): ReadonlyMap<string, string> => {
   return new Map([...outside, ...unlisted, ...originsAtPeerHosts(view)])
 }
 
-/** The hosts in a node's `-join`, if it names more than there are members. A node there counts only if it lists this one. */
+/**
+ * The hosts in a node's `-join`, if it names more than there are members. A node there counts only if it lists this
+ * one.
+ */
 const seedOrigins = (
   { counters, peerAddress = "" }: RqliteState,
   members: RqliteView["members"],

@@ -7,13 +7,7 @@ import type { RqliteState, RqliteSurvey } from "../RqliteSurvey.ts"
 import { mayDiverge, uncompared } from "./divergence.ts"
 import { mayFailToForward } from "./forwarding.ts"
 import { commitsNothing, isReplaying, storesNothing } from "./progress.ts"
-import {
-  isCutFromLeader,
-  momentMillis,
-  type RqliteFacts,
-  rqliteFacts,
-  type RqliteView
-} from "./RqliteFacts.ts"
+import { isCutFromLeader, momentMillis, type RqliteFacts, rqliteFacts, type RqliteView } from "./RqliteFacts.ts"
 import { rqliteRules } from "./rqliteRules.ts"
 import { recovery } from "./rules/cluster.ts"
 import { databaseRules } from "./rules/database.ts"
@@ -38,9 +32,7 @@ export const isUnsureOfRqlite = (view: RqliteView): boolean =>
   mayDiverge(view) ||
   // Only further looks show whether a leader that no node can connect to still sends heartbeats, and whether a count still rises.
   view.running.some((member) =>
-    [isCutFromLeader, commitsNothing, isReplaying, storesNothing, mayFailToForward].some((test) =>
-      test(member, view)
-    )
+    [isCutFromLeader, commitsNothing, isReplaying, storesNothing, mayFailToForward].some((test) => test(member, view))
   ) ||
   [...databaseRules, ...logRules].some(({ find }) =>
     find(view).some(({ problemAfterMillis }) => problemAfterMillis === momentMillis)
@@ -56,9 +48,7 @@ const storageOf = ({ health }: RqliteState): EngineMember["storage"] => {
 const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const blind = namesOf(facts.running.filter(({ last }) => last.counters === undefined))
   const unlinked = namesOf(
-    facts.running.filter(({ id, last }) =>
-      facts.members.some((other) => other.id !== id && !last.links.has(other.id))
-    )
+    facts.running.filter(({ id, last }) => facts.members.some((other) => other.id !== id && !last.links.has(other.id)))
   )
   return [
     unlinked.length > 0 && {

@@ -11,7 +11,10 @@ export const commitsNothing: Test = ({ first, id, last }, { leader }) =>
 export const isReplaying: Test = ({ first, id, last }, { leader }) =>
   id === leader?.id && (last.log?.applied ?? Infinity) < (first.log?.committed ?? 0)
 
-/** After a failure, the leader waits for up to 10 s before it sends entries to a node again. Until then, a restarted node has no commit index. */
+/**
+ * After a failure, the leader waits for up to 10 s before it sends entries to a node again. Until then, a restarted
+ * node has no commit index.
+ */
 const startMillisMax = 15_000
 
 /** A follower hears from the leader, lacks entries, and gains none. */

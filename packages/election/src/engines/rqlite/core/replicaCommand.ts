@@ -4,7 +4,10 @@ import type { Newcomer } from "../../members/core/MembersReading.ts"
 import { chooseModel, parseFlags, spelled } from "../../raft/core/copiedFlags.ts"
 import { basicFlags, startCommand } from "./startCommand.ts"
 
-/** Flags with a value that name one node, its addresses or its files, or say how it first found its cluster and its data. */
+/**
+ * Flags with a value that name one node, its addresses or its files, or say how it first found its cluster and its
+ * data.
+ */
 const ownValues =
   /^(node-id|(http|raft)(-adv)?-addr|on-disk-path|(cpu|mem|trace)-profile|join(-attempts|-interval)?|bootstrap-.*|disco-.*|auto-restore)$/
 

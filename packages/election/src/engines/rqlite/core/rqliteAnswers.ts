@@ -1,6 +1,6 @@
 /**
- * Interprets rqlite's HTTP responses. The status code is not enough: a failed transfer is plain text with status 500, or JSON with status
- * 200.
+ * Interprets rqlite's HTTP responses. The status code is not enough: a failed transfer is plain text with status 500,
+ * or JSON with status 200.
  *
  * Based on the source of rqlite 8.36 to 10.3, and tested on 8.43.4 and 10.2.7.
  */
@@ -40,7 +40,10 @@ export const readFailure = (path: string, answer: RqliteAnswer): RqliteFailure |
   return { _tag: "ProtocolViolation", detail }
 }
 
-/** The failure that the answer to `POST /leader?wait` stands for; undefined when rqlite says that the transfer ended well. */
+/**
+ * The failure that the answer to `POST /leader?wait` stands for; undefined when rqlite says that the transfer ended
+ * well.
+ */
 export const transferFailure = (answer: RqliteAnswer): RqliteTransferFailure | undefined => {
   const { body, status } = answer
   const detail = `POST /leader answered ${describe(answer)}`
@@ -71,15 +74,18 @@ export const isUncertain = ({ _tag }: RqliteTransferFailure): boolean =>
   _tag === "TransferTimeout" || _tag === "ProtocolViolation"
 
 /**
- * Whether a version such as `v8.43.4` obeys the target of a transfer: 8.41 and newer. 8.40 ignores it and picks any voter.
- * A version that cannot be read counts as new.
+ * Whether a version such as `v8.43.4` obeys the target of a transfer: 8.41 and newer. 8.40 ignores it and picks any
+ * voter. A version that cannot be read counts as new.
  */
 export const obeysTarget = (version: string | undefined): boolean => {
   const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version ?? "") ?? []
   return major === undefined || Number(major) > 8 || (Number(major) === 8 && Number(minor) >= 41)
 }
 
-/** Whether `time` of `GET /nodes` is a round trip in this version: from 10.2.7 on; before, it was taken before the call. Unreadable counts as old. */
+/**
+ * Whether `time` of `GET /nodes` is a round trip in this version: from 10.2.7 on; before, it was taken before the call.
+ * Unreadable counts as old.
+ */
 export const timesNodes = (version: string | undefined): boolean => {
   const parts = /^v?(\d+)\.(\d+)\.(\d+)/
     .exec(version ?? "")

@@ -51,13 +51,16 @@ const settings: ReadonlyArray<Setting> = [
   ["-raft-reap-node-timeout", flag("raft-reap-node-timeout")]
 ]
 
-/** The settings in which the running nodes differ. Those without a `harm` matter only after a failover, and lose no data. */
+/**
+ * The settings in which the running nodes differ. Those without a `harm` matter only after a failover, and lose no
+ * data.
+ */
 export const differingSettings = ({
   running
 }: RqliteView): ReadonlyArray<Difference & { readonly harm: Harm | undefined }> =>
   settings.flatMap(([setting, valueOf, harm]) =>
-    differences(running.map(({ last, name }) => ({ name, settings: { [setting]: valueOf(last) } }))).map(
-      (difference) => Object.assign({ harm }, difference)
+    differences(running.map(({ last, name }) => ({ name, settings: { [setting]: valueOf(last) } }))).map((difference) =>
+      Object.assign({ harm }, difference)
     )
   )
 
@@ -68,7 +71,10 @@ const lacks = ({ setting, sides }: Difference, name: string): boolean =>
   mustNotLack.has(setting) &&
   sides.some(({ members, value }) => members.includes(name) && ["off", "unset"].includes(value))
 
-/** The settings that matter, in which a read-only node differs from every voter. No start can bring back a client's `PRAGMA`. */
+/**
+ * The settings that matter, in which a read-only node differs from every voter. No start can bring back a client's
+ * `PRAGMA`.
+ */
 export const learnerDifferences = (view: RqliteView, name: string): ReadonlyArray<string> => {
   const voters = view.members.filter(({ isVoter }) => isVoter).map((voter) => voter.name)
   return differingSettings(view)

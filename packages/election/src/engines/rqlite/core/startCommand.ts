@@ -48,12 +48,8 @@ export const startCommand = (
     notes: [
       "The data directory must be empty, and the major version that of the other nodes.",
       ...(cmdline.length === 0 ? ["Add their flags for TLS, -auth and -join-as."] : []),
-      ...(files.size === 0
-        ? []
-        : [`It needs ${listed([...files])}; certificates must name its own address.`]),
-      ...("auth" in flags && !("join-as" in flags)
-        ? ["Add -join-as and a user with the permission join."]
-        : [])
+      ...(files.size === 0 ? [] : [`It needs ${listed([...files])}; certificates must name its own address.`]),
+      ...("auth" in flags && !("join-as" in flags) ? ["Add -join-as and a user with the permission join."] : [])
     ]
   }
 }

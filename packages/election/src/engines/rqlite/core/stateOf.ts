@@ -29,8 +29,8 @@ const linksAfter = (before: RqliteState | undefined, nodes: Nodes | undefined): 
   ])
 
 /**
- * Whether `/nodes` is worth asking again. rqlite keeps its connections to a node that has restarted, and each fails once. While a peer hangs,
- * there is no time for that.
+ * Whether `/nodes` is worth asking again. rqlite keeps its connections to a node that has restarted, and each fails
+ * once. While a peer hangs, there is no time for that.
  */
 export const hasStaleConnection = (nodes: Nodes): boolean => {
   const failures = [...linksOf(nodes).values()].filter((link) => link !== "up")
@@ -101,11 +101,7 @@ const looksAfter = (before: RqliteState | undefined, counters: RqliteCounters | 
 }
 
 /** The state of a node whose status hangs, though it answers other requests. */
-export const busyState = (
-  origin: string,
-  nodes: Nodes,
-  counters: RqliteCounters | undefined
-): RqliteState => ({
+export const busyState = (origin: string, nodes: Nodes, counters: RqliteCounters | undefined): RqliteState => ({
   id: [...nodes].find(([, { apiOrigin }]) => apiOrigin === origin)?.[0],
   version: undefined,
   members: membersOf(nodes),

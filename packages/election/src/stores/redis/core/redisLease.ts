@@ -1,9 +1,10 @@
 /**
  * Makes a lease safe in Redis, which may lose it in a failover, a restart, `FLUSHALL` or an eviction.
  *
- * A holder does not notice that the server has lost its lease, and leads until the TTL ends. So wherever a write may be missing, a process
- * waits for that TTL. A replaced primary does not notice either, nor do the replicas that are cut off with it. So a write counts only if a
- * majority of the witnesses still names the server as the primary. The witnesses are the Sentinels, or the primaries of a Cluster.
+ * A holder does not notice that the server has lost its lease, and leads until the TTL ends. So wherever a write may be
+ * missing, a process waits for that TTL. A replaced primary does not notice either, nor do the replicas that are cut
+ * off with it. So a write counts only if a majority of the witnesses still names the server as the primary. The
+ * witnesses are the Sentinels, or the primaries of a Cluster.
  */
 import type { Lease } from "../../../strategies/lease/core/leaseContenderState.ts"
 
@@ -26,11 +27,7 @@ export interface RedisMemory {
 }
 
 /** Adds a reading to the memory. */
-export const remember = (
-  memory: RedisMemory | undefined,
-  reading: RedisReading,
-  nowMillis: number
-): RedisMemory => {
+export const remember = (memory: RedisMemory | undefined, reading: RedisReading, nowMillis: number): RedisMemory => {
   const { lease, server, writtenAt } = reading
   const looksSame = memory !== undefined && isSame(lease, memory.reading.lease)
   if (looksSame && server === memory.reading.server) return memory
@@ -49,8 +46,9 @@ const epochOf = (lease: Lease | undefined): number => lease?.epoch ?? 0
 const driftMax = 0.1
 
 /**
- * How much longer a forgotten holder may lead, in ms; 0 if the server has forgotten none. A holder that this process never saw is taken to
- * have `ttlMillis`, the process's own time to live. A `cover` replaces that length for a loss that was noticed before its end.
+ * How much longer a forgotten holder may lead, in ms; 0 if the server has forgotten none. A holder that this process
+ * never saw is taken to have `ttlMillis`, the process's own time to live. A `cover` replaces that length for a loss
+ * that was noticed before its end.
  */
 export const forgottenLeadsMillis = (
   { doubtedSinceMillis = -Infinity, latest }: RedisMemory,
@@ -68,13 +66,11 @@ export const majorityOf = (votes: ReadonlyArray<string>, witnessCount: number): 
   votes.find((vote) => votes.filter((other) => other === vote).length > witnessCount / 2)
 
 /**
- * The witnesses of which a majority must name a server before the lease is first used there. Later, a primary of a Cluster also votes for
- * itself. But the old primary does so too, and among three primaries, each of the two would have a majority with one other vote.
+ * The witnesses of which a majority must name a server before the lease is first used there. Later, a primary of a
+ * Cluster also votes for itself. But the old primary does so too, and among three primaries, each of the two would have
+ * a majority with one other vote.
  */
-export const witnessesOfNewServer = (
-  witnesses: ReadonlyArray<string>,
-  address: string
-): ReadonlyArray<string> =>
+export const witnessesOfNewServer = (witnesses: ReadonlyArray<string>, address: string): ReadonlyArray<string> =>
   witnesses.length === 1 ? witnesses : witnesses.filter((witness) => witness !== address)
 
 /** Who could take a primary's place, and who has its last write. */

@@ -23,13 +23,10 @@ const calmMillisMax = 60_000
 export const isSure = ({ leader, quorum }: VoterAnswer): boolean => leader !== null && quorum.present
 
 /**
- * A sure answer wins. Otherwise the newest term wins, if terms are fencing tokens. Among equals, an answer that names a leader wins, because a
- * voter that is cut off names none.
+ * A sure answer wins. Otherwise the newest term wins, if terms are fencing tokens. Among equals, an answer that names a
+ * leader wins, because a voter that is cut off names none.
  */
-export const bestAnswer = (
-  answers: ReadonlyArray<VoterAnswer>,
-  termsFence: boolean
-): VoterAnswer | undefined =>
+export const bestAnswer = (answers: ReadonlyArray<VoterAnswer>, termsFence: boolean): VoterAnswer | undefined =>
   answers
     .toSorted(
       (one, other) =>
@@ -40,8 +37,8 @@ export const bestAnswer = (
     .at(-1)
 
 /**
- * Chooses among answers whose terms are all older than the follower's. If a majority says so, the voters have lost their state and count
- * from the start again. A follower that waited for its old term would know no leader for good.
+ * Chooses among answers whose terms are all older than the follower's. If a majority says so, the voters have lost
+ * their state and count from the start again. A follower that waited for its old term would know no leader for good.
  */
 export const answerAfterReset = (
   answers: ReadonlyArray<VoterAnswer>,
@@ -55,8 +52,8 @@ export const restMillis = (intervalMillis: number, members: Members): number => 
 }
 
 /**
- * How long a follower may skip its questions after this answer, relying on a hint instead. Undefined unless a hint was promised and every voter
- * is alive, in the voter's view and in ours.
+ * How long a follower may skip its questions after this answer, relying on a hint instead. Undefined unless a hint was
+ * promised and every voter is alive, in the voter's view and in ours.
  */
 export const calmMillis = (
   answer: VoterAnswer,

@@ -1,36 +1,36 @@
 /**
- * Failsafe mode with a store that can lose the lease. A forgotten leader that is cut off from the store may lead for `outageMillis`, so a
- * process that notices the loss waits that long. It waits only one `ttl` if it has a cover: it has just led, or the leader has just listed
- * it.
+ * Failsafe mode with a store that can lose the lease. A forgotten leader that is cut off from the store may lead for
+ * `outageMillis`, so a process that notices the loss waits that long. It waits only one `ttl` if it has a cover: it has
+ * just led, or the leader has just listed it.
  *
  * That is safe, because no leader can continue without the store and without this process while the cover lasts:
  *
- * - The known leader has stopped if it was this process. Otherwise it still lists this process, which confirms no lease that is lost.
- * - A later leader took over after the cover began. It continues without the store only once it has settled: the store has confirmed a
- *   renewal that was sent after every such cover had ended. A term that is forgotten before that never settles, and ends within one `ttl`.
+ * - The known leader has stopped if it was this process. Otherwise it still lists this process, which confirms no lease
+ *   that is lost.
+ * - A later leader took over after the cover began. It continues without the store only once it has settled: the store
+ *   has confirmed a renewal that was sent after every such cover had ended. A term that is forgotten before that never
+ *   settles, and ends within one `ttl`.
  *
- * So a leader that was paused and replaced wakes without a cover. Earlier releases don't wait to settle, and a process with a shorter `ttl`
- * settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The exception is a new process at an empty
- * store. It cannot tell that store from a new one, so it leads and settles at once.
+ * So a leader that was paused and replaced wakes without a cover. Earlier releases don't wait to settle, and a process
+ * with a shorter `ttl` settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The
+ * exception is a new process at an empty store. It cannot tell that store from a new one, so it leads and settles at
+ * once.
  */
 import type { FollowRequest } from "./failsafe.ts"
 import type { ContenderState, ContenderTiming } from "./leaseContenderState.ts"
 
-/** How long after it became the only leader a leader settles. Above the wait at Redis, so that a second loss during that wait is covered too. */
+/**
+ * How long after it became the only leader a leader settles. Above the wait at Redis, so that a second loss during that
+ * wait is covered too.
+ */
 export const settleMillis = ({ ttlMillis }: ContenderTiming): number => 1.5 * ttlMillis
 
 /** Whether this node, as the leader, may rely on its successor to wait until it has settled. */
-export const givesCovers = (
-  { coverlessUntilMillis = -Infinity }: ContenderState,
-  nowMillis: number
-): boolean => nowMillis >= coverlessUntilMillis
+export const givesCovers = ({ coverlessUntilMillis = -Infinity }: ContenderState, nowMillis: number): boolean =>
+  nowMillis >= coverlessUntilMillis
 
 /** Takes note of a follower that would settle too soon. */
-export const noteFollower = (
-  state: ContenderState,
-  { ttlMillis }: FollowRequest,
-  nowMillis: number
-): ContenderState =>
+export const noteFollower = (state: ContenderState, { ttlMillis }: FollowRequest, nowMillis: number): ContenderState =>
   ttlMillis === state.timing.ttlMillis
     ? state
     : { ...state, coverlessUntilMillis: nowMillis + (state.timing.outageMillis ?? 0) }

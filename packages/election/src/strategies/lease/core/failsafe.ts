@@ -1,14 +1,18 @@
 /**
  * Failsafe mode: a leader continues while the store is down, for as long as its followers confirm it.
  *
- * The stored lease lasts `outageMillis`, and any process may take it over after that time, whatever its release. Only a listed follower may
- * take it sooner. A follower asks the leader several times per `ttl`, and each reply does two things:
+ * The stored lease lasts `outageMillis`, and any process may take it over after that time, whatever its release. Only a
+ * listed follower may take it sooner. A follower asks the leader several times per `ttl`, and each reply does two
+ * things:
  *
- * - It lists the follower. The listing covers the states of the lease that the follower reads within one `ttl` of its request.
- * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts on it.
+ * - It lists the follower. The listing covers the states of the lease that the follower reads within one `ttl` of its
+ *   request.
+ * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts
+ *   on it.
  *
- * So the list is never stored. The leader drops an unreachable follower only once the store has confirmed a renewal that is newer than any
- * state which the listing covers: a takeover compares that state, and fails. `cover.ts` has the rules for a store that can lose the lease.
+ * So the list is never stored. The leader drops an unreachable follower only once the store has confirmed a renewal
+ * that is newer than any state which the listing covers: a takeover compares that state, and fails. `cover.ts` has the
+ * rules for a store that can lose the lease.
  */
 
 /** What the rules need of a contender's timing. */
@@ -49,10 +53,7 @@ export interface FollowReply extends Term {
 }
 
 /** The leader's list, by run. Times are on its own clock. */
-export type Followers = ReadonlyMap<
-  string,
-  { readonly repliedAtMillis: number; readonly confirmedAtMillis: number }
->
+export type Followers = ReadonlyMap<string, { readonly repliedAtMillis: number; readonly confirmedAtMillis: number }>
 
 /** What a listed follower knows. Times are on its own clock. */
 export interface Following {
@@ -66,7 +67,10 @@ export interface Following {
 /** How often a follower asks. A confirmation is one interval old when it arrives, and three in a row may be lost. */
 export const followIntervalMillis = ({ ttlMillis }: Timing): number => ttlMillis / 6
 
-/** Lists a follower that is about to get a reply. A new follower can do nothing before a reply has bound it, so it counts as confirmed. */
+/**
+ * Lists a follower that is about to get a reply. A new follower can do nothing before a reply has bound it, so it
+ * counts as confirmed.
+ */
 export const listFollower = (followers: Followers, request: FollowRequest, nowMillis: number): Followers => {
   const known = followers.get(request.follower)
   const confirmedAtMillis =
@@ -78,7 +82,10 @@ export const listFollower = (followers: Followers, request: FollowRequest, nowMi
 export const dropSilent = (followers: Followers, sentAtMillis: number, { ttlMillis }: Timing): Followers =>
   new Map([...followers].filter(([, { repliedAtMillis }]) => sentAtMillis < repliedAtMillis + ttlMillis))
 
-/** Until when no follower can take the lease over, and no other process either. The guard grows with the time, as drift does. */
+/**
+ * Until when no follower can take the lease over, and no other process either. The guard grows with the time, as drift
+ * does.
+ */
 export const failsafeUntilMillis = (
   followers: Followers,
   renewedAtMillis: number,
@@ -102,9 +109,7 @@ export const takeReply = (
   nowMillis: number,
   { drift }: Timing
 ): Following =>
-  following !== undefined &&
-  isSameTerm(following.reply, reply) &&
-  reply.sentAtMillis <= following.reply.sentAtMillis
+  following !== undefined && isSameTerm(following.reply, reply) && reply.sentAtMillis <= following.reply.sentAtMillis
     ? following
     : {
         reply,
@@ -112,7 +117,10 @@ export const takeReply = (
         listedUntilMillis: reply.sentAtMillis + reply.ttlMillis * (1 - 2 * drift)
       }
 
-/** When a follower may take over a lease that it has read unchanged since `sinceMillis`; undefined if its listing does not cover that. */
+/**
+ * When a follower may take over a lease that it has read unchanged since `sinceMillis`; undefined if its listing does
+ * not cover that.
+ */
 export const earlyExpiryMillis = (
   following: Following | undefined,
   lease: Parameters<typeof isSameTerm>[1],

@@ -1,24 +1,18 @@
 /**
  * One contender for a lease in a store with compare-and-set.
  *
- * Invariant: a holder has stopped leading before any other contender takes its lease, and an epoch that has ended is never held again.
+ * Invariant: a holder has stopped leading before any other contender takes its lease, and an epoch that has ended is
+ * never held again.
  *
- * The holder leads for its time to live, less a guard, counted from before it sent the last call that the store confirmed. A contender takes
- * a held lease only after it has seen the same (epoch, seq) for longer than that time to live, and only if the store still has that pair.
- * Each node measures on its own clock. Failsafe mode changes both durations: see `core/failsafe.ts`.
+ * The holder leads for its time to live, less a guard, counted from before it sent the last call that the store
+ * confirmed. A contender takes a held lease only after it has seen the same (epoch, seq) for longer than that time to
+ * live, and only if the store still has that pair. Each node measures on its own clock. Failsafe mode changes both
+ * durations: see `core/failsafe.ts`.
  *
  * This file passes each event to its phase in `core/contender/`: observe, acquire, hold and follow.
  */
 import { claimOn, taken, vacantSince } from "./contender/acquire.ts"
-import {
-  ask,
-  type Moment,
-  nothing,
-  retryMillis,
-  scheduleRead,
-  scheduleRetry,
-  type Step
-} from "./contender/calls.ts"
+import { ask, type Moment, nothing, retryMillis, scheduleRead, scheduleRetry, type Step } from "./contender/calls.ts"
 import { extend, follow, followed, replied } from "./contender/follow.ts"
 import { confirmed, lose, stepDown, workStopped } from "./contender/hold.ts"
 import { seen } from "./contender/observe.ts"
@@ -97,8 +91,7 @@ const tick = (state: ContenderState, { nowMillis }: Moment): Step => {
       : [state, nothing]
   }
   const claim = state.mustRead ? undefined : claimOn(state, nowMillis)
-  if (claim !== undefined)
-    return ask({ ...state, vacantSinceMillis: vacantSince(state, nowMillis) }, claim, nowMillis)
+  if (claim !== undefined) return ask({ ...state, vacantSinceMillis: vacantSince(state, nowMillis) }, claim, nowMillis)
   return nowMillis >= state.lookAtMillis ? ask(state, { _tag: "Read" }, nowMillis) : [state, nothing]
 }
 
@@ -114,10 +107,7 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
   }
   switch (answer._tag) {
     case "Found": {
-      const [next, effects] = tick(
-        scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis),
-        event
-      )
+      const [next, effects] = tick(scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)
       // A store that refuses writes still answers reads. Only the takeover shows whether it has recovered.
       const isInDoubt = state.trouble !== undefined && next.pending?.call._tag === "TakeOver"
       return [isInDoubt ? { ...next, reachable: false, trouble: state.trouble } : next, effects]
@@ -129,9 +119,7 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
         ? [{ ...idle, role: confirmed(idle, role, pending.sentAtMillis) }, nothing]
         : [scheduleRead(idle, event, timing.pollMillis), nothing]
     case "Refused":
-      return role._tag === "Holding"
-        ? lose(idle, role, "taken", nowMillis)
-        : [scheduleRetry(idle, event), nothing]
+      return role._tag === "Holding" ? lose(idle, role, "taken", nowMillis) : [scheduleRetry(idle, event), nothing]
     case "Unknown":
       return role._tag === "Holding"
         ? [{ ...idle, role: { ...role, renewAtMillis: nowMillis + retryMillis(idle, random) } }, nothing]

@@ -8,20 +8,10 @@ import {
   standsBack
 } from "../../../leadership/core/leadershipReason.ts"
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
-import {
-  type ContenderState,
-  expiresAtMillis,
-  knownLeader,
-  leaseLeftMillis,
-  nodeOf
-} from "./leaseContenderState.ts"
+import { type ContenderState, expiresAtMillis, knownLeader, leaseLeftMillis, nodeOf } from "./leaseContenderState.ts"
 
 /** Who leads and why as this node knows it; `lastTerm` is the highest term that it knew before. */
-export const explainLease = (
-  state: ContenderState,
-  nowMillis: number,
-  lastTerm: number
-): LeadershipExplanation => {
+export const explainLease = (state: ContenderState, nowMillis: number, lastTerm: number): LeadershipExplanation => {
   const known = knownLeader(state, nowMillis)
   const leader = known?.holder
   const holder = state.role._tag === "Waiting" ? state.sighting?.lease?.holder : undefined
@@ -54,12 +44,7 @@ const ruleOf = (state: ContenderState, leader: string | undefined, nowMillis: nu
   return nowMillis < expiresAtMillis(state) ? "waitingForExpiry" : "nextMove"
 }
 
-const standing = (
-  state: ContenderState,
-  id: string,
-  leader: string | undefined,
-  nowMillis: number
-): Reason => {
+const standing = (state: ContenderState, id: string, leader: string | undefined, nowMillis: number): Reason => {
   if (id !== state.node) return standingOfHolder(state, id === leader, nowMillis)
   if (id === leader) {
     const until = stopUntilMillis(state)
@@ -81,5 +66,4 @@ const standingOfHolder = (state: ContenderState, leads: boolean, nowMillis: numb
     : because("dead", `has not renewed its lease for ${seen}`)
 }
 
-const stopUntilMillis = ({ role }: ContenderState) =>
-  role._tag === "Holding" ? role.stopUntilMillis : undefined
+const stopUntilMillis = ({ role }: ContenderState) => (role._tag === "Holding" ? role.stopUntilMillis : undefined)

@@ -1,11 +1,5 @@
 /** State, events and effects of one contender for a lease in a store, and the questions that can be asked of a state. */
-import {
-  earlyExpiryMillis,
-  type Followers,
-  type Following,
-  type FollowReply,
-  type FollowRequest
-} from "./failsafe.ts"
+import { earlyExpiryMillis, type Followers, type Following, type FollowReply, type FollowRequest } from "./failsafe.ts"
 
 /** Timing of a contender. Contenders of one lease may differ in it: each waits for the holder's own `ttlMillis`. */
 export interface ContenderTiming {
@@ -13,7 +7,10 @@ export interface ContenderTiming {
   readonly ttlMillis: number
   /** How much earlier than that this node stops. */
   readonly guardMillis: number
-  /** How far the rate of a clock may be from true, as a fraction: how much longer than a holder's time to live a contender waits. */
+  /**
+   * How far the rate of a clock may be from true, as a fraction: how much longer than a holder's time to live a
+   * contender waits.
+   */
   readonly drift: number
   /** Longest pause between two looks at a lease that another holds. */
   readonly pollMillis: number
@@ -42,7 +39,10 @@ export interface Sighting {
   readonly lease: Lease | undefined
   /** Since when the same (epoch, seq) has been read, on this node's clock. */
   readonly sinceMillis: number
-  /** Whether this node has seen the holder take or renew the lease. A copy of a store names a holder that never writes to it. */
+  /**
+   * Whether this node has seen the holder take or renew the lease. A copy of a store names a holder that never writes
+   * to it.
+   */
   readonly isConfirmed?: boolean
   /** In failsafe mode, if the store has lost a later lease than this: it is not taken before this moment. */
   readonly lostUntilMillis?: number
@@ -115,11 +115,17 @@ export interface ContenderState {
   readonly highestEpoch: number
   /** Whether the store keeps a released lease, so that a missing one was lost. */
   readonly keepsReleased?: boolean
-  /** The store has lost the lease or gone back to an earlier one: until then its last holder may not know, and still lead. */
+  /**
+   * The store has lost the lease or gone back to an earlier one: until then its last holder may not know, and still
+   * lead.
+   */
   readonly overlapUntilMillis?: number
   /** No node has led since this moment, if this node's last claim on the lease succeeds. */
   readonly vacantSinceMillis?: number
-  /** In failsafe mode: what the leader last replied, and the epoch that this node asked last, with the time to ask again. */
+  /**
+   * In failsafe mode: what the leader last replied, and the epoch that this node asked last, with the time to ask
+   * again.
+   */
   readonly following?: Following
   readonly asked?: { readonly epoch: number; readonly againAtMillis: number }
   /** In failsafe mode: when this node's cover ends, and until when it gives none. See `core/cover.ts`. */
@@ -187,10 +193,16 @@ export type ContenderEffect =
   /** Interrupt the leader's work, then report `WorkStopped`. */
   | { readonly _tag: "StopLeading"; readonly epoch: number }
   | { readonly _tag: "Lost"; readonly epoch: number; readonly reason: LossReason }
-  /** The store gave an epoch that is not above the highest seen, so it was put back in time, and this node does not lead with it. Said once. */
+  /**
+   * The store gave an epoch that is not above the highest seen, so it was put back in time, and this node does not lead
+   * with it. Said once.
+   */
   | { readonly _tag: "WentBack"; readonly epoch: number; readonly highestEpoch: number }
 
-/** Why leadership ended: not confirmed in time, not confirmed any more as work did not stop, found to be another's, or released. */
+/**
+ * Why leadership ended: not confirmed in time, not confirmed any more as work did not stop, found to be another's, or
+ * released.
+ */
 export type LossReason = "expired" | "overdue" | "taken" | "resigned"
 
 /** Whether this node leads at this moment of its clock; while its work stops it still does. */
@@ -217,8 +229,7 @@ export const knownLeader = (
   nowMillis: number
 ): { readonly holder: string; readonly epoch: number } | undefined => {
   const { node, role, sighting } = state
-  if (role._tag === "Holding")
-    return isLeader(state, nowMillis) ? { holder: node, epoch: role.epoch } : undefined
+  if (role._tag === "Holding") return isLeader(state, nowMillis) ? { holder: node, epoch: role.epoch } : undefined
   const lease = sighting?.lease
   if (lease?.holder === undefined || nowMillis >= expiresAtMillis(state)) return undefined
   // A lease under our own name and not held is an earlier run's: it must not start this run's work.
@@ -228,17 +239,16 @@ export const knownLeader = (
 
 /** `knownLeader`, but another node only once it was seen to take or renew the lease in this node's store. */
 export const confirmedLeader = (state: ContenderState, nowMillis: number): ReturnType<typeof knownLeader> =>
-  state.role._tag === "Holding" || state.sighting?.isConfirmed === true
-    ? knownLeader(state, nowMillis)
-    : undefined
+  state.role._tag === "Holding" || state.sighting?.isConfirmed === true ? knownLeader(state, nowMillis) : undefined
 
 /** How long a holder that the store has forgotten may still lead, in ms; 0 when there is none. */
-export const overlapLeftMillis = (
-  { overlapUntilMillis = -Infinity }: ContenderState,
-  nowMillis: number
-): number => Math.max(0, overlapUntilMillis - nowMillis)
+export const overlapLeftMillis = ({ overlapUntilMillis = -Infinity }: ContenderState, nowMillis: number): number =>
+  Math.max(0, overlapUntilMillis - nowMillis)
 
-/** When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. A listed follower may do so sooner. */
+/**
+ * When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. A listed follower may do
+ * so sooner.
+ */
 export const expiresAtMillis = ({ following, sighting, timing }: ContenderState): number => {
   if (sighting?.lostUntilMillis !== undefined) return sighting.lostUntilMillis
   if (sighting?.lease?.holder === undefined) return -Infinity
@@ -249,20 +259,18 @@ export const expiresAtMillis = ({ following, sighting, timing }: ContenderState)
   )
 }
 
-/** When something is due next: a renewal, a poll, or the end of another node's lease; undefined while only an answer is waited for. */
+/**
+ * When something is due next: a renewal, a poll, or the end of another node's lease; undefined while only an answer is
+ * waited for.
+ */
 export const dueAtMillis = (state: ContenderState, nowMillis: number): number | undefined => {
   const { pending, role } = state
   const moments =
     role._tag === "Holding"
-      ? [
-          role.validUntilMillis,
-          ...(pending === undefined && renews(role, nowMillis) ? [role.renewAtMillis] : [])
-        ]
+      ? [role.validUntilMillis, ...(pending === undefined && renews(role, nowMillis) ? [role.renewAtMillis] : [])]
       : [
           ...(pending === undefined ? [state.lookAtMillis] : []),
-          ...[expiresAtMillis(state), state.asked?.againAtMillis ?? -Infinity].filter(
-            (moment) => moment > nowMillis
-          )
+          ...[expiresAtMillis(state), state.asked?.againAtMillis ?? -Infinity].filter((moment) => moment > nowMillis)
         ]
   return moments.length === 0 ? undefined : Math.min(...moments)
 }

@@ -8,11 +8,7 @@ export interface LeaseWait {
 }
 
 /** `storeMillis` is how much longer the store itself refuses a takeover. */
-export const leaseWait = (
-  state: ContenderState,
-  nowMillis: number,
-  storeMillis: number
-): LeaseWait | undefined => {
+export const leaseWait = (state: ContenderState, nowMillis: number, storeMillis: number): LeaseWait | undefined => {
   const { reachable, role, sighting } = state
   if (role._tag === "Holding" || !reachable || sighting === undefined) return undefined
   const ownMillis = expiresAtMillis(state) - nowMillis
@@ -24,7 +20,10 @@ export const leaseWait = (
   return { holder: storeMillis > ownMillis ? undefined : nodeOf(holder), leftMillis }
 }
 
-/** A holder renews after a third of its `ttl`. In failsafe mode the lease does not show that `ttl`, and a reply counts as well. */
+/**
+ * A holder renews after a third of its `ttl`. In failsafe mode the lease does not show that `ttl`, and a reply counts
+ * as well.
+ */
 const hasMissedRenewal = ({ following, sighting, timing }: ContenderState, nowMillis: number): boolean => {
   const showsTtl = timing.outageMillis === undefined && sighting?.isConfirmed === true
   const ttlMillis = showsTtl ? (sighting.lease?.ttlMillis ?? 0) : timing.ttlMillis

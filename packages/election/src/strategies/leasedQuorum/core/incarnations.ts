@@ -1,10 +1,10 @@
 /**
- * Decides which process represents a member when two have its id, as after a cloned machine, a restored snapshot, or while an old process
- * is still stopping.
+ * Decides which process represents a member when two have its id, as after a cloned machine, a restored snapshot, or
+ * while an old process is still stopping.
  *
- * Each process has a run id, and the smaller id is the elder. The eldest process that was heard from recently represents the member. Its
- * votes count only once every other process has yielded, which means that it grants no vote. Otherwise each could help a different node to
- * lead.
+ * Each process has a run id, and the smaller id is the elder. The eldest process that was heard from recently
+ * represents the member. Its votes count only once every other process has yielded, which means that it grants no vote.
+ * Otherwise each could help a different node to lead.
  */
 
 /** A process, and when it was last heard. */
@@ -30,7 +30,10 @@ interface Rival extends Heard {
 
 /** How long things take. */
 export interface RunTiming {
-  /** Silence after which a process is over, and no vote of its can be relied upon: longer than a lease, its guard and a heartbeat. */
+  /**
+   * Silence after which a process is over, and no vote of its can be relied upon: longer than a lease, its guard and a
+   * heartbeat.
+   */
   readonly overMillis: number
   /** How long two must be heard side by side to be two processes, not a restart. */
   readonly besideMillis: number
@@ -43,8 +46,7 @@ export const hearRun = (
   nowMillis: number,
   { overMillis }: RunTiming
 ): MemberRun => {
-  const lives = (process: Heard | undefined) =>
-    process !== undefined && nowMillis - process.heardMillis < overMillis
+  const lives = (process: Heard | undefined) => process !== undefined && nowMillis - process.heardMillis < overMillis
   const other = otherThan(run, before?.rival)
   // When the process that spoke is over, the sender may still not be alone.
   const heir = other !== undefined && lives(other) ? { ...other, rival: undefined } : undefined
@@ -76,9 +78,7 @@ const hearAnother = (
 
 /** The latest rival that is not this process. */
 const otherThan = (run: string, rival: Rival | undefined): Heard | undefined =>
-  rival === undefined || rival.run === run
-    ? rival?.previous
-    : { run: rival.run, heardMillis: rival.heardMillis }
+  rival === undefined || rival.run === run ? rival?.previous : { run: rival.run, heardMillis: rival.heardMillis }
 
 /** Whether a vote of the process that speaks for the member may be relied upon. */
 export const votes = ({ rival }: MemberRun, nowMillis: number, { overMillis }: RunTiming): boolean =>
@@ -104,8 +104,8 @@ export const rivalOf = (known: MemberRun | undefined, run: string, timing: RunTi
   known === undefined || known.run === run ? twoRuns(known, timing)?.[1] : known.run
 
 /**
- * In how many ms the process that speaks for the member is over, if it has been silent since `run` appeared. Undefined if the two were heard side
- * by side, or if there is a third.
+ * In how many ms the process that speaks for the member is over, if it has been silent since `run` appeared. Undefined
+ * if the two were heard side by side, or if there is a third.
  */
 export const predecessorLeftMillis = (
   known: MemberRun | undefined,
@@ -113,9 +113,7 @@ export const predecessorLeftMillis = (
   nowMillis: number,
   { overMillis }: RunTiming
 ): number | undefined =>
-  known?.rival?.run === run &&
-  known.rival.previous === undefined &&
-  known.heardMillis < known.rival.sinceMillis
+  known?.rival?.run === run && known.rival.previous === undefined && known.heardMillis < known.rival.sinceMillis
     ? Math.max(0, known.heardMillis + overMillis - nowMillis)
     : undefined
 
@@ -123,7 +121,10 @@ export const predecessorLeftMillis = (
 export const sameRuns = (one: ReturnType<typeof twoRuns>, other: ReturnType<typeof twoRuns>): boolean =>
   one?.[0] === other?.[0] && one?.[1] === other?.[1]
 
-/** Names a process so that names sort by its start: by its wall clock, which decides nothing else, then by chance (`random` in [0, 1)). */
+/**
+ * Names a process so that names sort by its start: by its wall clock, which decides nothing else, then by chance
+ * (`random` in [0, 1)).
+ */
 export const runName = (startedAtMillis: number, random: number): string =>
   `${digits(Math.max(0, startedAtMillis), 9)}${digits(random * 36 ** 8, 8)}`
 

@@ -1,8 +1,8 @@
 /**
  * The acceptor of a leased quorum: which node gets this node's vote, and until when.
  *
- * Safety depends on three rules: only one grant is unexpired at a time, no epoch is granted to two bids, and the promise is on disk before
- * the response is sent.
+ * Safety depends on three rules: only one grant is unexpired at a time, no epoch is granted to two bids, and the
+ * promise is on disk before the response is sent.
  */
 import type { GrantReport, LeaseRefusal, LeaseRelease, LeaseRequest } from "./leaseMessages.ts"
 
@@ -24,8 +24,8 @@ export interface LeaseAcceptor {
   /** A moment kept free for the node that leadership is handed to. */
   readonly reserve: { readonly to: string; readonly untilMillis: number } | undefined
   /**
-   * Grants nothing before: a grant from before the restart may still be valid at its holder. Not even a renewal: of a copied machine the other
-   * process may have lent this vote to a later leader.
+   * Grants nothing before: a grant from before the restart may still be valid at its holder. Not even a renewal: of a
+   * copied machine the other process may have lent this vote to a later leader.
    */
   readonly bootUntilMillis: number
   /** Highest epoch that the last run of each member has released: a late duplicate of a request for it is refused. */
@@ -107,8 +107,7 @@ const refusal = (
   if (grant !== undefined && !isOf(grant, from, run)) return "held"
   if (epoch <= releasedBy(acceptor, from, run)) return "closed"
   // A renewal is for an epoch that a quorum promised to its sender alone; a bid's epoch must be new, or be its own repeated.
-  const oldestAccepted =
-    kind === "renew" || grant?.epoch === epoch ? acceptor.promised : acceptor.promised + 1
+  const oldestAccepted = kind === "renew" || grant?.epoch === epoch ? acceptor.promised : acceptor.promised + 1
   if (epoch < oldestAccepted) return "stale"
   return isReservedForAnother(acceptor, from, nowMillis) ? "reserved" : undefined
 }

@@ -1,4 +1,7 @@
-/** What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes are valid. */
+/**
+ * What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes
+ * are valid.
+ */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { decideGrant } from "./leaseAcceptor.ts"
 import {
@@ -68,10 +71,7 @@ export const vote = (
 }
 
 /** A grown promise goes to disk before anything is sent. */
-export const persisted = (
-  before: LeasedQuorumState,
-  after: LeasedQuorumState
-): ReadonlyArray<LeasedQuorumEffect> =>
+export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> =>
   after.acceptor.promised > before.acceptor.promised
     ? [{ _tag: "Persist", promised: after.acceptor.promised }]
     : nothing
@@ -89,7 +89,10 @@ export const validUntil = (state: LeasedQuorumState, votes: Votes): number => {
     : counted + state.timing.leaseMillis - state.timing.guardMillis
 }
 
-/** Bids for an epoch above all that were heard of: votes for oneself by the same rules as for others, then asks everybody else. */
+/**
+ * Bids for an epoch above all that were heard of: votes for oneself by the same rules as for others, then asks
+ * everybody else.
+ */
 export const openBid = (
   state: LeasedQuorumState,
   nowMillis: number

@@ -1,9 +1,10 @@
 /**
  * The candidate: when a node that does not lead makes a bid, how the bid is decided, and how a failed bid is withdrawn.
  *
- * Most rules here only make elections end sooner, but safety depends on this one: a vote counts only for the bid that it answers. Suppose that
- * b grants a's bid for epoch 1, and its response is delayed. a abandons the bid and releases it, so b is free to elect c. If a then counted the
- * late response for its next bid, a and c would both lead with b's vote.
+ * Most rules here only make elections end sooner, but safety depends on this one: a vote counts only for the bid that
+ * it answers. Suppose that b grants a's bid for epoch 1, and its response is delayed. a abandons the bid and releases
+ * it, so b is free to elect c. If a then counted the late response for its next bid, a and c would both lead with b's
+ * vote.
  */
 import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
 import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
@@ -54,11 +55,7 @@ export const tryToBid = (state: LeasedQuorumState, nowMillis: number): Step => {
 export const countCandidateVote = (
   state: LeasedQuorumState,
   bid: Bid,
-  {
-    answer,
-    from,
-    nowMillis
-  }: { readonly answer: LeaseAnswer; readonly from: string; readonly nowMillis: number }
+  { answer, from, nowMillis }: { readonly answer: LeaseAnswer; readonly from: string; readonly nowMillis: number }
 ): Step => {
   if (answer.epoch !== bid.epoch) return [state, nothing]
   const votes = withVote(bid.votes, from, Math.min(answer.sentAtMillis, nowMillis))
@@ -66,8 +63,8 @@ export const countCandidateVote = (
 }
 
 /**
- * Notes who refused the bid. If the vote went to the bid of a preferred member, this node waits for its turn again. A random pause would not
- * part two bids: it may be shorter than a poll, or than a write to a slow disk.
+ * Notes who refused the bid. If the vote went to the bid of a preferred member, this node waits for its turn again. A
+ * random pause would not part two bids: it may be shorter than a poll, or than a write to a slow disk.
  */
 export const countRefusal = (
   state: LeasedQuorumState,
@@ -78,8 +75,7 @@ export const countRefusal = (
   const { role } = state
   if (role._tag !== "Candidate" || role.bid.epoch !== epoch || role.bid.refusedBy.includes(from))
     return [state, nothing]
-  const givesWay =
-    grant?.established === false && preferredTo(state, state.self, nowMillis).includes(grant.holder)
+  const givesWay = grant?.established === false && preferredTo(state, state.self, nowMillis).includes(grant.holder)
   // The bid may have its quorum already, and have waited only for this response.
   return settleBid(
     givesWay ? { ...state, openSinceMillis: undefined } : state,
@@ -89,12 +85,7 @@ export const countRefusal = (
 }
 
 /** Withdraws a bid that can no longer win or has timed out. The next bid follows after a random pause. */
-export const pollCandidate = (
-  state: LeasedQuorumState,
-  bid: Bid,
-  nowMillis: number,
-  random: number
-): Step => {
+export const pollCandidate = (state: LeasedQuorumState, bid: Bid, nowMillis: number, random: number): Step => {
   const { deferMillis, heartbeatMillis } = state.timing
   if (awaitedClaim(state, nowMillis) !== undefined)
     return abandon(state, bid, nowMillis, nowMillis + random * heartbeatMillis)
@@ -114,7 +105,10 @@ export const pollCandidate = (
 const roundTripMillis = ({ lateBids, timing }: LeasedQuorumState): number =>
   Math.min((timing.heartbeatMillis / 2) * 2 ** lateBids, timing.leaseMillis / 2)
 
-/** A cluster's first bid waits longest. New processes respond late, and a leader of a later epoch must allow for work of the first. */
+/**
+ * A cluster's first bid waits longest. New processes respond late, and a leader of a later epoch must allow for work of
+ * the first.
+ */
 const timeoutMillis = (state: LeasedQuorumState, bid: Bid): number =>
   bid.epoch === 1 ? state.timing.leaseMillis / 2 : roundTripMillis(state)
 
@@ -129,12 +123,7 @@ const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step 
 }
 
 /** Frees the votes lent to a bid that came to nothing; its epoch is never counted again. */
-export const abandon = (
-  state: LeasedQuorumState,
-  bid: Bid,
-  nowMillis: number,
-  backOffUntilMillis: number
-): Step => {
+export const abandon = (state: LeasedQuorumState, bid: Bid, nowMillis: number, backOffUntilMillis: number): Step => {
   const release: LeaseRelease = { _tag: "Release", epoch: bid.epoch, reserveFor: null, run: state.run }
   const acceptor = acceptRelease(state.acceptor, state.self, release, {
     nowMillis,

@@ -19,12 +19,7 @@ import { preferredTo } from "./leasePreference.ts"
 type Holder = Extract<LeaseRole, { readonly _tag: "Holder" }>
 
 /** A bid has won: leads and renews at once, so that everybody learns of it. */
-export const becomeHolder = (
-  state: LeasedQuorumState,
-  bid: Bid,
-  validUntilMillis: number,
-  nowMillis: number
-): Step => {
+export const becomeHolder = (state: LeasedQuorumState, bid: Bid, validUntilMillis: number, nowMillis: number): Step => {
   const role: Holder = {
     _tag: "Holder",
     epoch: bid.epoch,
@@ -41,8 +36,7 @@ export const becomeHolder = (
 
 /** Asks for the votes again; when somebody promised past our epoch, bids for a higher one while this one is valid. */
 export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number): Step => {
-  if (role.stopping !== undefined && nowMillis >= role.stopping.renewUntilMillis)
-    return query(state, nowMillis)
+  if (role.stopping !== undefined && nowMillis >= role.stopping.renewUntilMillis) return query(state, nowMillis)
   if (state.highestEpoch > role.epoch && role.rebid === undefined) {
     const [next, rebid, effects] = openBid(state, nowMillis)
     const [settled, lead] = settleRebid(next, role, rebid, nowMillis)
@@ -58,11 +52,7 @@ export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number)
 export const countHolderVote = (
   state: LeasedQuorumState,
   role: Holder,
-  {
-    answer,
-    from,
-    nowMillis
-  }: { readonly answer: LeaseAnswer; readonly from: string; readonly nowMillis: number }
+  { answer, from, nowMillis }: { readonly answer: LeaseAnswer; readonly from: string; readonly nowMillis: number }
 ): Step => {
   // A peer that invents a send time may shorten a lease, never lengthen it.
   const sentAtMillis = Math.min(answer.sentAtMillis, nowMillis)
@@ -70,12 +60,7 @@ export const countHolderVote = (
     return [{ ...state, role: extended(state, role, from, sentAtMillis) }, nothing]
   }
   return role.rebid !== undefined && answer.epoch === role.rebid.epoch
-    ? settleRebid(
-        state,
-        role,
-        { ...role.rebid, votes: withVote(role.rebid.votes, from, sentAtMillis) },
-        nowMillis
-      )
+    ? settleRebid(state, role, { ...role.rebid, votes: withVote(role.rebid.votes, from, sentAtMillis) }, nowMillis)
     : [state, nothing]
 }
 
@@ -169,10 +154,7 @@ const settleRebid = (state: LeasedQuorumState, role: Holder, rebid: Bid, nowMill
     validUntilMillis: Math.max(role.validUntilMillis, validUntilMillis),
     rebid: undefined
   }
-  return [
-    { ...state, role: held },
-    role.stopping === undefined ? [{ _tag: "Lead", epoch: rebid.epoch }] : nothing
-  ]
+  return [{ ...state, role: held }, role.stopping === undefined ? [{ _tag: "Lead", epoch: rebid.epoch }] : nothing]
 }
 
 /** A preferred member that has been alive for the whole cooldown of this leadership and sees a quorum itself. */

@@ -1,7 +1,9 @@
 /**
- * The messages between the nodes of a leased quorum: plain JSON that fits in a heartbeat, with `null` for an absent value.
+ * The messages between the nodes of a leased quorum: plain JSON that fits in a heartbeat, with `null` for an absent
+ * value.
  *
- * A grant belongs to a run, which is one process of a node. Nodes of older releases send no run id, and ignore those of others.
+ * A grant belongs to a run, which is one process of a node. Nodes of older releases send no run id, and ignore those of
+ * others.
  */
 
 /** What `configOf` hashes. */
@@ -35,8 +37,8 @@ export type LeaseRequest = Claiming & {
 }
 
 /**
- * Why an acceptor said no: it just restarted, another holds its grant, the epoch is old, it keeps its vote for a successor, it waits for a
- * better candidate, the sender closed the epoch, or their configurations differ.
+ * Why an acceptor said no: it just restarted, another holds its grant, the epoch is old, it keeps its vote for a
+ * successor, it waits for a better candidate, the sender closed the epoch, or their configurations differ.
  */
 export type LeaseRefusal = "booting" | "held" | "stale" | "reserved" | "deferred" | "closed" | "config"
 
@@ -59,7 +61,10 @@ export type LeaseAnswer = Claiming & {
   /** Highest epoch that the acceptor has promised or knows to be spent: a new bid must be higher. */
   readonly promised: number
   readonly grant: GrantReport | null
-  /** The acceptor sees a majority alive and lends its vote, so leadership may be handed to it: false while it waits after a restart. */
+  /**
+   * The acceptor sees a majority alive and lends its vote, so leadership may be handed to it: false while it waits
+   * after a restart.
+   */
   readonly seesQuorum: boolean
   /** False after it stepped down, for one cooldown, and while it cannot save promises. */
   readonly willing: boolean
@@ -73,7 +78,10 @@ export type LeaseAnswer = Claiming & {
   readonly rival?: string
   /** In how many ms the acceptor forgets `rival`, if that has been silent since the asker appeared, as after a restart. */
   readonly rivalMillis?: number
-  /** A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`, which earlier releases understand. */
+  /**
+   * A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`, which earlier releases
+   * understand.
+   */
   readonly waitsFor?: string
 }
 
@@ -90,8 +98,8 @@ export type LeaseRelease = {
 export type LeaseMessage = LeaseRequest | LeaseAnswer | LeaseRelease
 
 /**
- * Whether the acceptor refuses bids for a reason that can last seconds and that its grant doesn't show. Each bid costs a term and a write to disk,
- * so the asker waits for the answer to its next query instead.
+ * Whether the acceptor refuses bids for a reason that can last seconds and that its grant doesn't show. Each bid costs
+ * a term and a write to disk, so the asker waits for the answer to its next query instead.
  */
 export const withholdsVote = ({ grant, verdict, waitsFor, yields }: LeaseAnswer): boolean =>
   yields === true ||

@@ -6,14 +6,10 @@ import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorum
 import { awaitedClaim } from "./otherLeaders.ts"
 
 /**
- * Live and willing members with a smaller id, smallest first; before a member that stands back, all willing ones. Before this node, when it was
- * the last to give leadership up, all live ones: those that stand back did so earlier.
+ * Live and willing members with a smaller id, smallest first; before a member that stands back, all willing ones.
+ * Before this node, when it was the last to give leadership up, all live ones: those that stand back did so earlier.
  */
-export const preferredTo = (
-  state: LeasedQuorumState,
-  id: string,
-  nowMillis: number
-): ReadonlyArray<string> => {
+export const preferredTo = (state: LeasedQuorumState, id: string, nowMillis: number): ReadonlyArray<string> => {
   const last = lastHolder(state)
   const ready = isWilling(state, id, nowMillis)
   const comesLast = id === state.self && !ready && steppedDownLast(state)
@@ -53,12 +49,11 @@ export const couldWin = (state: LeasedQuorumState, nowMillis: number): boolean =
   return free.length >= quorumSize(state.members.length)
 }
 
-/** Whether a bid could still win: enough members are left that are alive, did not refuse it, and did not just let their own lease run out. */
-export const mayStillWin = (
-  state: LeasedQuorumState,
-  refusedBy: ReadonlyArray<string>,
-  nowMillis: number
-): boolean => {
+/**
+ * Whether a bid could still win: enough members are left that are alive, did not refuse it, and did not just let their
+ * own lease run out.
+ */
+export const mayStillWin = (state: LeasedQuorumState, refusedBy: ReadonlyArray<string>, nowMillis: number): boolean => {
   const last = lastHolder(state)
   const left = voters(state, nowMillis).filter((id) => id !== last && !refusedBy.includes(id))
   return left.length >= quorumSize(state.members.length)

@@ -1,4 +1,7 @@
-/** Which peers a non-leader queries in a round. Under a stable leader the responses don't change, so it queries less often. */
+/**
+ * Which peers a non-leader queries in a round. Under a stable leader the responses don't change, so it queries less
+ * often.
+ */
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"

@@ -1,5 +1,6 @@
 /**
- * What a process does when another one has its id: the younger of the two neither votes nor leads, for as long as a peer knows the elder.
+ * What a process does when another one has its id: the younger of the two neither votes nor leads, for as long as a
+ * peer knows the elder.
  *
  * A restarted node briefly hears of its own previous process, and just waits until that ends.
  */
@@ -18,10 +19,11 @@ import { stopLeading } from "./leaseHolder.ts"
 import { epochIn, type LeaseAnswer, type LeaseMessage } from "./leaseMessages.ts"
 
 /**
- * What a peer said of another process with this node's id; it holds until the process that said so answers again, or is silent for long.
+ * What a peer said of another process with this node's id; it holds until the process that said so answers again, or is
+ * silent for long.
  *
- * A report of this process's predecessor ends when the peer forgets the predecessor. In a rolling restart that peer stops next, and never takes
- * its report back.
+ * A report of this process's predecessor ends when the peer forgets the predecessor. In a rolling restart that peer
+ * stops next, and never takes its report back.
  */
 export const toldRival = (
   { peers, timing }: LeasedQuorumState,
@@ -59,7 +61,10 @@ export const noteProcess = (
   return [state, process]
 }
 
-/** The member's last answer may be of a process that has ended. Leadership is not handed to the member until it says again that it is ready. */
+/**
+ * The member's last answer may be of a process that has ended. Leadership is not handed to the member until it says
+ * again that it is ready.
+ */
 const forgetReadiness = (state: LeasedQuorumState, from: string): LeasedQuorumState => {
   const report = state.peers.get(from)
   return report === undefined
@@ -67,7 +72,10 @@ const forgetReadiness = (state: LeasedQuorumState, from: string): LeasedQuorumSt
     : { ...state, peers: new Map(state.peers).set(from, { ...report, seesQuorum: false }) }
 }
 
-/** A member has another process, or one more: a vote that it lent is relied upon no longer, as the other may lend it to another node. */
+/**
+ * A member has another process, or one more: a vote that it lent is relied upon no longer, as the other may lend it to
+ * another node.
+ */
 const forgetVotes = (state: LeasedQuorumState, from: string): LeasedQuorumState => {
   const { role } = state
   const without = (bid: Bid): Bid => ({ ...bid, votes: withoutVote(bid.votes, from) })
@@ -87,12 +95,11 @@ const forgetVotes = (state: LeasedQuorumState, from: string): LeasedQuorumState 
   }
 }
 
-const withoutVote = (votes: Votes, from: string): Votes =>
-  new Map([...votes].filter(([voter]) => voter !== from))
+const withoutVote = (votes: Votes, from: string): Votes => new Map([...votes].filter(([voter]) => voter !== from))
 
 /**
- * Rules out bids up to `epoch`. Two majorities never win the same epoch because they share a member that remembers its promise. Two processes of
- * that member don't know each other's promises, so whoever hears both remembers for them.
+ * Rules out bids up to `epoch`. Two majorities never win the same epoch because they share a member that remembers its
+ * promise. Two processes of that member don't know each other's promises, so whoever hears both remembers for them.
  */
 const spendEpochs = (state: LeasedQuorumState, epoch: number): LeasedQuorumState => ({
   ...state,
@@ -101,15 +108,11 @@ const spendEpochs = (state: LeasedQuorumState, epoch: number): LeasedQuorumState
 })
 
 /**
- * A peer knows another process with this node's id: says so once, and stops leading as the younger. A rival that `isSilent` since this process
- * appeared is not reported: a peer with a longer lease remembers this node's predecessor for longer than this node expects.
+ * A peer knows another process with this node's id: says so once, and stops leading as the younger. A rival that
+ * `isSilent` since this process appeared is not reported: a peer with a longer lease remembers this node's predecessor
+ * for longer than this node expects.
  */
-export const meetRival = (
-  state: LeasedQuorumState,
-  rival: string,
-  nowMillis: number,
-  isSilent: boolean
-): Step => {
+export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: number, isSilent: boolean): Step => {
   const { role, run, startedMillis, timing } = state
   const { besideMillis, overMillis } = runTimingOf(timing)
   const isPast = rival < run && nowMillis - startedMillis < overMillis + besideMillis

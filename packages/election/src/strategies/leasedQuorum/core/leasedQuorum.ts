@@ -1,21 +1,16 @@
 /**
- * Leased quorum election: the live member with the smallest id leads while a majority grants it their votes. There are never two leaders.
+ * Leased quorum election: the live member with the smallest id leads while a majority grants it their votes. There are
+ * never two leaders.
  *
- * A quorum of acceptors grants its votes for one lease. The leader counts the lease from before it sent its request, so by its own clock it
- * stops before any acceptor may vote for another node. The epoch increases with every leader, and is the fencing token.
+ * A quorum of acceptors grants its votes for one lease. The leader counts the lease from before it sent its request, so
+ * by its own clock it stops before any acceptor may vote for another node. The epoch increases with every leader, and
+ * is the fencing token.
  */
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
 import { nothing, persisted, query, request, type Step, vote } from "./leaseBid.ts"
-import {
-  abandon,
-  countCandidateVote,
-  countRefusal,
-  pollCandidate,
-  pollFollower,
-  tryToBid
-} from "./leaseCandidate.ts"
+import { abandon, countCandidateVote, countRefusal, pollCandidate, pollFollower, tryToBid } from "./leaseCandidate.ts"
 import {
   configOf,
   isYounger,
@@ -100,9 +95,7 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "Poll":
       return poll(state, event.nowMillis, event.random)
     case "Beat":
-      return state.role._tag === "Holder"
-        ? renew(state, state.role, event.nowMillis)
-        : query(state, event.nowMillis)
+      return state.role._tag === "Holder" ? renew(state, state.role, event.nowMillis) : query(state, event.nowMillis)
     case "Received":
       return received(state, event.from, event.message, event.nowMillis)
     case "ConfigHeard":
@@ -128,20 +121,14 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
 }
 
 /**
- * No election gets this far ahead of a member: such an epoch comes from a damaged disk or an invention. Whoever took it over would soon have
- * no higher one left to bid for.
+ * No election gets this far ahead of a member: such an epoch comes from a damaged disk or an invention. Whoever took it
+ * over would soon have no higher one left to bid for.
  */
 const epochLeapMax = 2 ** 32
 
-const isOtherMember = ({ members, self }: LeasedQuorumState, id: string): boolean =>
-  id !== self && members.includes(id)
+const isOtherMember = ({ members, self }: LeasedQuorumState, id: string): boolean => id !== self && members.includes(id)
 
-const received = (
-  before: LeasedQuorumState,
-  from: string,
-  message: LeaseMessage,
-  nowMillis: number
-): Step => {
+const received = (before: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
   const isMember = isOtherMember(before, from)
   const asksForClaim = message._tag === "Request" && message.settings !== undefined && from !== before.self
   if (!isMember && !asksForClaim)
@@ -162,13 +149,11 @@ const received = (
   return [next, [...configNews, ...news, ...effects]]
 }
 
-/** Notes the claim in a message. Reports a leader with other settings once, and stops leading if that leader comes first. */
-const meetClaim = (
-  before: LeasedQuorumState,
-  from: string,
-  message: LeaseMessage,
-  nowMillis: number
-): Step => {
+/**
+ * Notes the claim in a message. Reports a leader with other settings once, and stops leading if that leader comes
+ * first.
+ */
+const meetClaim = (before: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
   if (message._tag === "Release") return [withdrawClaim(before, from, message), nothing]
   const state = hearClaim(before, from, message, nowMillis)
   if (state.claims === before.claims) return [state, nothing]
@@ -185,15 +170,14 @@ const meetClaim = (
 }
 
 /**
- * The vote that this node has lent stays lent, and its promise stands. No bid spans two lists. A holder leads on with the lease that it has, and
- * bids for a new term at its next beat.
+ * The vote that this node has lent stays lent, and its promise stands. No bid spans two lists. A holder leads on with
+ * the lease that it has, and bids for a new term at its next beat.
  */
 const relist = (
   state: LeasedQuorumState,
   { listVersion, members, nowMillis }: Extract<LeasedQuorumEvent, { readonly _tag: "Relisted" }>
 ): Step => {
-  const ofMembers = <A>(all: ReadonlyMap<string, A>) =>
-    new Map([...all].filter(([id]) => members.includes(id)))
+  const ofMembers = <A>(all: ReadonlyMap<string, A>) => new Map([...all].filter(([id]) => members.includes(id)))
   const listed: LeasedQuorumState = {
     ...state,
     members: members.toSorted(),
@@ -262,12 +246,7 @@ const receive = (state: LeasedQuorumState, from: string, message: LeaseMessage, 
 }
 
 /** From a process that does not count, or not yet: it gets answers but no vote, and its own vote is none. */
-const receiveUncounted = (
-  state: LeasedQuorumState,
-  from: string,
-  message: LeaseMessage,
-  nowMillis: number
-): Step => {
+const receiveUncounted = (state: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
   switch (message._tag) {
     case "Request":
       return onRequest(state, from, message, { nowMillis, counts: false })
@@ -409,12 +388,7 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
   return [yielding, [...effects, ...news]]
 }
 
-const countVerdict = (
-  state: LeasedQuorumState,
-  from: string,
-  answer: LeaseAnswer,
-  nowMillis: number
-): Step => {
+const countVerdict = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, nowMillis: number): Step => {
   if (answer.verdict !== "granted") {
     return answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : [state, nothing]
   }
@@ -428,12 +402,7 @@ const countVerdict = (
   }
 }
 
-const onRelease = (
-  state: LeasedQuorumState,
-  from: string,
-  message: LeaseRelease,
-  nowMillis: number
-): Step => {
+const onRelease = (state: LeasedQuorumState, from: string, message: LeaseRelease, nowMillis: number): Step => {
   const acceptor = acceptRelease(state.acceptor, from, message, {
     nowMillis,
     reserveMillis: state.timing.reserveMillis

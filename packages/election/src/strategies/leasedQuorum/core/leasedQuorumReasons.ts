@@ -1,23 +1,11 @@
 /** Explains from one node's state why a node of a leased quorum leads, or why none does. It makes no decisions. */
-import {
-  because,
-  handsOver,
-  inSeconds,
-  type Reason,
-  standingOf
-} from "../../../leadership/core/leadershipReason.ts"
+import { because, handsOver, inSeconds, type Reason, standingOf } from "../../../leadership/core/leadershipReason.ts"
 import { disagrees, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import { activeGrant, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"
 import { hindranceOf } from "./leasedQuorumHindrance.ts"
-import {
-  knownLeader,
-  leaseLeftMillis,
-  type LeasedQuorumState,
-  liveMembers,
-  seesQuorum
-} from "./leasedQuorumState.ts"
+import { knownLeader, leaseLeftMillis, type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
 import { couldWin, isWilling, preferredTo } from "./leasePreference.ts"
 
 /** Who leads and why as this node knows it; `lastTerm` is the highest term that it knew before. */
@@ -61,27 +49,17 @@ const leaseLeft = (
 }
 
 /** To whom a member lends its vote as far as this node knows. */
-const grantAt = (
-  state: LeasedQuorumState,
-  id: string,
-  nowMillis: number
-): Omit<LeaseGrant, "run"> | undefined => {
+const grantAt = (state: LeasedQuorumState, id: string, nowMillis: number): Omit<LeaseGrant, "run"> | undefined => {
   if (id === state.self) return activeGrant(state.acceptor, nowMillis)
   const grant = state.peers.get(id)?.grant
   return grant !== undefined && nowMillis < grant.expiresAtMillis ? grant : undefined
 }
 
 /** Whether a member lends the leader its vote. A member that says nothing of late may do so or not. */
-const lends = (
-  state: LeasedQuorumState,
-  id: string,
-  leader: string,
-  nowMillis: number
-): boolean | undefined => {
+const lends = (state: LeasedQuorumState, id: string, leader: string, nowMillis: number): boolean | undefined => {
   const { role, timing } = state
   const votedAtMillis = role._tag === "Holder" ? role.votes.get(id) : undefined
-  if (votedAtMillis !== undefined && nowMillis < votedAtMillis + timing.leaseMillis - timing.guardMillis)
-    return true
+  if (votedAtMillis !== undefined && nowMillis < votedAtMillis + timing.leaseMillis - timing.guardMillis) return true
   const grant = grantAt(state, id, nowMillis)
   if (grant !== undefined) return grant.holder === leader
   if (id === state.self) return false
@@ -112,10 +90,7 @@ const whyNobody = (state: LeasedQuorumState, nowMillis: number): LeadershipRule 
 /** When this node bids, once leadership is free. */
 const turnMillis = (state: LeasedQuorumState, nowMillis: number): number => {
   const ahead = preferredTo(state, state.self, nowMillis).length
-  return Math.max(
-    (state.openSinceMillis ?? nowMillis) + ahead * state.timing.deferMillis,
-    state.backOffUntilMillis
-  )
+  return Math.max((state.openSinceMillis ?? nowMillis) + ahead * state.timing.deferMillis, state.backOffUntilMillis)
 }
 
 const standingUnder = (state: LeasedQuorumState, id: string, leader: string, nowMillis: number): Reason => {
@@ -138,8 +113,7 @@ const standingOfLeader = (state: LeasedQuorumState, leader: string, nowMillis: n
   const heardMillis = state.contacts.get(leader)?.lastSeenMillis
   if (leader === state.self) return because("leads", lent)
   const other = state.others.get(leader)
-  if (other !== undefined)
-    return because("leads", `${lent}; ${disagrees(other, state.config, nowMillis).detail}`)
+  if (other !== undefined) return because("leads", `${lent}; ${disagrees(other, state.config, nowMillis).detail}`)
   return because(
     "leads",
     heardMillis === undefined
@@ -149,12 +123,7 @@ const standingOfLeader = (state: LeasedQuorumState, leader: string, nowMillis: n
 }
 
 /** Only the leader knows when it will hand over; others see no more than that a member comes before it. */
-const standingOfPreferred = (
-  state: LeasedQuorumState,
-  id: string,
-  leader: string,
-  nowMillis: number
-): Reason => {
+const standingOfPreferred = (state: LeasedQuorumState, id: string, leader: string, nowMillis: number): Reason => {
   const { role, timing } = state
   const needed = inSeconds(timing.cooldownMillis)
   if (role._tag !== "Holder") {
@@ -186,8 +155,7 @@ const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number
 }
 
 const contending = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
-  if (reservedFor(state.acceptor, nowMillis) === id)
-    return because("successor", "leadership was transferred to it")
+  if (reservedFor(state.acceptor, nowMillis) === id) return because("successor", "leadership was transferred to it")
   const [first] = preferredTo(state, id, nowMillis)
   if (first !== undefined) return because("lessPreferred", `${first} comes first`)
   if (id !== state.self) return because("waiting", "is first in line")

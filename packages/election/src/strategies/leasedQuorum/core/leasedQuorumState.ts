@@ -76,7 +76,10 @@ export interface PeerReport {
   readonly withholds: boolean
   /** The node with other settings for which the peer is waiting. */
   readonly waitsFor: string | undefined
-  /** Another process with this node's id that the peer knows of, which of its processes said so, and until when that holds. */
+  /**
+   * Another process with this node's id that the peer knows of, which of its processes said so, and until when that
+   * holds.
+   */
   readonly rival: { readonly run: string; readonly toldBy: string; readonly untilMillis: number } | undefined
 }
 
@@ -122,12 +125,18 @@ export interface LeasedQuorumState {
   readonly peers: ReadonlyMap<string, PeerReport>
   /** Highest epoch heard of anywhere. */
   readonly highestEpoch: number
-  /** Bids must be above this epoch, which a second process of some member, or a leader with other settings, may have used. */
+  /**
+   * Bids must be above this epoch, which a second process of some member, or a leader with other settings, may have
+   * used.
+   */
   readonly spentEpoch: number
   /** Since when a bid of ours could win; undefined while it could not. */
   readonly openSinceMillis: number | undefined
   readonly backOffUntilMillis: number
-  /** Bids of this node in a row that ran out of time and that nobody refused; each makes the next one wait twice as long. */
+  /**
+   * Bids of this node in a row that ran out of time and that nobody refused; each makes the next one wait twice as
+   * long.
+   */
   readonly lateBids: number
   /** After stepping down, every willing member comes first until this moment. */
   readonly unwillingUntilMillis: number
@@ -163,7 +172,10 @@ export type LeasedQuorumEvent =
       readonly members: ReadonlyArray<string>
       readonly listVersion: number
     }
-  /** Leadership is to be handed over, to `to` or the best other member; ignored when this node does not lead or `to` is no other member. */
+  /**
+   * Leadership is to be handed over, to `to` or the best other member; ignored when this node does not lead or `to` is
+   * no other member.
+   */
   | { readonly _tag: "StepDown"; readonly nowMillis: number; readonly to: string | undefined }
   /** This node is from now on to lead only while no other member can, or may lead again like any other. */
   | { readonly _tag: "StandAside"; readonly nowMillis: number; readonly aside: boolean }
@@ -203,8 +215,8 @@ export interface Doubled {
 export type LossReason = "expired" | "overdue" | Stopping["reason"]
 
 /**
- * What members must have in common before one may vote for another: the member list, its version and the lease. A shorter lease at an
- * acceptor than at the holder would let two lead.
+ * What members must have in common before one may vote for another: the member list, its version and the lease. A
+ * shorter lease at an acceptor than at the holder would let two lead.
  */
 export const configOf = (
   members: ReadonlyArray<string>,
@@ -213,11 +225,7 @@ export const configOf = (
 ): string => electionConfig(members, `leased ${leaseMillis} ms${listSuffix(listVersion)}`)
 
 /** When another process of a member is over, and when it is beside the first. */
-export const runTimingOf = ({
-  guardMillis,
-  heartbeatMillis,
-  leaseMillis
-}: LeasedQuorumTiming): RunTiming => ({
+export const runTimingOf = ({ guardMillis, heartbeatMillis, leaseMillis }: LeasedQuorumTiming): RunTiming => ({
   overMillis: leaseMillis + guardMillis + heartbeatMillis,
   besideMillis: 2 * heartbeatMillis
 })
@@ -229,7 +237,10 @@ export const isYounger = ({ peers, run }: LeasedQuorumState, nowMillis: number):
   return false
 }
 
-/** Whether this process lends no vote, as the younger of two with its id. One that still stops leading relies on its own. */
+/**
+ * Whether this process lends no vote, as the younger of two with its id. One that still stops leading relies on its
+ * own.
+ */
 export const yieldsVote = (state: LeasedQuorumState, nowMillis: number): boolean =>
   isYounger(state, nowMillis) && !isLeader(state, nowMillis)
 
@@ -249,7 +260,10 @@ export const continuedEpoch =
   ({ role }: LeasedQuorumState): number | undefined =>
     role._tag === "Holder" && role.epoch === epoch && role.sinceEpoch < epoch ? role.sinceEpoch : undefined
 
-/** Members heard of lately, self included, sorted; without those that have another configuration, as they share no votes with this node. */
+/**
+ * Members heard of lately, self included, sorted; without those that have another configuration, as they share no votes
+ * with this node.
+ */
 export const liveMembers = (state: LeasedQuorumState, nowMillis: number): ReadonlyArray<string> =>
   state.members.filter(
     (id) =>
@@ -267,8 +281,7 @@ export const knownLeader = (
   nowMillis: number
 ): { readonly holder: string; readonly epoch: number } | undefined => {
   const { role } = state
-  if (role._tag === "Holder")
-    return isLeader(state, nowMillis) ? { holder: state.self, epoch: role.epoch } : undefined
+  if (role._tag === "Holder") return isLeader(state, nowMillis) ? { holder: state.self, epoch: role.epoch } : undefined
   let best: { readonly holder: string; readonly epoch: number } | undefined
   const consider = (grant: { holder: string; epoch: number; established: boolean } | undefined): void => {
     if (

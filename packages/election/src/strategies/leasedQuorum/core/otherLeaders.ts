@@ -1,20 +1,26 @@
 /**
  * Keeps nodes with different election settings from leading together, as long as they hear each other.
  *
- * Voters refuse nodes with other settings, but that does not make two quorums share a voter. Suppose that a deploy grows the voters from a, b, c
- * to a, b, c, d, e, and has reached c, d and e. Then a leads with b's vote, and c, d and e are a quorum of the new list. A shorter lease has
- * the same effect: a restarted voter waits out its new lease, while the leader still counts on the old one. Such settings _clash_.
+ * Voters refuse nodes with other settings, but that does not make two quorums share a voter. Suppose that a deploy
+ * grows the voters from a, b, c to a, b, c, d, e, and has reached c, d and e. Then a leads with b's vote, and c, d and
+ * e are a quorum of the new list. A shorter lease has the same effect: a restarted voter waits out its new lease, while
+ * the leader still counts on the old one. Such settings _clash_.
  *
- * So a message to a node that may disagree carries the sender's settings and its _claim_: the lease that the sender holds, bids for, or has
- * voted for. Voters report their votes because a leader may be out of earshot: a does not list d, and learns from c that d leads.
+ * So a message to a node that may disagree carries the sender's settings and its _claim_: the lease that the sender
+ * holds, bids for, or has voted for. Voters report their votes because a leader may be out of earshot: a does not list
+ * d, and learns from c that d leads.
  *
- * 1. While a claim with clashing settings lasts, a node neither bids nor votes for a new leader. In the example, c waits for a.
- * 2. A candidate waits for the responses of live members whose settings clash, until its bid times out. If a and d bid at once, c hears one of
- *    them first. It then either refuses d, or tells a of its vote for d.
- * 3. If both sides have a leader, as after a network cut, a fixed order of the settings picks the one that stops. Its voters stop renewing too.
- * 4. No node waits for a lower version of the agents' list. Otherwise the voters that `recover-quorum` gave up could block the survivors.
+ * 1. While a claim with clashing settings lasts, a node neither bids nor votes for a new leader. In the example, c waits
+ *    for a.
+ * 2. A candidate waits for the responses of live members whose settings clash, until its bid times out. If a and d bid at
+ *    once, c hears one of them first. It then either refuses d, or tells a of its vote for d.
+ * 3. If both sides have a leader, as after a network cut, a fixed order of the settings picks the one that stops. Its
+ *    voters stop renewing too.
+ * 4. No node waits for a lower version of the agents' list. Otherwise the voters that `recover-quorum` gave up could block
+ *    the survivors.
  *
- * Unlike a shared voter, these rules depend on messages that arrive. Nodes of earlier releases send no claims, and ignore those of others.
+ * Unlike a shared voter, these rules depend on messages that arrive. Nodes of earlier releases send no claims, and
+ * ignore those of others.
  */
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
@@ -38,7 +44,10 @@ export const clashes = (state: LeasedQuorumState, theirs: LeaseSettings): boolea
   theirs.listVersion >= state.listVersion &&
   (!mustOverlap(state, theirs) || theirs.leaseMillis > state.timing.leaseMillis)
 
-/** The order of rule 3. It begins with the version and the lease, because only the side that is behind in those sees a clash. */
+/**
+ * The order of rule 3. It begins with the version and the lease, because only the side that is behind in those sees a
+ * clash.
+ */
 const outranks = (one: LeaseSettings, other: LeaseSettings): boolean => {
   const lead =
     one.listVersion - other.listVersion ||
@@ -64,20 +73,25 @@ export const awaitsResponse = (state: LeasedQuorumState, { refusedBy }: Bid, now
     (id) => !refusedBy.includes(id) && isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis)
   )
 
-/** Adds this node's settings and claim to a message, unless the receiver is known to agree. So a healthy cluster sends neither. */
+/**
+ * Adds this node's settings and claim to a message, unless the receiver is known to agree. So a healthy cluster sends
+ * neither.
+ */
 export const withClaim = (
   state: LeasedQuorumState,
   effect: LeasedQuorumEffect,
   nowMillis: number
 ): LeasedQuorumEffect => {
-  if (effect._tag !== "Send" || effect.message._tag === "Release" || agrees(state, effect.to, nowMillis))
-    return effect
+  if (effect._tag !== "Send" || effect.message._tag === "Release" || agrees(state, effect.to, nowMillis)) return effect
   const claim = ownClaim(state, nowMillis)
   const settings = settingsOf(state)
   return { ...effect, message: { ...effect.message, settings, ...(claim === null ? {} : { claim }) } }
 }
 
-/** A leader trusts only the last round: the member may have restarted with other settings, behind a link that works one way. */
+/**
+ * A leader trusts only the last round: the member may have restarted with other settings, behind a link that works one
+ * way.
+ */
 const agrees = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
   const { contacts, others, role, timing } = state
   if (others.has(id)) return false
@@ -86,10 +100,7 @@ const agrees = (state: LeasedQuorumState, id: string, nowMillis: number): boolea
     : isLive(contacts.get(id), nowMillis, timing.deadAfterMillis)
 }
 
-const ownClaim = (
-  { acceptor, role, self, timing }: LeasedQuorumState,
-  nowMillis: number
-): GrantReport | null => {
+const ownClaim = ({ acceptor, role, self, timing }: LeasedQuorumState, nowMillis: number): GrantReport | null => {
   if (role._tag === "Holder") {
     // With the guard, which covers the drift of the receiver's clock.
     const remainingMillis = Math.max(0, role.validUntilMillis + timing.guardMillis - nowMillis)
@@ -111,12 +122,10 @@ export const hearClaim = (
   const rest = before.clashing.filter((id) => id !== from)
   if (!clashes(before, settings)) return { ...before, clashing: rest }
   const state = { ...before, clashing: before.members.includes(from) ? [...rest, from] : rest }
-  if (claim === undefined || (claim.holder !== from && hasOurSettings(state, claim.holder, nowMillis)))
-    return state
+  if (claim === undefined || (claim.holder !== from && hasOurSettings(state, claim.holder, nowMillis))) return state
   const { epoch, established, holder, remainingMillis } = claim
   // The holder may renew after it has spoken. Two rounds let its next message arrive, even if one is lost.
-  const untilMillis =
-    nowMillis + Math.min(remainingMillis, settings.leaseMillis) + 2 * state.timing.heartbeatMillis
+  const untilMillis = nowMillis + Math.min(remainingMillis, settings.leaseMillis) + 2 * state.timing.heartbeatMillis
   const live = state.claims.filter((known) => nowMillis < known.untilMillis)
   const same = live.find((known) => known.holder === holder && known.established === established)
   const heard: Claim = {
@@ -131,9 +140,7 @@ export const hearClaim = (
   const sharesToken = established && state.role._tag === "Holder" && state.role.epoch === epoch
   return {
     ...state,
-    claims: [...live.filter((known) => known !== same), heard].toSorted(
-      (a, b) => a.untilMillis - b.untilMillis
-    ),
+    claims: [...live.filter((known) => known !== same), heard].toSorted((a, b) => a.untilMillis - b.untilMillis),
     spentEpoch,
     highestEpoch: Math.max(state.highestEpoch, spentEpoch, sharesToken ? epoch + 1 : 0)
   }
@@ -154,12 +161,11 @@ export const forgetClaims = (state: LeasedQuorumState, id: string): LeasedQuorum
       }
     : state
 
-/** A release ends a claim. But a leader's claim stays if its successor could win without our quorum, so that the two don't race. */
-export const withdrawClaim = (
-  state: LeasedQuorumState,
-  from: string,
-  release: LeaseRelease
-): LeasedQuorumState => {
+/**
+ * A release ends a claim. But a leader's claim stays if its successor could win without our quorum, so that the two
+ * don't race.
+ */
+export const withdrawClaim = (state: LeasedQuorumState, from: string, release: LeaseRelease): LeasedQuorumState => {
   const claims = state.claims.filter(
     ({ epoch, established, holder, settings }) =>
       holder !== from || epoch > release.epoch || (established && !mustOverlap(state, settings))

@@ -1,24 +1,31 @@
 /**
  * How the list of voters of a leased quorum changes while the election runs.
  *
- * 1. The leader stores the next list in its note. Nodes use a list only once the note has confirmed it, so each version means one list.
+ * 1. The leader stores the next list in its note. Nodes use a list only once the note has confirmed it, so each version
+ *    means one list.
  * 2. A list differs from the one before by one voter, so their majorities overlap.
- * 3. Only a leader that won its term under a list may store the next one. A majority has that list by then, the leases of the list before
- *    have ended, and the note has been written again.
- * 4. Voters vote only for nodes with the same version of the list, and accept requests about the note only from such a leader.
+ * 3. Only a leader that won its term under a list may store the next one. A majority has that list by then, the leases of
+ *    the list before have ended, and the note has been written again.
+ * 4. Voters vote only for nodes with the same version of the list, and accept requests about the note only from such a
+ *    leader.
  * 5. A vote belongs to a state directory. A voter that has lost its directory is removed, and added again as a new one.
- * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the directory that has voted for a
- *    leader of the configured list, and so holds all that the voter has promised. An empty directory cannot become a founder later, because
- *    the configured list elects nobody once a majority has left it. The next change names the founder's directory.
- * 7. When a majority is lost for good, an operator may store a list of the survivors without a leader. Its version, and the promise of every voter
- *    under it, leap past all that the lost voters can reach. Until those hear of the list, they can still elect a leader among themselves.
+ * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the directory
+ *    that has voted for a leader of the configured list, and so holds all that the voter has promised. An empty
+ *    directory cannot become a founder later, because the configured list elects nobody once a majority has left it.
+ *    The next change names the founder's directory.
+ * 7. When a majority is lost for good, an operator may store a list of the survivors without a leader. Its version, and
+ *    the promise of every voter under it, leap past all that the lost voters can reach. Until those hear of the list,
+ *    they can still elect a leader among themselves.
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 
 /** An entry of the list. */
 export interface Voter {
   readonly id: string
-  /** The name of the state directory that holds its promises. A voter that was silent when the first list was stored has none; see rule 6. */
+  /**
+   * The name of the state directory that holds its promises. A voter that was silent when the first list was stored has
+   * none; see rule 6.
+   */
   readonly folder?: string | undefined
 }
 
@@ -49,28 +56,20 @@ export interface VoterChanges {
 }
 
 /** Whether the node with this id and state directory votes under a stored list. */
-export const holdsVote = (
-  { voters }: VoterList,
-  id: string,
-  folder: string | undefined,
-  isFounder = false
-): boolean =>
+export const holdsVote = ({ voters }: VoterList, id: string, folder: string | undefined, isFounder = false): boolean =>
   folder !== undefined &&
-  voters.some(
-    (voter) => voter.id === id && (voter.folder === undefined ? isFounder : voter.folder === folder)
-  )
+  voters.some((voter) => voter.id === id && (voter.folder === undefined ? isFounder : voter.folder === folder))
 
-/** The voters of the next version; undefined if nothing is to change, or if no majority of them would answer. The first version only names directories. */
+/**
+ * The voters of the next version; undefined if nothing is to change, or if no majority of them would answer. The first
+ * version only names directories.
+ */
 export const nextVoters = (list: VoterList, changes: VoterChanges): ReadonlyArray<Voter> | undefined => {
   const { reports } = changes
   const wanted =
-    list.version === 0
-      ? [withFolders(list, reports)]
-      : (withFounders(list, reports) ?? oneVoterApart(list, changes))
+    list.version === 0 ? [withFolders(list, reports)] : (withFounders(list, reports) ?? oneVoterApart(list, changes))
   return wanted.find((voters) => {
-    const answering = voters.filter(
-      ({ folder, id }) => folder !== undefined && reports.get(id)?.folder === folder
-    )
+    const answering = voters.filter(({ folder, id }) => folder !== undefined && reports.get(id)?.folder === folder)
     return answering.length >= quorumSize(voters.length)
   })
 }
@@ -106,9 +105,7 @@ const oneVoterApart = ({ voters }: VoterList, { leader, leaving, reports, voters
     .filter((voter) => voter.id !== leader && mustGo(voter))
     .map((gone) => voters.filter((voter) => voter !== gone))
   const additions = [...reports]
-    .filter(
-      ([id, { folder }]) => folder !== undefined && !isListed(id) && !leaving.some((one) => one.id === id)
-    )
+    .filter(([id, { folder }]) => folder !== undefined && !isListed(id) && !leaving.some((one) => one.id === id))
     .map(([id, { folder }]) => voters.concat({ id, folder }))
   return hasRoom ? [...removals, ...additions] : removals
 }

@@ -1,12 +1,13 @@
 /**
- * The rule of `QuorumElection`: among the members that this node hears from, the smallest id leads. An incumbent stays while it is alive,
- * and a smaller id that returns waits for a cooldown before it takes over.
+ * The rule of `QuorumElection`: among the members that this node hears from, the smallest id leads. An incumbent stays
+ * while it is alive, and a smaller id that returns waits for a cooldown before it takes over.
  *
- * Each node decides from its own view, without voting or persistence. So two nodes with different views can both lead: the scripts in
- * `test/testdata/quorum` show when.
+ * Each node decides from its own view, without voting or persistence. So two nodes with different views can both lead:
+ * the scripts in `test/testdata/quorum` show when.
  *
- * A node without a leader has no incumbent to keep. Suppose that a restarts after b has taken over. By the original rule, a elects itself at
- * once, and b leads beside it for the whole cooldown. So in `strict` mode, nodes listen to whom their peers name as the leader:
+ * A node without a leader has no incumbent to keep. Suppose that a restarts after b has taken over. By the original
+ * rule, a elects itself at once, and b leads beside it for the whole cooldown. So in `strict` mode, nodes listen to
+ * whom their peers name as the leader:
  *
  * - A node without a leader follows a member that says it leads. It elects only when its peers have had time to name one.
  * - If two nodes lead all the same, as after a pause or a cut, the larger id gives way as soon as it hears the smaller.
@@ -24,8 +25,9 @@ export interface QuorumRules {
   /** How long in ms a member smaller than the incumbent must have been alive before it takes over. */
   readonly cooldownMillis: number
   /**
-   * `strict` counts and elects configured members only, and an incumbent without a quorum does not lead. `exact` counts whoever was heard
-   * from, self always, ignores whom others name, and an incumbent leads until the next decision, as the original does.
+   * `strict` counts and elects configured members only, and an incumbent without a quorum does not lead. `exact` counts
+   * whoever was heard from, self always, ignores whom others name, and an incumbent leads until the next decision, as
+   * the original does.
    */
   readonly mode: "exact" | "strict"
 }
@@ -54,7 +56,10 @@ export interface QuorumElectionState {
   readonly listensSinceMillis: number | undefined
 }
 
-/** A message of another node; `standby` is left out when it does not say whether it stands back: then nothing has changed. */
+/**
+ * A message of another node; `standby` is left out when it does not say whether it stands back: then nothing has
+ * changed.
+ */
 interface Heard<Tag> {
   readonly _tag: Tag
   readonly from: string
@@ -159,8 +164,7 @@ export const isLeader = (state: QuorumElectionState, nowMillis: number): boolean
   state.leader === state.rules.self && (state.rules.mode === "exact" || hasQuorum(state, nowMillis))
 
 /** Whether this node asks not to be elected; it says so in every message. */
-export const isStandby = (state: QuorumElectionState): boolean =>
-  state.contacts.get(state.rules.self)?.standby ?? false
+export const isStandby = (state: QuorumElectionState): boolean => state.contacts.get(state.rules.self)?.standby ?? false
 
 const heard = (
   state: QuorumElectionState,
@@ -218,21 +222,18 @@ const bootstrap = (
 ): QuorumStep => {
   const { contacts, listensSinceMillis = nowMillis, rounds, rules } = state
   const incumbent = candidates.find((id) => contacts.get(id)?.names === id)
-  if (incumbent !== undefined || rules.mode === "exact")
-    return lead(state, incumbent ?? candidates[0], "bootstrap")
+  if (incumbent !== undefined || rules.mode === "exact") return lead(state, incumbent ?? candidates[0], "bootstrap")
   const hasAsked = rounds >= roundsToListen || live.length >= rules.members.length
   const named = live.flatMap((id) => contacts.get(id)?.names ?? [])
   // A leader that stays unreachable is dead to this node, like any other.
-  const awaitsNamed =
-    named.some((id) => !live.includes(id)) && nowMillis - listensSinceMillis < rules.deadAfterMillis
-  return hasAsked && !awaitsNamed
-    ? lead(state, candidates[0], "bootstrap")
-    : [{ ...state, listensSinceMillis }, []]
+  const awaitsNamed = named.some((id) => !live.includes(id)) && nowMillis - listensSinceMillis < rules.deadAfterMillis
+  return hasAsked && !awaitsNamed ? lead(state, candidates[0], "bootstrap") : [{ ...state, listensSinceMillis }, []]
 }
 
 /**
- * The first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win before the smallest. No
- * cooldown protects an incumbent against a member that leads already, or that the incumbent itself follows.
+ * The first member before the incumbent that has cooled down; one still cooling is skipped, so a middle id may win
+ * before the smallest. No cooldown protects an incumbent against a member that leads already, or that the incumbent
+ * itself follows.
  */
 const preferred = (
   { contacts, leader = "", rules }: QuorumElectionState,
@@ -247,18 +248,13 @@ const preferred = (
   })
 
 /**
- * An addition to the original rule: the leader makes room at once and, for one cooldown, is elected by nobody while another live member can
- * be. Alone it has no leader until its next tick.
+ * An addition to the original rule: the leader makes room at once and, for one cooldown, is elected by nobody while
+ * another live member can be. Alone it has no leader until its next tick.
  */
 const resign = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   const { self, cooldownMillis } = state.rules
   if (state.leader !== self) return [state, []]
-  const resting = mark(
-    { ...state, standbyUntilMillis: nowMillis + cooldownMillis },
-    self,
-    { standby: true },
-    nowMillis
-  )
+  const resting = mark({ ...state, standbyUntilMillis: nowMillis + cooldownMillis }, self, { standby: true }, nowMillis)
   return lead(resting, withoutStandby(resting, liveSet(resting, nowMillis))[0], "resigned")
 }
 
@@ -270,10 +266,7 @@ const lead = (before: QuorumElectionState, leader: string | undefined, cause: Ch
   const state = { ...before, listensSinceMillis: undefined }
   if (leader === state.leader) return [state, []]
   const term = state.term + 1
-  return [
-    { ...state, leader, term },
-    [{ _tag: "LeaderChanged", previous: state.leader, leader, term, cause }]
-  ]
+  return [{ ...state, leader, term }, [{ _tag: "LeaderChanged", previous: state.leader, leader, term, cause }]]
 }
 
 /** Order of ids by code unit. */

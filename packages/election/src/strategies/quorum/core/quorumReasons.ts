@@ -11,7 +11,10 @@ import { disagrees, type HeardConfigs, standingsOfStrangers } from "../../../lea
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import { byCodeUnit, hasQuorum, liveSet, quorumNeeded, type QuorumElectionState } from "./quorumElection.ts"
 
-/** What this node's next decision would choose from: the live members, and of these the ones that did not resign lately, if any. */
+/**
+ * What this node's next decision would choose from: the live members, and of these the ones that did not resign lately,
+ * if any.
+ */
 interface View {
   readonly state: QuorumElectionState
   readonly nowMillis: number
@@ -20,7 +23,10 @@ interface View {
   readonly configs: Pick<HeardConfigs, "others" | "own">
 }
 
-/** Who leads and why by this node's own decision; who has another list of voters counts all the same, as no vote could be refused. */
+/**
+ * Who leads and why by this node's own decision; who has another list of voters counts all the same, as no vote could
+ * be refused.
+ */
 export const explainQuorum = (
   state: QuorumElectionState,
   nowMillis: number,
@@ -67,9 +73,7 @@ const standing = (view: View, id: string): Reason => {
   const aliveMillis = nowMillis - (contact?.liveSinceMillis ?? nowMillis)
   if (!live.includes(id)) {
     const silent = silence(contact, nowMillis, state.rules.deadAfterMillis)
-    return id === state.leader
-      ? because("leads", `until the next decision: ${silent}`)
-      : because("dead", silent)
+    return id === state.leader ? because("leads", `until the next decision: ${silent}`) : because("dead", silent)
   }
   if (id === state.leader) return because("leads", `alive for ${inSeconds(aliveMillis)}`)
   return hasQuorum(state, nowMillis)

@@ -41,9 +41,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   const twin = listing([{ ...present(members[0]), name: "n2" }])
   const stranger = listing([{ ...present(members[2]), id: "abc", name: "other" }])
 
-  it.for<
-    [string, Changes<EtcdState>, ReadonlyArray<string>, Record<string, EtcdPeerPort>, ReadonlyArray<string>]
-  >([
+  it.for<[string, Changes<EtcdState>, ReadonlyArray<string>, Record<string, EtcdPeerPort>, ReadonlyArray<string>]>([
     ["flags that fit", {}, [initial, "--initial-advertise-peer-urls", own], {}, []],
     ["a stray", lone, [initial], { [second]: listing(members) }, ["etcd.split problem"]],
     [
@@ -53,13 +51,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       { [second]: { state: "answers" } },
       ["etcd.split problem"]
     ],
-    [
-      "nodes that were restored alone, with one id",
-      lone,
-      [initial],
-      { [second]: twin },
-      ["etcd.split problem"]
-    ],
+    ["nodes that were restored alone, with one id", lone, [initial], { [second]: twin }, ["etcd.split problem"]],
     ["a cluster that was shrunk to one", lone, [initial], {}, ["etcd.removed note"]],
     [
       "a removed member that runs alone",
@@ -68,13 +60,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       { [third]: listing(members.slice(2)) },
       ["etcd.split problem"]
     ],
-    [
-      "a stranger at a removed member's address",
-      pair,
-      [initial],
-      { [third]: stranger },
-      ["etcd.removed problem"]
-    ],
+    ["a stranger at a removed member's address", pair, [initial], { [third]: stranger }, ["etcd.removed problem"]],
     ["a member that was replaced", {}, [initial.replace(`n3=${third}`, `old=${fresh}`)], {}, []],
     [
       "a new address",
@@ -90,13 +76,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       { [fresh]: listing([]), [own]: listing([]) },
       []
     ],
-    [
-      "a forced start that has members again",
-      {},
-      ["--force-new-cluster"],
-      {},
-      ["etcd.forcedCluster problem"]
-    ],
+    ["a forced start that has members again", {}, ["--force-new-cluster"], {}, ["etcd.forcedCluster problem"]],
     [
       "a forced start that has dropped members",
       lone,
@@ -123,10 +103,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["nothing for a member that may have its settings in a file", ["--config-file=etcd.yaml"], []],
     ["nothing for the command line of another member, as through a load balancer", ["--name=n2"], []]
   ])("comparing the command lines shows %s", (_, words, summaries) => {
-    const flags = new Map([n1, n2].map((id) => [id, flagsOf(["--max-txn-ops", "512"])])).set(
-      n3,
-      flagsOf(words)
-    )
+    const flags = new Map([n1, n2].map((id) => [id, flagsOf(["--max-txn-ops", "512"])])).set(n3, flagsOf(words))
     const { findings } = readEtcd({ ...surveyWith({}), data: { ...noData, flags } })
     assert.deepStrictEqual(
       findings.map(({ summary }) => summary),

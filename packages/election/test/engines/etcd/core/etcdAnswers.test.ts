@@ -14,24 +14,15 @@ it("200 is a success whatever its body, which is for the decoder", () => {
 it("the body tells, not the HTTP status: releases differ in it", () => {
   for (const status of [400, 412]) {
     assert.strictEqual(tagOf(status, { code: 9, message: "etcdserver: not leader" }), "NotLeader")
-    assert.strictEqual(
-      tagOf(status, { code: 9, message: "etcdserver: bad leader transferee" }),
-      "BadTransferee"
-    )
-    assert.strictEqual(
-      tagOf(status, { code: 9, message: "etcdserver: authentication is not enabled" }),
-      "AuthDisabled"
-    )
+    assert.strictEqual(tagOf(status, { code: 9, message: "etcdserver: bad leader transferee" }), "BadTransferee")
+    assert.strictEqual(tagOf(status, { code: 9, message: "etcdserver: authentication is not enabled" }), "AuthDisabled")
   }
 })
 
 it("a missing, unknown or outdated token asks for a new one, a wrong password does not", () => {
   assert.strictEqual(tagOf(400, { code: 3, message: "etcdserver: user name is empty" }), "TokenRefused")
   assert.strictEqual(tagOf(401, { code: 16, message: "etcdserver: invalid auth token" }), "TokenRefused")
-  assert.strictEqual(
-    tagOf(400, { code: 3, message: "etcdserver: revision of auth store is old" }),
-    "TokenRefused"
-  )
+  assert.strictEqual(tagOf(400, { code: 3, message: "etcdserver: revision of auth store is old" }), "TokenRefused")
   assert.strictEqual(
     tagOf(400, { code: 3, message: "etcdserver: authentication failed, invalid user ID or password" }),
     "Unauthorized"

@@ -60,10 +60,7 @@ it("metrics are read by peer, ids as the API writes them, whatever else they hol
     `${name}_sum{To="no id"} 1`,
     "etcd_server_has_leader 1"
   ].join("\n")
-  assert.deepStrictEqual(
-    readPeerRecords(text),
-    new Map([["10501334649042878790", { sumSeconds: 0.0219, count: 1 }]])
-  )
+  assert.deepStrictEqual(readPeerRecords(text), new Map([["10501334649042878790", { sumSeconds: 0.0219, count: 1 }]]))
   const flood = Array.from({ length: 3000 }, (_, index) => {
     const id = index.toString(16)
     return `${name}_sum{To="${id}"} 1\n${name}_count{To="${id}"} 1`

@@ -15,8 +15,7 @@ const withLog = (committed: number, applied: number) => (state: EtcdState) => ({
 const merged = (more: Partial<EtcdState>) => (state: EtcdState) => ({ ...state, ...more })
 const unconfirmed = merged({ isConfirmed: false, revision: undefined })
 describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) => {
-  const { alarms, members, metricLines, metrics, n1, n2, n3, read, status, surveyWith } =
-    recordedEtcd(version)
+  const { alarms, members, metricLines, metrics, n1, n2, n3, read, status, surveyWith } = recordedEtcd(version)
   const alone = (state: EtcdState) => ({
     ...state,
     leader: state.id,
@@ -143,10 +142,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   })
 
   it("calls it a problem when the leader is defragmenting, which stops the renewal of leases", () => {
-    const defragmenting = withoutStatus(
-      { ...metrics, id: n1, isLeader: true, isDefragmenting: true },
-      members
-    )
+    const defragmenting = withoutStatus({ ...metrics, id: n1, isLeader: true, isDefragmenting: true }, members)
     assert.include(faultsIn(read({ n1: () => defragmenting })), "etcd.defragmenting problem n1")
   })
 
@@ -197,31 +193,15 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       []
     ],
     ["NOSPACE", everywhere(withStatus({ alarms })), ["etcd.noSpace outage n1"]],
-    [
-      "CORRUPT",
-      everywhere(withStatus({ alarms: [{ member: n2, alarm: "CORRUPT" }] })),
-      ["etcd.corrupt outage n2"]
-    ],
+    ["CORRUPT", everywhere(withStatus({ alarms: [{ member: n2, alarm: "CORRUPT" }] })), ["etcd.corrupt outage n2"]],
     [
       "an alarm that only a member without a leader remembers",
       { n3: (state) => ({ ...withStatus({ alarms })(state), leader: undefined }) },
       ["n3 cutOff"]
     ],
-    [
-      "95% of the quota in use",
-      { n2: withStatus({ sizeBytes: 1e6, usedBytes: 1e6 }) },
-      ["etcd.nearQuota problem n2"]
-    ],
-    [
-      "95% of the quota, mostly free pages",
-      { n2: withStatus({ sizeBytes: 1e6 }) },
-      ["etcd.nearQuota note n2"]
-    ],
-    [
-      "no quota",
-      everywhere((state) => withMetrics({ quotaBytes: -1 })(withStatus({ sizeBytes: 1e12 })(state))),
-      []
-    ],
+    ["95% of the quota in use", { n2: withStatus({ sizeBytes: 1e6, usedBytes: 1e6 }) }, ["etcd.nearQuota problem n2"]],
+    ["95% of the quota, mostly free pages", { n2: withStatus({ sizeBytes: 1e6 }) }, ["etcd.nearQuota note n2"]],
+    ["no quota", everywhere((state) => withMetrics({ quotaBytes: -1 })(withStatus({ sizeBytes: 1e12 })(state))), []],
     ["a leader that cannot commit", everywhere(unconfirmed), ["etcd.noCommit outage n1"]],
     [
       "a follower that hears the leader and is not heard",
@@ -243,11 +223,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       ["etcd.applyBacklog outage n1", "n1 behind"]
     ],
     ["few descriptors", { n3: withMetrics({ descriptorShare: 0.95 }) }, ["etcd.descriptors problem n3"]],
-    [
-      "slow syncs",
-      { n3: withMetrics({ syncs: { count: 1000, slow: 20, stalled: 5 } }) },
-      ["etcd.slowDisk note n3"]
-    ],
+    ["slow syncs", { n3: withMetrics({ syncs: { count: 1000, slow: 20, stalled: 5 } }) }, ["etcd.slowDisk note n3"]],
     [
       "mostly slow syncs",
       {
@@ -265,14 +241,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
         n2: "timedOut",
         n3: "timedOut"
       },
-      [
-        "etcd.isolated outage n2,n3",
-        "n2 down",
-        "n2 silent: timedOut",
-        "n3 down",
-        "n3 silent: timedOut",
-        "no leader"
-      ]
+      ["etcd.isolated outage n2,n3", "n2 down", "n2 silent: timedOut", "n3 down", "n3 silent: timedOut", "no leader"]
     ],
     ["a downgrade", everywhere(withStatus({ downgradeTo: "3.6.0" })), ["etcd.downgrading note"]],
     ["two versions", { n3: merged({ version: "3.5.0" }) }, ["etcd.mixedVersions note"]],
@@ -282,21 +251,13 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
       { n3: (state) => withoutStatus({ ...state.metrics, isLeader: false, isDefragmenting: true }, members) },
       ["etcd.defragmenting note n3", "n3 unknown"]
     ],
-    [
-      "a member with another cluster id",
-      { n3: merged({ clusterId: "1" }) },
-      ["n3 down", "n3 silent: otherCluster"]
-    ],
+    ["a member with another cluster id", { n3: merged({ clusterId: "1" }) }, ["n3 down", "n3 silent: otherCluster"]],
     [
       "--force-new-cluster on the local member",
       { n1: alone, n2: merged({ leader: n2 }), n3: merged({ leader: n2 }) },
       ["n1 down", "n1 silent: otherCluster"]
     ],
-    [
-      "a member that announces another's URL",
-      { n3: merged({ id: n2 }) },
-      ["n3 silent: staleAddress", "n3 unknown"]
-    ],
+    ["a member that announces another's URL", { n3: merged({ id: n2 }) }, ["n3 silent: staleAddress", "n3 unknown"]],
     [
       "a quorum behind certificates that we refuse",
       { n2: "certificate", n3: "certificate" },
@@ -377,16 +338,13 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   })
 
   it("names a peer address at which a running member does not listen", () =>
-    assert.deepStrictEqual(
-      faultsIn(read({ n3: merged({ leader: undefined }) }, false, { state: "refused" })),
-      ["etcd.peerPortClosed problem n3", "n3 cutOff"]
-    ))
+    assert.deepStrictEqual(faultsIn(read({ n3: merged({ leader: undefined }) }, false, { state: "refused" })), [
+      "etcd.peerPortClosed problem n3",
+      "n3 cutOff"
+    ]))
 
   it("names it too while that member works over the connections that it opens", () =>
-    assert.include(
-      faultsIn(read({ n2: cutFromN3 }, false, { state: "refused" })),
-      "etcd.peerPortClosed problem n3"
-    ))
+    assert.include(faultsIn(read({ n2: cutFromN3 }, false, { state: "refused" })), "etcd.peerPortClosed problem n3"))
 
   it("does not advise replacing a corrupt member that has been removed", () => {
     const [finding] = read(everywhere(withStatus({ alarms: [{ member: "abc", alarm: "CORRUPT" }] }))).findings

@@ -14,11 +14,7 @@ const follower = (id, uptimeSeconds, peer, probes) => ({
   isVoter: true,
   last: {
     links: new Map([[peer, "up"]]),
-    metrics: metricsOf(
-      id,
-      uptimeSeconds,
-      `etcd_network_peer_round_trip_time_seconds_count{To="${peer}"} ${probes}`
-    )
+    metrics: metricsOf(id, uptimeSeconds, `etcd_network_peer_round_trip_time_seconds_count{To="${peer}"} ${probes}`)
   }
 })
 

@@ -18,9 +18,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
     assert.isUndefined(commandOf(fragmented, true))
     assert.isUndefined(commandOf({ ...fragmented, n3: "refused" }))
-    assert.isUndefined(
-      commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) })
-    )
+    assert.isUndefined(commandOf({ ...fragmented, n1: withStatus({ alarms, sizeBytes, usedBytes: sizeBytes }) }))
   })
 
   it.each([

@@ -43,16 +43,8 @@ it.for<[string, ReadonlyArray<AskedPeer>, RegExp]>([
   ],
   ["cluster ids that differ everywhere", [peer(1), peer(2, foreign)], /copy of every data directory/],
   ["an expired certificate", [peer(1), peer(2, chain(-1))], /peer certificate of n2 expired/],
-  [
-    "a certificate for another host",
-    [peer(1, chain(1e10, { isForOtherHost: true })), peer(2)],
-    /of n1 does not name/
-  ],
-  [
-    "no fault in a certificate that is about to expire",
-    [peer(1), peer(2, chain(1))],
-    /all peer ports answer/
-  ],
+  ["a certificate for another host", [peer(1, chain(1e10, { isForOtherHost: true })), peer(2)], /of n1 does not name/],
+  ["no fault in a certificate that is about to expire", [peer(1), peer(2, chain(1))], /all peer ports answer/],
   ["no quorum to wait for", [peer(1)], /answers no client; check its log and its disk$/]
 ])("a waiting member's peer ports show %s", ([, peers, sentence]) => assert.match(why(...peers), sentence))
 

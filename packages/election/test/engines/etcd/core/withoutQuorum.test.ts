@@ -37,8 +37,7 @@ it.each([
   (stalled, fault) => {
     const [syncs, laterSyncs] = [6, stalled].map((slow) => ({ count: 9_000_000 + slow, slow, stalled: slow }))
     const reading = read({
-      n3: ({ metrics }) =>
-        withoutStatus({ ...metrics, hasLeader: true, isLeader: false, syncs, laterSyncs }, members)
+      n3: ({ metrics }) => withoutStatus({ ...metrics, hasLeader: true, isLeader: false, syncs, laterSyncs }, members)
     })
     assert.deepStrictEqual(faultsIn(reading), [fault, "n3 unknown"])
   }

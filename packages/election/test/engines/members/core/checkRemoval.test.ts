@@ -29,24 +29,14 @@ const check = (
   members: ReadonlyArray<GroupMember>,
   removal: Partial<MemberRemoval>,
   joinsAs: MembersReading["joinsAs"] = "learner"
-) =>
-  checkRemoval(
-    { old: member("n1"), ...removal },
-    { group: "default", self: "n1", leader: "n1", members, joinsAs }
-  )
+) => checkRemoval({ old: member("n1"), ...removal }, { group: "default", self: "n1", leader: "n1", members, joinsAs })
 
-const problems = (...given: Parameters<typeof check>) =>
-  check(...given).blockers.map(({ problem }) => problem)
+const problems = (...given: Parameters<typeof check>) => check(...given).blockers.map(({ problem }) => problem)
 
 const three = ["n1", "n2", "n3"].map((name) => member(name))
 
 it("lists the steps of a replacement, in which a dead member goes first", () => {
-  const joining = [
-    "add n4 as a learner",
-    "wait until you have started n4",
-    "wait until n4 has caught up",
-    "promote n4"
-  ]
+  const joining = ["add n4 as a learner", "wait until you have started n4", "wait until n4 has caught up", "promote n4"]
   assert.deepStrictEqual(check(three, named("n4")).steps, [...joining, "hand leadership to n4", "remove n1"])
   const withDead = three.with(0, member("n1", silent))
   assert.deepStrictEqual(check(withDead, { ...named("n4"), isDead: true }).steps, ["remove n1", ...joining])
@@ -109,17 +99,12 @@ it("the old name is free only once its member is dead", () => {
 it("a new member may not listen where another one does", () => {
   const { replacement } = named("n4")
   for (const taken of [{ peerAddress: "n2:1" }, { clientAddress: "n2:2" }])
-    assert.match(
-      problems(three, { replacement: { ...replacement, ...taken } }, "voter").join(),
-      /is the address of n2/
-    )
+    assert.match(problems(three, { replacement: { ...replacement, ...taken } }, "voter").join(), /is the address of n2/)
 })
 
 it("warns of an even number of voters", () => {
   const { warnings } = check([...three, member("n4"), member("n5")], {})
-  assert.deepStrictEqual(warnings, [
-    "4 voters will be left, of which only 1 may fail; 3 voters are just as safe"
-  ])
+  assert.deepStrictEqual(warnings, ["4 voters will be left, of which only 1 may fail; 3 voters are just as safe"])
 })
 
 const deadN1 = member("n1", { ...silent, silentMillis: 9000 })
@@ -144,17 +129,10 @@ const next = (removal: Partial<MemberRemoval>, seen: Partial<MembersReading>) =>
 
 it("an empty node takes its own seat only when all others are caught up, and is never removed", () => {
   const removal = { ...named("n1"), isDead: true }
-  const five = [
-    deadN1,
-    ...["n2", "n3", "n4"].map((name) => member(name)),
-    member("n5", { isCaughtUp: false })
-  ]
+  const five = [deadN1, ...["n2", "n3", "n4"].map((name) => member(name)), member("n5", { isCaughtUp: false })]
   assert.strictEqual(next(removal, { members: five }), "n5 to catch up")
   assert.strictEqual(next(removal, { members: three.with(0, deadN1), ...orders(["n2", "n3"]) }), "Start")
-  assert.strictEqual(
-    next(removal, { members: three.with(0, member("n1", { isCaughtUp: false })) }),
-    "n1 to catch up"
-  )
+  assert.strictEqual(next(removal, { members: three.with(0, member("n1", { isCaughtUp: false })) }), "n1 to catch up")
   assert.strictEqual(next(removal, orders(["n2", "n3"])), "all replicas of A/ORDERS to catch up")
   assert.strictEqual(next(removal, orders(["n1", "n2", "n3"])), "Done")
 })
@@ -174,9 +152,6 @@ it("asks to accept a loss only where there may be one, and lists all of it", () 
   const offlineSets = Array.from({ length: 9 }, (_, index) => `A/S${index}`)
   assert.strictEqual(next({ isDead: true }, seen), "Change")
   assert.include(next({ isDead: true }, { ...seen, offlineSets }), offlineSets.join(", "))
-  assert.include(
-    next({ isDead: true }, { ...seen, unlisted: ["account B"] }),
-    "of account B, which cannot be listed"
-  )
+  assert.include(next({ isDead: true }, { ...seen, unlisted: ["account B"] }), "of account B, which cannot be listed")
   assert.include(next({ isDead: true }, { ...seen, offlineSets: undefined }), "of any account")
 })

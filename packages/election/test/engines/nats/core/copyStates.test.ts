@@ -25,12 +25,7 @@ const followersOf = (group: string, error: string | undefined, change?: (answers
 it.each([
   ["under writes", lately, undefined, "current"],
   ["without writes", longAgo, undefined, "behind"],
-  [
-    "that fails its health check",
-    lately,
-    "JetStream stream 'APP > S' is not current: group node unhealthy",
-    "behind"
-  ],
+  ["that fails its health check", lately, "JetStream stream 'APP > S' is not current: group node unhealthy", "behind"],
   [
     "beside a consumer that fails it",
     lately,

@@ -98,9 +98,6 @@ it("names the leader if its copy is the short one", () => {
 it.for([
   [1, [`problem nats.copiesDiffer copy ${follower}`]],
   [60, []]
-] as const)(
-  "finds a copy of a busy work queue that keeps removed messages (first then: %i)",
-  ([then, expected]) => {
-    assert.deepStrictEqual(levelsOf(queueAt(50, 1), queueAt(60, then)), [...expected])
-  }
-)
+] as const)("finds a copy of a busy work queue that keeps removed messages (first then: %i)", ([then, expected]) => {
+  assert.deepStrictEqual(levelsOf(queueAt(50, 1), queueAt(60, then)), [...expected])
+})

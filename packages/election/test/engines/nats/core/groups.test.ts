@@ -11,44 +11,38 @@ it.for([
   ["file", {}, []],
   ["file", { mem_storage: true }, ["S/C"]],
   ["memory", {}, ["S", "S/C"]]
-])(
-  "knows what lives only in memory, also without a leader (stream: %s, consumer: %j)",
-  ([storage, config, names]) => {
-    for (const isLed of [true, false]) {
-      const { groups } = readingOf(
-        surveyOf(
-          everyCopy((copy) => {
-            copy.config.storage = storage
-            if (!isLed) delete copy.cluster.leader
-            copy.consumer_detail = [{ name: "C", cluster: copy.cluster, config }]
-          })
-        )
+])("knows what lives only in memory, also without a leader (stream: %s, consumer: %j)", ([storage, config, names]) => {
+  for (const isLed of [true, false]) {
+    const { groups } = readingOf(
+      surveyOf(
+        everyCopy((copy) => {
+          copy.config.storage = storage
+          if (!isLed) delete copy.cluster.leader
+          copy.consumer_detail = [{ name: "C", cluster: copy.cluster, config }]
+        })
       )
-      assert.deepStrictEqual(
-        groups.filter(({ isVolatile }) => isVolatile === true).map(({ name }) => name),
-        names
-      )
-    }
+    )
+    assert.deepStrictEqual(
+      groups.filter(({ isVolatile }) => isVolatile === true).map(({ name }) => name),
+      names
+    )
   }
-)
+})
 
 it.for([
   [0, undefined],
   [1, true],
   [2, undefined]
-])(
-  "expects an election in a stream without a leader only after a minority has gone (gone: %i)",
-  ([gone, expected]) => {
-    const { groups } = readingOf(
-      surveyOf((answers) => {
-        answers.JSZ = answers.JSZ.slice(0, 3 - gone)
-        answers.infos = answers.infos.slice(0, 3 - gone)
-        for (const report of answers.JSZ) delete copyOn(report).cluster.leader
-      })
-    )
-    assert.strictEqual(groups.find(({ name }) => name === "S").isFailingOver, expected)
-  }
-)
+])("expects an election in a stream without a leader only after a minority has gone (gone: %i)", ([gone, expected]) => {
+  const { groups } = readingOf(
+    surveyOf((answers) => {
+      answers.JSZ = answers.JSZ.slice(0, 3 - gone)
+      answers.infos = answers.infos.slice(0, 3 - gone)
+      for (const report of answers.JSZ) delete copyOn(report).cluster.leader
+    })
+  )
+  assert.strictEqual(groups.find(({ name }) => name === "S").isFailingOver, expected)
+})
 
 it("shows the storage that is nearer to its limit", () => {
   const { members } = readingOf(surveyOf(({ JSZ }) => (n2(JSZ).data.memory = 1e6)))
@@ -81,10 +75,7 @@ it.for([true, false])(
       members.map(({ isOutOfReach }) => isOutOfReach),
       [undefined, true, true]
     )
-    assert.isEmpty([
-      ...findings,
-      ...groups.flatMap(({ copies }) => copies).filter(({ state }) => state !== "current")
-    ])
+    assert.isEmpty([...findings, ...groups.flatMap(({ copies }) => copies).filter(({ state }) => state !== "current")])
   }
 )
 

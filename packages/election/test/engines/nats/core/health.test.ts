@@ -17,9 +17,7 @@ it.each([
 
 it("calls it an outage when the only server of a stream cannot load it", () => {
   const survey = surveyOf(({ HEALTHZ }) => {
-    n2(HEALTHZ).data.errors = [
-      { error: "JetStream stream 'APP > AUDIT' is not current: error creating store" }
-    ]
+    n2(HEALTHZ).data.errors = [{ error: "JetStream stream 'APP > AUDIT' is not current: error creating store" }]
   })
   const [finding] = readingOf(survey, survey).findings
   assert.strictEqual(finding?.level, "outage")

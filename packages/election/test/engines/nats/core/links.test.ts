@@ -106,9 +106,7 @@ it("says that the routes were not checked unless every running server was asked"
   const survey = surveyOf(() => undefined)
   const all = [...present(survey.heardBy)]
   const isUnchecked = [all, all.slice(1), []].map((asked) =>
-    readingOf({ ...survey, heardBy: new Map(asked) }).unchecked.some(({ what }) =>
-      what.includes("every route")
-    )
+    readingOf({ ...survey, heardBy: new Map(asked) }).unchecked.some(({ what }) => what.includes("every route"))
   )
   assert.deepStrictEqual(isUnchecked, [false, true, true])
 })

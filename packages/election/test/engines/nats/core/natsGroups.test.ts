@@ -1,12 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import {
-  encodeRequest,
-  groupName,
-  isAssetName,
-  parseGroup
-} from "../../../../src/engines/nats/core/natsGroups.ts"
+import { encodeRequest, groupName, isAssetName, parseGroup } from "../../../../src/engines/nats/core/natsGroups.ts"
 
 const assetName = fc.string({ minLength: 1, maxLength: 30 }).filter(isAssetName)
 

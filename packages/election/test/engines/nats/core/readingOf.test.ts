@@ -22,9 +22,7 @@ const storage =
     (n2(JSZ).data.storage = share * present(n2(JSZ).data.config?.max_storage))
 
 const withConsumer = (fields: object) =>
-  everyCopy(
-    (copy) => (idle(copy).consumer_detail = [{ name: "C", cluster: present(copy.cluster), ...fields }])
-  )
+  everyCopy((copy) => (idle(copy).consumer_detail = [{ name: "C", cluster: present(copy.cluster), ...fields }]))
 const unhealthy =
   (error: string) =>
   ({ HEALTHZ }: Answers) =>
@@ -46,8 +44,7 @@ const unlisted = (uptimeMillis: number) => (answers: Answers) => {
   const copy = copyOn(n2(answers.JSZ))
   Object.assign(copy, { cluster: { leader: "n2" }, config: { ...copy.config, num_replicas: 1 } })
   copy.state.messages = 1
-  for (const { data, server } of answers.JSZ)
-    if (server.name !== "n2") delete data.account_details[0].stream_detail
+  for (const { data, server } of answers.JSZ) if (server.name !== "n2") delete data.account_details[0].stream_detail
   n2(answers.VARZ).data.start = "2026-01-01T00:00:00Z"
   n2(answers.VARZ).server.time = new Date(Date.UTC(2026, 0) + uptimeMillis).toISOString()
 }
@@ -62,10 +59,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
     "problem nats.connectionLimit",
     ({ VARZ }) => (n2(VARZ).data.connections = 0.95 * present(n2(VARZ).data.max_connections))
   ],
-  [
-    "problem nats.certificateExpires",
-    ({ VARZ }) => (n2(VARZ).data.tls_cert_not_after = present(n2(VARZ).server.time))
-  ],
+  ["problem nats.certificateExpires", ({ VARZ }) => (n2(VARZ).data.tls_cert_not_after = present(n2(VARZ).server.time))],
   [
     "problem nats.unhealthy",
     ({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error: "stream write error: no space left on device" }])
@@ -76,10 +70,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["problem nats.leafDown", ({ VARZ }) => (n2(VARZ).data.leaf = { remotes: [{}] })],
   ["note nats.slowConsumers", ({ VARZ }) => (n2(VARZ).data.slow_consumers = 1)],
   ["note nats.consumerPaused", withConsumer({ paused: true })],
-  [
-    "note nats.consumerBlocked",
-    withConsumer({ config: { max_ack_pending: 3 }, num_ack_pending: 3, num_pending: 1 })
-  ],
+  ["note nats.consumerBlocked", withConsumer({ config: { max_ack_pending: 3 }, num_ack_pending: 3, num_pending: 1 })],
   ["problem nats.consumerAhead", withConsumer({ ack_floor: { stream_seq: 20 } })],
   ["problem nats.sourceBroken", everyCopy((copy) => (idle(copy).sources = [{ name: "S", seq: 20 }]))],
   [
@@ -94,10 +85,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["note nats.unhealthy", unhealthy("group node missing")],
   ["", unhealthy("stream catching up")],
   ["problem nats.otherDomain", ({ infos }) => (n2(infos).domain = "x")],
-  [
-    "problem nats.consumerLimit",
-    everyCopy(({ config, state }) => (config.max_consumers = state.consumer_count = 2))
-  ],
+  ["problem nats.consumerLimit", everyCopy(({ config, state }) => (config.max_consumers = state.consumer_count = 2))],
   [
     "problem nats.consumerBlocked",
     withConsumer({
@@ -128,10 +116,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   [
     "outage nats.renamed",
     ({ JSZ }) =>
-      JSZ.map(
-        ({ data }) =>
-          (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "k3VxQ0aB", offline: true }] })
-      )
+      JSZ.map(({ data }) => (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "k3VxQ0aB", offline: true }] }))
   ],
   [
     "note nats.notMember",
@@ -248,32 +233,29 @@ it("names a consumer whose only server is down, once", () => {
 it.for([
   ["2020-01-02T00:00:00Z", []],
   ["2020-01-04T00:00:00Z", ["nats.sourceBroken"]]
-] as const)(
-  "asks whether a stream has copied anything since its source was created at %s",
-  ([created, codes]) => {
-    const survey = surveyOf(() => undefined)
-    const stream = present("found" in survey.streams ? survey.streams.found[0] : undefined)
-    const named = (name: string, last_seq: number) => ({
-      ...stream,
-      ts: "2021-01-01T00:00:00Z",
-      config: { ...stream.config, name, subjects: [] },
-      state: { ...stream.state, last_seq, last_ts: "2020-01-03T00:00:00Z" }
-    })
-    const found = [
-      { ...named("SRC", 4), created },
-      { ...named("DEST", 9), created: "2020-01-01T00:00:00Z", sources: [{ name: "SRC" }] }
-    ]
-    const { findings } = readingOf({
-      ...survey,
-      system: undefined,
-      streams: { found, silent: [], unsupported: {} }
-    })
-    assert.deepStrictEqual(
-      findings.map(({ code }) => code),
-      [...codes]
-    )
-  }
-)
+] as const)("asks whether a stream has copied anything since its source was created at %s", ([created, codes]) => {
+  const survey = surveyOf(() => undefined)
+  const stream = present("found" in survey.streams ? survey.streams.found[0] : undefined)
+  const named = (name: string, last_seq: number) => ({
+    ...stream,
+    ts: "2021-01-01T00:00:00Z",
+    config: { ...stream.config, name, subjects: [] },
+    state: { ...stream.state, last_seq, last_ts: "2020-01-03T00:00:00Z" }
+  })
+  const found = [
+    { ...named("SRC", 4), created },
+    { ...named("DEST", 9), created: "2020-01-01T00:00:00Z", sources: [{ name: "SRC" }] }
+  ]
+  const { findings } = readingOf({
+    ...survey,
+    system: undefined,
+    streams: { found, silent: [], unsupported: {} }
+  })
+  assert.deepStrictEqual(
+    findings.map(({ code }) => code),
+    [...codes]
+  )
+})
 
 it("takes a server whose routes hang for cut off, and not the majority that it cannot hear", () => {
   const { findings, groups } = readingOf(
@@ -298,8 +280,7 @@ it("reports an outage when the streams are not listed while a server is down, si
   const { findings, groups } = readingOf({
     ...surveyOf((answers) => {
       const holder = copyOn(n2(answers.JSZ)).cluster?.leader
-      const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder))
-        .server.name
+      const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder)).server.name
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
       answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)
     }),
@@ -366,26 +347,23 @@ it("believes the leaders where the servers advertise no addresses", () => {
   )
 })
 
-it.for([true, false])(
-  "finds the server whose client port is closed to us (system account: %s)",
-  (hasSystem) => {
-    const survey = surveyOf(() => undefined)
-    const silence = { cause: "timedOut", detail: "no answer" } as const
-    const contacts = survey.contacts.with(1, { ...n2(survey.contacts), info: undefined, silence })
-    const { groups, members } = readingOf({
-      ...survey,
-      contacts,
-      system: hasSystem ? survey.system : undefined
-    })
-    assert.deepInclude(n2(members), { name: "n2", silence, isReachedByPeers: true })
-    // It may be out of file descriptors, and then cannot vote.
-    const copies = groups.flatMap((group) => (group.rule === "quorum" ? group.copies : []))
-    assert.deepStrictEqual(
-      new Set(copies.map(({ member, state }) => `${member} ${state}`)),
-      new Set(["n1 current", "n2 unknown", "n3 current"])
-    )
-  }
-)
+it.for([true, false])("finds the server whose client port is closed to us (system account: %s)", (hasSystem) => {
+  const survey = surveyOf(() => undefined)
+  const silence = { cause: "timedOut", detail: "no answer" } as const
+  const contacts = survey.contacts.with(1, { ...n2(survey.contacts), info: undefined, silence })
+  const { groups, members } = readingOf({
+    ...survey,
+    contacts,
+    system: hasSystem ? survey.system : undefined
+  })
+  assert.deepInclude(n2(members), { name: "n2", silence, isReachedByPeers: true })
+  // It may be out of file descriptors, and then cannot vote.
+  const copies = groups.flatMap((group) => (group.rule === "quorum" ? group.copies : []))
+  assert.deepStrictEqual(
+    new Set(copies.map(({ member, state }) => `${member} ${state}`)),
+    new Set(["n1 current", "n2 unknown", "n3 current"])
+  )
+})
 
 const leads = ({ data, server }: JetStreamReport) => data.meta_cluster?.leader === server.name
 
@@ -394,9 +372,7 @@ it("names a dead server once, though the meta leader has forgotten its name", ()
   const { members } = readingOf(
     surveyOf((answers) => {
       const holder = copyOn(present(answers.JSZ[0])).cluster?.leader
-      const peer = present(
-        answers.JSZ.find(leads)?.data.meta_cluster?.replicas?.find((one) => one.name !== holder)
-      )
+      const peer = present(answers.JSZ.find(leads)?.data.meta_cluster?.replicas?.find((one) => one.name !== holder))
       dead = peer.name
       peer.name = `Server name unknown at this time (peerID: ${peer.peer})`
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
@@ -411,9 +387,7 @@ it("names a dead server once, though the meta leader has forgotten its name", ()
 
 it("does not advise to consume from a full stream that keeps what was consumed", () => {
   const { findings } = readingOf(
-    surveyOf(
-      everyCopy(({ config, state }) => Object.assign(config, { discard: "new", max_msgs: state.messages }))
-    )
+    surveyOf(everyCopy(({ config, state }) => Object.assign(config, { discard: "new", max_msgs: state.messages })))
   )
   assert.match(findings[0]?.remedy ?? "", /^raise .*only with workqueue or interest retention$/)
 })
@@ -467,9 +441,7 @@ it("says that it cannot see a store_dir that was deleted under a running server"
 
 it("does not take the servers that run for a quorum of a meta group that has fewer peers", () => {
   const survey = surveyOf(({ JSZ }) =>
-    JSZ.map(
-      ({ data }) => (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "old", offline: true }] })
-    )
+    JSZ.map(({ data }) => (data.meta_cluster = { cluster_size: 3, replicas: [{ name: "old", offline: true }] }))
   )
   const { findings, groups } = readingOf({ ...survey, streams: { failure: "noMetaLeader", detail: "" } })
   assert.strictEqual(groups[0]?.rule, "vote")
@@ -498,18 +470,13 @@ it("does not miss the servers of another cluster of a supercluster, which are ne
       cluster: { name: "far", leader: "f1", replicas: [{ name: "f2", current: true, active: 1e6 }] }
     })
   })
-  assert.isTrue(
-    readingOf({ ...survey, system: undefined }).members.every(({ silence }) => silence === undefined)
-  )
+  assert.isTrue(readingOf({ ...survey, system: undefined }).members.every(({ silence }) => silence === undefined))
 })
 
 it("takes a stream that is listed without a server for one that does not answer", () => {
   const survey = surveyOf(({ list }) => (present(list.streams[0]).cluster = { name: "c" }))
   const { findings, groups } = readingOf({ ...survey, system: undefined })
-  assert.deepStrictEqual(
-    [findings.map(({ summary }) => summary), groups.length],
-    [["stream S is not answering"], 1]
-  )
+  assert.deepStrictEqual([findings.map(({ summary }) => summary), groups.length], [["stream S is not answering"], 1])
 })
 
 it.for([
@@ -524,8 +491,7 @@ it.for([0, 1])("finds consumers whose only server is gone (listed: %i)", (count)
   const { findings } = readingOf(
     surveyOf((answers) => {
       const holder = copyOn(n2(answers.JSZ)).cluster?.leader
-      const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder))
-        .server.name
+      const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder)).server.name
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
       answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)
       present(answers.list.streams[0]).state.consumer_count = count

@@ -40,7 +40,6 @@ it.for([
     reloaded,
     ["nats.peerCertificateHost n2", "nats.peerCertificateHost n3"]
   ]
-])(
-  "asks whether certificates for other hosts would keep servers from rejoining: %s",
-  ([, chains, change, faults]) => expect(found(chains, change)).toEqual(faults)
+])("asks whether certificates for other hosts would keep servers from rejoining: %s", ([, chains, change, faults]) =>
+  expect(found(chains, change)).toEqual(faults)
 )

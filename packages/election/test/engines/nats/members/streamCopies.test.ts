@@ -81,26 +81,11 @@ it.each([
     {},
     "n4 has room for 10.0 MiB"
   ],
-  [
-    "the moves before it",
-    [replicated(40), stream("T", ["n2", "n1", "n3"], 60)],
-    {},
-    "APP/S: n4 has room for 30.0 MiB"
-  ],
+  ["the moves before it", [replicated(40), stream("T", ["n2", "n1", "n3"], 60)], {}, "APP/S: n4 has room for 30.0 MiB"],
   ["a placement tag", [replicated(1, { placement: { tags: ["SSD"] } })], {}, "n4 lacks the tag ssd"],
-  [
-    "an excluded tag",
-    [replicated(1, { placement: { tags: ["!node:n4"] } })],
-    {},
-    "which the stream excludes"
-  ],
+  ["an excluded tag", [replicated(1, { placement: { tags: ["!node:n4"] } })], {}, "which the stream excludes"],
   ["its cluster", [replicated(1)], { server: { cluster: "west" } }, "n4 is in another cluster"],
-  [
-    "max_ha_assets",
-    [replicated(1)],
-    { data: { limits: { max_ha_assets: 2 }, ha_assets: 3 } },
-    "max_ha_assets"
-  ],
+  ["max_ha_assets", [replicated(1)], { data: { limits: { max_ha_assets: 2 }, ha_assets: 3 } }, "max_ha_assets"],
   [
     "the account's limit",
     [replicated(24)],
@@ -119,9 +104,7 @@ it("nothing moves while a route is missing", () => {
 
 const zones = (...names) => ({
   all: { unique_tag: "az:" },
-  ...Object.fromEntries(
-    names.map((zone, index) => [`n${index + 1}`, { server: { tags: zone ? [`az:${zone}`] : [] } }])
-  )
+  ...Object.fromEntries(names.map((zone, index) => [`n${index + 1}`, { server: { tags: zone ? [`az:${zone}`] : [] } }]))
 })
 
 it("with unique_tag, the target may share its tag only with the server that leaves", () => {
@@ -135,17 +118,13 @@ it("with unique_tag, the target may share its tag only with the server that leav
 it("a server that no tag tells from one without room is no target", () => {
   const all = { server: { tags: [] } }
   assert.strictEqual(step(cluster([replicated(24)], { all })), "APP/S to n4")
-  assert.include(
-    step(cluster([replicated(24)], { all, n4: { max: 8 } })),
-    "n5 fits, but NATS may choose n4 instead"
-  )
+  assert.include(step(cluster([replicated(24)], { all, n4: { max: 8 } })), "n5 fits, but NATS may choose n4 instead")
   // NATS checks max_bytes by itself.
   const bounded = replicated(1, { max_bytes: 24 * MiB })
   assert.strictEqual(step(cluster([bounded], { all, n4: { max: 8 } })), "APP/S to n5")
 })
 
-const removeDead = (n4) =>
-  step(cluster([replicated(24)], { n4 }, { dead: "n1" }), { isDead: true, allowsFewer: true })
+const removeDead = (n4) => step(cluster([replicated(24)], { n4 }, { dead: "n1" }), { isDead: true, allowsFewer: true })
 
 it("a dead server stays while NATS might replace its replica on a server without room", () => {
   assert.match(removeDead({ max: 8 }), /n4 has room for 7.2 MiB.*the tag !jetstream/)
@@ -163,10 +142,7 @@ const onVersion = (ver, one) => cluster([one], { all: { server: { ver } } })
 
 it("before 2.15, a stream with one replica moves only if a loss is accepted", () => {
   const single = stream("S", ["n1"], 1)
-  assert.match(
-    step(onVersion("2.14.1", single)),
-    /moving APP\/S can lose acknowledged messages.*--accept-loss/
-  )
+  assert.match(step(onVersion("2.14.1", single)), /moving APP\/S can lose acknowledged messages.*--accept-loss/)
   assert.strictEqual(step(onVersion("2.14.1", single), { acceptsLoss: true }), "APP/S to n2")
   assert.match(checkRemoval({ old, acceptsLoss: true }, onVersion("2.14.1", single)).warnings[0], /can lose/)
   assert.strictEqual(step(onVersion("2.15.0", single)), "APP/S to n2")
@@ -193,8 +169,5 @@ it.each([
   ["of account APP", { all: { account: { storage: 72 * MiB, reserved_storage: 80 * MiB } } }],
   ["but n2 runs 2.11", { n2: { server: { ver: "2.11.17" } } }]
 ])("a replacement does not begin if no new server could take a stream: %s", (reason, servers) =>
-  assert.include(
-    replacing(cluster([replicated(24)], { ...othersFenced, ...servers })).blockers[0].problem,
-    reason
-  )
+  assert.include(replacing(cluster([replicated(24)], { ...othersFenced, ...servers })).blockers[0].problem, reason)
 )

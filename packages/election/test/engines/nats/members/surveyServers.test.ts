@@ -1,11 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
-import {
-  type Link,
-  surveyAddresses,
-  surveyJetStream
-} from "../../../../src/engines/nats/members/surveyServers.ts"
+import { type Link, surveyAddresses, surveyJetStream } from "../../../../src/engines/nats/members/surveyServers.ts"
 
 /** The answers of two servers to JSZ and VARZ in one. Charts give the servers of every cluster the same names. */
 const answersOf = (domain: string, port: number) =>

@@ -72,30 +72,27 @@ it.for([
   { port: "refused", back: "up", impairs: undefined },
   { port: "refused", back: { cause: "unknown", detail: "" }, impairs: "link" },
   { port: "answers", back: "up", impairs: "link" }
-])(
-  "a link that works one way counts only where a closed peer port explains it: %o",
-  ({ back, impairs, port }) => {
-    const members = ["a", "b", "c"].map((id) => member(id))
-    const links = new Map([
-      ["b", new Map([["c", { cause: "unknown", detail: "" }]])],
-      ["c", new Map([["b", back]])]
-    ])
-    const answers = members.map(({ id, origin }) => {
-      const log = { term: 1, committed: 1, applied: 1 }
-      const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
-      return { origin, first: state, last: state }
-    })
-    const survey = {
-      local: "http://a",
-      answers,
-      silences: new Map(),
-      peerPorts: new Map([["c", { state: port }]]),
-      remembered: []
-    }
-    const [finding] = judge(survey).findings
-    expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
+])("a link that works one way counts only where a closed peer port explains it: %o", ({ back, impairs, port }) => {
+  const members = ["a", "b", "c"].map((id) => member(id))
+  const links = new Map([
+    ["b", new Map([["c", { cause: "unknown", detail: "" }]])],
+    ["c", new Map([["b", back]])]
+  ])
+  const answers = members.map(({ id, origin }) => {
+    const log = { term: 1, committed: 1, applied: 1 }
+    const state = { id, members, leader: "a", log, links: links.get(id) ?? new Map() }
+    return { origin, first: state, last: state }
+  })
+  const survey = {
+    local: "http://a",
+    answers,
+    silences: new Map(),
+    peerPorts: new Map([["c", { state: port }]]),
+    remembered: []
   }
-)
+  const [finding] = judge(survey).findings
+  expect([finding.code, finding.impairs]).toEqual(["e.linkDown", impairs])
+})
 
 const readingOf = (members: ReadonlyArray<ReturnType<typeof member>>, asked: object, links = new Map()) => {
   const answers = Object.entries(asked).map(([id, origin]) => {
@@ -177,20 +174,12 @@ it("on one machine, a peer address on localhost is a problem only if it is anoth
 it.for([
   ["a proxy that adds TLS", "https://proxy", (id: string) => `http://${id}`, true],
   ["localhost, which all members announce", "http://localhost:1", () => "http://localhost:1", true],
-  [
-    "a member that alone has TLS",
-    "https://a",
-    (id: string) => (id === "a" ? "https://a" : `http://${id}`),
-    false
-  ]
-] as const)(
-  "through %s, the others are out of reach, or else at fault",
-  ([, local, originOf, isOutOfReach]) => {
-    const members = ["a", "b"].map((id) => member(id, originOf(id)))
-    const reading = readingOf(members, { a: local }, new Map([["b", "up"]]))
-    expect([reading.members[1].isOutOfReach === true, reading.findings.length === 0]).toEqual([
-      isOutOfReach,
-      isOutOfReach
-    ])
-  }
-)
+  ["a member that alone has TLS", "https://a", (id: string) => (id === "a" ? "https://a" : `http://${id}`), false]
+] as const)("through %s, the others are out of reach, or else at fault", ([, local, originOf, isOutOfReach]) => {
+  const members = ["a", "b"].map((id) => member(id, originOf(id)))
+  const reading = readingOf(members, { a: local }, new Map([["b", "up"]]))
+  expect([reading.members[1].isOutOfReach === true, reading.findings.length === 0]).toEqual([
+    isOutOfReach,
+    isOutOfReach
+  ])
+})

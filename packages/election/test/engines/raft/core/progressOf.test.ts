@@ -14,11 +14,7 @@ it.each([
   ["does not keep up while it lacks an entry", at(9), "lags"],
   ["does not keep up while it hangs, though it has every entry", { after: received(1) }, undefined],
   ["does not keep up by metrics that are missing", { before: undefined }, undefined],
-  [
-    "gets no snapshot while the failures rise",
-    { ...at(0, "StateSnapshot"), after: received(2, 1) },
-    "snapshotsFail"
-  ],
+  ["gets no snapshot while the failures rise", { ...at(0, "StateSnapshot"), after: received(2, 1) }, "snapshotsFail"],
   ["keeps up despite old failures", { before: received(1, 9), after: received(2, 9) }, "keepsUp"],
   ["waits for a snapshot that the leader is sending", at(0, "StateSnapshot"), "getsSnapshot"]
 ])("a silent member %s", (_, change, expected) => {

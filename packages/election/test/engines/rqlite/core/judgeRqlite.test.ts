@@ -43,8 +43,7 @@ const blockedSnapshots = Effect.runSync(
   decodeCounters(JSON.stringify({ db: { execution_errors: 0 }, store: { num_wal_snapshots_failed: 4 } }))
 )
 
-const linksThat = (cause: SilenceCause, detail = "") =>
-  new Map(["n2", "n3"].map((id) => [id, { cause, detail }]))
+const linksThat = (cause: SilenceCause, detail = "") => new Map(["n2", "n3"].map((id) => [id, { cause, detail }]))
 
 const startedWith = (...flags: ReadonlyArray<string>) => {
   const cmdline = JSON.stringify(["rqlited", ...flags, "data"])
@@ -59,11 +58,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   const leader = stateOf(Effect.runSync(decodeStatus("", status)), nodes, counters)
   const read = (changes: Changes<RqliteState>) => {
     const looks = { count: 4, withNewErrors: 0 }
-    const survey = surveyOf(
-      leader.members,
-      ({ id, peerAddress }) => ({ ...leader, id, peerAddress, looks }),
-      changes
-    )
+    const survey = surveyOf(leader.members, ({ id, peerAddress }) => ({ ...leader, id, peerAddress, looks }), changes)
     return resolved(judgeRqlite("default", survey))
   }
   const busy = (id: string) => () => busyState(present(nodes.get(id)?.apiOrigin), nodes, counters)
@@ -123,11 +118,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n1: all(at(50), merged({ log: { term: 2, committed: 50, applied: 10 } })), n2: at(50), n3: at(50) },
       ["n1 behind", "rqlite.busy problem n1"]
     ],
-    [
-      "a WAL that another program has deleted",
-      { n2: withDatabase({ lacksWal: true }) },
-      ["rqlite.walLost problem n2"]
-    ],
+    ["a WAL that another program has deleted", { n2: withDatabase({ lacksWal: true }) }, ["rqlite.walLost problem n2"]],
     [
       "a node without the others' -auth",
       {
@@ -184,16 +175,8 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["rqlite.settingsDiffer problem n2"]
     ],
     ["other extensions", { n2: withDatabase({ extensions: ["vec"] }) }, ["rqlite.settingsDiffer problem n2"]],
-    [
-      "an unreadable database",
-      { n2: withHealth({ database: undefined }) },
-      ["rqlite.databaseUnreadable problem n2"]
-    ],
-    [
-      "a restore that holds the leader up",
-      { n1: withHealth({ isReady: false }) },
-      ["rqlite.notReady outage n1"]
-    ],
+    ["an unreadable database", { n2: withHealth({ database: undefined }) }, ["rqlite.databaseUnreadable problem n2"]],
+    ["a restore that holds the leader up", { n1: withHealth({ isReady: false }) }, ["rqlite.notReady outage n1"]],
     [
       "snapshots that fail",
       { n2: all(withDatabase({ walBytes: 1e9 }), withCounters({ snapshotsFailed: 2 })) },
@@ -209,11 +192,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n2: withHealth({ snapshotsUnfinished: 2 }) },
       ["rqlite.snapshotsFail problem n2"]
     ],
-    [
-      "a WAL that is missing at one look",
-      { n2: once(withDatabase({ lacksWal: true })) },
-      ["rqlite.walLost note n2"]
-    ],
+    ["a WAL that is missing at one look", { n2: once(withDatabase({ lacksWal: true })) }, ["rqlite.walLost note n2"]],
     [
       "automatic backups on one node",
       { n1: startedWith("-auto-backup", "b.json"), n2: startedWith(), n3: startedWith() },
@@ -249,9 +228,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "a local node that was removed",
-      Object.fromEntries(
-        ["n2", "n3"].map((id) => [id, merged({ leader: "n2", members: leader.members.slice(1) })])
-      ),
+      Object.fromEntries(["n2", "n3"].map((id) => [id, merged({ leader: "n2", members: leader.members.slice(1) })])),
       ["rqlite.notMember problem"]
     ]
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
@@ -332,11 +309,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     ],
     [
       "has moved",
-      all(
-        cutFrom("n1"),
-        withHealth({ raftAddress: "new:4002" }),
-        merged({ looks: { count: 4, withNewErrors: 0 } })
-      ),
+      all(cutFrom("n1"), withHealth({ raftAddress: "new:4002" }), merged({ looks: { count: 4, withNewErrors: 0 } })),
       ["rqlite.addressChanged problem n1"]
     ]
   ])("a single node that %s", ([, change, faults]) =>
@@ -400,10 +373,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   it("keeps a link's cause when a later, shorter look times out", () => {
     const before = { ...leader, links: linksThat("certificate") }
     const late = new Map(
-      [...nodes].map(([id, node]) => [
-        id,
-        Object.assign({}, node, { reachable: false, detail: "i/o timeout" })
-      ])
+      [...nodes].map(([id, node]) => [id, Object.assign({}, node, { reachable: false, detail: "i/o timeout" })])
     )
     const linkAfter = (state?: RqliteState) =>
       stateOf(Effect.runSync(decodeStatus("", status)), late, counters, state).links.get("n2")
@@ -448,9 +418,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       members: members.with(0, { ...present(members[0]), origin })
     })
     const survey = surveyOf(members, stateFor, {})
-    assert.deepStrictEqual(faultsIn(resolved(judgeRqlite("default", survey))), [
-      "rqlite.wrongAddress outage n1"
-    ])
+    assert.deepStrictEqual(faultsIn(resolved(judgeRqlite("default", survey))), ["rqlite.wrongAddress outage n1"])
   })
 
   it.each([
@@ -466,9 +434,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
     [["-node-no-verify"], []],
     [["-node-verify-server-name", "rqlite"], []]
   ])("judges a peer certificate for another host by the flags %o", (flags, faults) => {
-    const members = leader.members.map((member) =>
-      Object.assign({}, member, { peerOrigin: `https://${member.id}` })
-    )
+    const members = leader.members.map((member) => Object.assign({}, member, { peerOrigin: `https://${member.id}` }))
     const survey = surveyOf(
       members,
       ({ id, peerAddress }) => startedWith(...flags)({ ...leader, id, peerAddress, members }),

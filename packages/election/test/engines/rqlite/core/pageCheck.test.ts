@@ -49,11 +49,7 @@ it.each([
     `CREATE TABLE "*** in database main ***" (a); INSERT INTO "*** in database main ***" VALUES (NULL); PRAGMA writable_schema = 1; UPDATE sqlite_master SET sql = replace(sql, '(a)', '(a NOT NULL)')`,
     "content"
   ],
-  [
-    "a page that nothing uses",
-    "CREATE TABLE t (a); PRAGMA writable_schema = 1; DELETE FROM sqlite_master",
-    "content"
-  ],
+  ["a page that nothing uses", "CREATE TABLE t (a); PRAGMA writable_schema = 1; DELETE FROM sqlite_master", "content"],
   [
     "a function of the application",
     "CREATE TABLE t (a, b TEXT AS (ours()) NOT NULL); INSERT INTO t VALUES (1)",

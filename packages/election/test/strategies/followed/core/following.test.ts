@@ -3,8 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { bestAnswer, calmMillis, restMillis } from "../../../../src/strategies/followed/core/following.ts"
 
 const voters = ["n0", "n1", "n2"]
-const members = (count: number) =>
-  Array.from({ length: count }, (_, index) => ({ id: `n${index}`, state: "alive" }))
+const members = (count: number) => Array.from({ length: count }, (_, index) => ({ id: `n${index}`, state: "alive" }))
 const sure = { leader: "n0", term: 4, quorum: { alive: 3, needed: 2, present: true }, hints: true }
 const cutOff = { ...sure, leader: null, quorum: { alive: 1, needed: 2, present: false } }
 

@@ -25,13 +25,7 @@ const fault = fc.oneof(
     })
   },
   fc.record({
-    kind: fc.constantFrom(
-      "pause" as const,
-      "restart" as const,
-      "crash" as const,
-      "start" as const,
-      "resign" as const
-    ),
+    kind: fc.constantFrom("pause" as const, "restart" as const, "crash" as const, "start" as const, "resign" as const),
     node: fc.constantFrom(...nodes),
     share: fc.double({ min: 0, max: 1, noNaN: true })
   }),

@@ -1,6 +1,6 @@
 /**
- * Contenders for one lease in a world of seeded faults: clocks of different rates, calls that are slow, lost, or done long after they were
- * given up, pauses, crashes and restarts.
+ * Contenders for one lease in a world of seeded faults: clocks of different rates, calls that are slow, lost, or done
+ * long after they were given up, pauses, crashes and restarts.
  */
 import { startContender, stepContender } from "../../../../src/strategies/lease/core/leaseContender.ts"
 import {

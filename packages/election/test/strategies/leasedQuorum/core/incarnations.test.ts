@@ -15,8 +15,7 @@ const timing = { overMillis: 5200, besideMillis: 2000 }
 /** What is known after these messages: a process, the moment in ms, and whether it yields. */
 const after = (...heard: ReadonlyArray<readonly [run: string, atMillis: number, yields?: boolean]>) => {
   let known: MemberRun | undefined
-  for (const [run, atMillis, yields = false] of heard)
-    known = hearRun(known, { run, yields }, atMillis, timing)
+  for (const [run, atMillis, yields = false] of heard) known = hearRun(known, { run, yields }, atMillis, timing)
   if (known === undefined) throw new Error("nobody was heard")
   return known
 }

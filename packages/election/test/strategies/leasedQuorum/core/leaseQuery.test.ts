@@ -1,13 +1,7 @@
 import { assert, it } from "@effect/vitest"
 
-import {
-  startLeasedQuorum,
-  stepLeasedQuorum
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import {
-  type LeasedQuorumEvent,
-  liveMembers
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { type LeasedQuorumEvent, liveMembers } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
 
 const members = ["a", "b", "c"]
 
@@ -51,8 +45,7 @@ const steady = (leaseMillis = 4000, deadAfterMillis = leaseMillis) => {
   return { rounds, aliveAtNextRound: () => liveMembers(stateOf("b"), nowMillis + 1000) }
 }
 
-const tally = (asked: ReadonlyArray<string>) =>
-  ["a", "c"].map((id) => asked.filter((ids) => ids.includes(id)).length)
+const tally = (asked: ReadonlyArray<string>) => ["a", "c"].map((id) => asked.filter((ids) => ids.includes(id)).length)
 
 it("under a steady leader a follower asks it every third round, and another follower every second", () => {
   assert.deepStrictEqual(tally(steady().rounds(12)), [4, 6])

@@ -1,14 +1,8 @@
 /** Member b runs twice. Of two runs, the one with the smaller name is the elder. */
 import { assert, describe, it } from "vitest"
 
-import {
-  startLeasedQuorum,
-  stepLeasedQuorum
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import {
-  configOf,
-  type LeasedQuorumEvent
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { configOf, type LeasedQuorumEvent } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
 import type {
   LeaseAnswer,
   LeaseMessage,

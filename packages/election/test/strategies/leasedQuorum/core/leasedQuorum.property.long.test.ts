@@ -2,10 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
 import { activeGrant } from "../../../../src/strategies/leasedQuorum/core/leaseAcceptor.ts"
-import {
-  startLeasedQuorum,
-  stepLeasedQuorum
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
 import {
   configOf,
   isLeader,
@@ -24,17 +21,7 @@ const anybody = fc.constantFrom(...members, "x", "constructor", "__proto__")
 const epoch = fc.nat({ max: 6 })
 const time = fc.double({ min: -1e6, max: 1e6, noNaN: true })
 const kind = fc.constantFrom("bid", "renew", "query")
-const verdict = fc.constantFrom(
-  "granted",
-  "booting",
-  "held",
-  "stale",
-  "reserved",
-  "deferred",
-  "closed",
-  "config",
-  null
-)
+const verdict = fc.constantFrom("granted", "booting", "held", "stale", "reserved", "deferred", "closed", "config", null)
 const grant = fc.option(
   fc.record({ holder: anybody, epoch, remainingMillis: fc.nat({ max: 10_000 }), established: fc.boolean() })
 )
@@ -166,8 +153,7 @@ describe("leased quorum properties, over any messages at all", () => {
     always((before, after, { event }) => {
       const held = activeGrant(before.acceptor, event.nowMillis)
       if (held === undefined) return
-      const released =
-        event._tag === "Received" && event.from === held.holder && event.message._tag === "Release"
+      const released = event._tag === "Received" && event.from === held.holder && event.message._tag === "Release"
       const { grant: now = { holder: "nobody", expiresAtMillis: 0 } } = after.acceptor
       if (held.holder === "a" || released) return
       assert.strictEqual(now.holder, held.holder)
@@ -214,11 +200,7 @@ describe("leased quorum properties, over any messages at all", () => {
       }
       if (old._tag === "Holder" && (now._tag !== "Holder" || now.epoch !== old.epoch)) ended.add(old.epoch)
       if (old._tag === "Candidate" && now._tag === "Follower") ended.add(old.bid.epoch)
-      assert.strictEqual(
-        now._tag === "Holder" && nowMillis >= now.validUntilMillis,
-        false,
-        "expired and held"
-      )
+      assert.strictEqual(now._tag === "Holder" && nowMillis >= now.validUntilMillis, false, "expired and held")
     })
   })
 
@@ -248,9 +230,7 @@ describe("leased quorum properties, over any messages at all", () => {
 
   it("memory is bounded by the members, whatever arrives", () => {
     always((_before, after) => {
-      const known = [after.contacts, after.peers, after.acceptor.released].flatMap((map) =>
-        Array.from(map.keys())
-      )
+      const known = [after.contacts, after.peers, after.acceptor.released].flatMap((map) => Array.from(map.keys()))
       assert.isTrue(known.every((id) => members.includes(id)))
       if (after.role._tag === "Candidate") assert.isAtMost(after.role.bid.refusedBy.length, 2)
     })

@@ -42,9 +42,7 @@ describe("why a leader leads", () => {
     world.run(3000)
     const { members, rule } = explainLeasedQuorum(present(world.nodes.get("a")), world.nowMillis, 0)
     assert.strictEqual(rule, "onlyCandidate")
-    assert.deepStrictEqual(members, [
-      { id: "a", grants: true, reason: "leads", detail: "votes known: 1, needed: 1" }
-    ])
+    assert.deepStrictEqual(members, [{ id: "a", grants: true, reason: "leads", detail: "votes known: 1, needed: 1" }])
   })
 
   it("says that the vote of a member is on loan to somebody that is no member", () => {

@@ -10,24 +10,27 @@ const folder = new URL("../../../testdata/leased/", import.meta.url)
 
 /**
  * The commands of a script; times are ms of one clock that all nodes share, and messages arrive only on request:
- *   cluster a b c              members; starts nobody
- *   start a b / start a members=a,b     starts nodes with what is on their disks; a' is a second process of a, with a copy of its disk
- *   start a lease=30000 list=2     with another lease, or version of the list
- *   crash a
- *   cut a->b / heal a->b       loses what a sends to b from now on
- *   wait 100                   lets time pass in which nothing happens
- *   run 5000                   lets time pass with polls every 100 ms and beats every second, messages arriving at once
- *   poll a / beat a            one timer of a node
- *   step-down a / step-down a to=b / stopped a 5
- *   aside a / back a           a is to lead only while no other member can, or may lead again
- *   deliver / deliver a->b     all messages and what follows from them, or those on their way now from a to b
- *   drop / drop a->b           loses them instead
- *   repeat a->b                doubles them
- *   forge a->b bid 5 / renew 5 / release 5 / granted 5 [sent=0]     a message from outside the protocol
- *   tell a b members=b,x       b tells a that it has these voters
- *   views
- *   explain a b                who leads and why, as each knows it
- *   refusal a to=b             why a does not hand leadership to b
+ *
+ * ```text
+ * cluster a b c              members; starts nobody
+ * start a b / start a members=a,b     starts nodes with what is on their disks; a' is a second process of a, with a copy of its disk
+ * start a lease=30000 list=2     with another lease, or version of the list
+ * crash a
+ * cut a->b / heal a->b       loses what a sends to b from now on
+ * wait 100                   lets time pass in which nothing happens
+ * run 5000                   lets time pass with polls every 100 ms and beats every second, messages arriving at once
+ * poll a / beat a            one timer of a node
+ * step-down a / step-down a to=b / stopped a 5
+ * aside a / back a           a is to lead only while no other member can, or may lead again
+ * deliver / deliver a->b     all messages and what follows from them, or those on their way now from a to b
+ * drop / drop a->b           loses them instead
+ * repeat a->b                doubles them
+ * forge a->b bid 5 / renew 5 / release 5 / granted 5 [sent=0]     a message from outside the protocol
+ * tell a b members=b,x       b tells a that it has these voters
+ * views
+ * explain a b                who leads and why, as each knows it
+ * refusal a to=b             why a does not hand leadership to b
+ * ```
  */
 const interpreter = () => {
   let printed: Array<string> = []

@@ -1,8 +1,5 @@
 /** Nodes of a leased quorum that share one clock, and messages that arrive when the script says so. */
-import {
-  startLeasedQuorum,
-  stepLeasedQuorum
-} from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
 import { transferRefusal } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumReasons.ts"
 import {
@@ -58,11 +55,7 @@ export class LeasedWorld {
   }
 
   /** A place is named after its node; `a'` is a clone of `a`. */
-  start(
-    place: string,
-    members = this.members,
-    { leaseMillis = leasedTiming.leaseMillis, listVersion = 0 } = {}
-  ): void {
+  start(place: string, members = this.members, { leaseMillis = leasedTiming.leaseMillis, listVersion = 0 } = {}): void {
     const id = nodeAt(place)
     this.#starts += 1
     this.nodes.set(

@@ -40,7 +40,10 @@ const eventsOf = (entries: History): ReadonlyArray<QuorumEvent> => {
   ]
 }
 
-/** Resignation and standing back are additions that the original rule knows nothing of; a node sends itself nothing, so nothing replies to it. */
+/**
+ * Resignation and standing back are additions that the original rule knows nothing of; a node sends itself nothing, so
+ * nothing replies to it.
+ */
 const isOriginal = ({ _tag, from, standby }: History[number], { self }: QuorumRules) =>
   _tag !== "Resign" && !standby && !(_tag === "Reply" && from === self)
 
@@ -132,9 +135,7 @@ describe("quorum election properties", () => {
         let resignedAt = Number.NEGATIVE_INFINITY
         for (const { event, effects, state } of statesOf(rules, eventsOf(history))) {
           if (event._tag === "Resign" && effects.length > 0) resignedAt = event.nowMillis
-          const elected = effects.some(
-            (effect) => effect._tag === "LeaderChanged" && effect.leader === rules.self
-          )
+          const elected = effects.some((effect) => effect._tag === "LeaderChanged" && effect.leader === rules.self)
           if (!elected || event.nowMillis - resignedAt >= cooldownMillis) continue
           const others = liveSet(state, event.nowMillis).filter((id) => id !== rules.self)
           assert.isTrue(others.every((id) => state.contacts.get(id)?.standby === true))
@@ -159,8 +160,7 @@ describe("quorum election properties", () => {
               { _tag: "Tick", nowMillis: 10 },
               { _tag: "Tick", nowMillis: 20 }
             ]
-            return statesOf({ self, members: ids, deadAfterMillis, cooldownMillis, mode }, events).at(-1)
-              ?.state.leader
+            return statesOf({ self, members: ids, deadAfterMillis, cooldownMillis, mode }, events).at(-1)?.state.leader
           })
           const expected = alive.length >= 3 ? alive[0] : undefined
           assert.deepStrictEqual(

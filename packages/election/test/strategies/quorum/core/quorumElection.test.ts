@@ -14,11 +14,7 @@ import {
   step
 } from "../../../../src/strategies/quorum/core/quorumElection.ts"
 
-const rules = (
-  self: string,
-  members: ReadonlyArray<string>,
-  overrides: Partial<QuorumRules> = {}
-): QuorumRules => ({
+const rules = (self: string, members: ReadonlyArray<string>, overrides: Partial<QuorumRules> = {}): QuorumRules => ({
   self,
   members,
   deadAfterMillis: 4_000,

@@ -1,5 +1,6 @@
 /**
- * The rules of `QuorumElection` once more, word by word and with mutable state: the naive model that the property tests hold the core against.
+ * The rules of `QuorumElection` once more, word by word and with mutable state: the naive model that the property tests
+ * hold the core against.
  */
 export class QuorumModel {
   term = 0

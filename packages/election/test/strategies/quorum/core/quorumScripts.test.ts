@@ -9,19 +9,22 @@ const folder = new URL("../../../testdata/quorum/", import.meta.url)
 
 /**
  * The commands of a script:
- *   cluster a b c [interval=1s] [dead-after=4s] [cooldown=120s] [mode=exact]   members and timing; starts nobody
- *   start a b / start a members=a,b,d     starts nodes that remember nothing, with the cluster's members or others
- *   crash a / pause a / resume a
- *   cut a->b / cut a-b / heal a->b / heal a-b     a->b loses what a sends to b, requests and replies
- *   run 5s                     lets time pass
- *   wait 5s                    lets time pass in which nobody beats
- *   tick a                     one round of heartbeats of a
- *   beat a->b                  one request, and its reply
- *   send a->b                  one request whose reply is lost
- *   reply b->a                 one reply, without the request
- *   resign a
- *   views / leaders
- *   explain a b                who leads and why, as each knows it
+ *
+ * ```text
+ * cluster a b c [interval=1s] [dead-after=4s] [cooldown=120s] [mode=exact]   members and timing; starts nobody
+ * start a b / start a members=a,b,d     starts nodes that remember nothing, with the cluster's members or others
+ * crash a / pause a / resume a
+ * cut a->b / cut a-b / heal a->b / heal a-b     a->b loses what a sends to b, requests and replies
+ * run 5s                     lets time pass
+ * wait 5s                    lets time pass in which nobody beats
+ * tick a                     one round of heartbeats of a
+ * beat a->b                  one request, and its reply
+ * send a->b                  one request whose reply is lost
+ * reply b->a                 one reply, without the request
+ * resign a
+ * views / leaders
+ * explain a b                who leads and why, as each knows it
+ * ```
  */
 const interpreter = () => {
   let world = new QuorumWorld([], seedTiming, () => {})

@@ -1,8 +1,10 @@
 /**
- * Several nodes' cores joined by a message relay that takes no time: the world that the scripts under `testdata/quorum` play in.
+ * Several nodes' cores joined by a message relay that takes no time: the world that the scripts under `testdata/quorum`
+ * play in.
  *
- * Every node beats each `interval` from its own start. Within one instant the nodes beat in the order in which they were started. A beat that
- * the relay cuts gets no reply; a reply can be cut on its own, which is what a one-way fault does.
+ * Every node beats each `interval` from its own start. Within one instant the nodes beat in the order in which they
+ * were started. A beat that the relay cuts gets no reply; a reply can be cut on its own, which is what a one-way fault
+ * does.
  */
 import {
   hasQuorum,
@@ -154,9 +156,7 @@ export class QuorumWorld {
 
   #delivers(from: string, to: string): boolean {
     const receiver = this.nodes.get(to)
-    return (
-      receiver !== undefined && !receiver.paused && this.nodes.has(from) && !this.#cuts.has(`${from}>${to}`)
-    )
+    return receiver !== undefined && !receiver.paused && this.nodes.has(from) && !this.#cuts.has(`${from}>${to}`)
   }
 
   /** The running node whose beat is due first, up to and including `end`. */

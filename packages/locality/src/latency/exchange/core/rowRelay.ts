@@ -1,8 +1,9 @@
 /**
  * Sends a report in parts, over messages that may be lost, duplicated or delayed.
  *
- * The sender repeats the part that the receiver last requested. A report replaces the previous one once all its parts have arrived. Reports
- * are ordered by (epoch, seq), so a late message from an old process never replaces a newer report.
+ * The sender repeats the part that the receiver last requested. A report replaces the previous one once all its parts
+ * have arrived. Reports are ordered by (epoch, seq), so a late message from an old process never replaces a newer
+ * report.
  */
 
 /** Names a report of one sender: `epoch` rises with each run of the sender, `seq` with each report of a run. */
@@ -46,20 +47,14 @@ export const receive = <Part>(
   const { epoch, part, seq, total } = message
   if (inbox.newest !== undefined && isNewer(inbox.newest, message)) return [inbox, answerOf(inbox.newest)]
   const known =
-    inbox.newest !== undefined && !isNewer(message, inbox.newest)
-      ? inbox.newest
-      : { epoch, seq, total, parts: [] }
+    inbox.newest !== undefined && !isNewer(message, inbox.newest) ? inbox.newest : { epoch, seq, total, parts: [] }
   const isNext = part !== undefined && part.index === known.parts.length && part.index < known.total
   const newest = isNext ? { ...known, parts: [...known.parts, part.body] } : known
   const complete = newest.parts.length === newest.total ? newest.parts : inbox.complete
   return [{ newest, complete }, answerOf(newest)]
 }
 
-const answerOf = ({
-  epoch,
-  parts,
-  seq
-}: Version & { readonly parts: ReadonlyArray<unknown> }): RelayAnswer => ({
+const answerOf = ({ epoch, parts, seq }: Version & { readonly parts: ReadonlyArray<unknown> }): RelayAnswer => ({
   epoch,
   seq,
   next: parts.length
@@ -74,6 +69,9 @@ export const nextPart = (
   return next < total ? next : undefined
 }
 
-/** The epoch to go on with: above the receiver's when it remembers a later run, as after a restart with a clock that was set back. */
+/**
+ * The epoch to go on with: above the receiver's when it remembers a later run, as after a restart with a clock that was
+ * set back.
+ */
 export const epochAfter = (epoch: number, answered: RelayAnswer): number =>
   answered.epoch > epoch && Number.isSafeInteger(answered.epoch + 1) ? answered.epoch + 1 : epoch

@@ -1,7 +1,8 @@
 /**
  * The content of a UDP echo packet, without its MAC: version, kind, wall-clock time and nonce.
  *
- * Requests and replies have the same size, which prevents amplification attacks. A reply repeats the nonce of its request.
+ * Requests and replies have the same size, which prevents amplification attacks. A reply repeats the nonce of its
+ * request.
  */
 
 /** One packet. */

@@ -13,7 +13,10 @@ const perSecond = 100
 /** Sources remembered; more of them at a time make the oldest begin again. */
 const sourcesMax = 1024
 
-/** Takes one request of the source out of its bucket, in place, as this runs for every packet; false when there is none left. */
+/**
+ * Takes one request of the source out of its bucket, in place, as this runs for every packet; false when there is none
+ * left.
+ */
 export const takeToken = (rates: SourceRates, source: string, nowMillis: number): boolean => {
   const { atMillis, tokens } = rates.get(source) ?? { tokens: perSecond, atMillis: nowMillis }
   const filled = Math.min(perSecond, tokens + ((nowMillis - atMillis) / 1000) * perSecond)

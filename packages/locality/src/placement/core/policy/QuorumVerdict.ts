@@ -11,10 +11,7 @@ export interface TransferWish {
 }
 
 /** Why leadership stays where it is. */
-export type QuorumReason = Exclude<
-  StayReason,
-  { readonly _tag: "withinThreshold" | "advised" | "engineError" }
->
+export type QuorumReason = Exclude<StayReason, { readonly _tag: "withinThreshold" | "advised" | "engineError" }>
 
 /** A directed link by the ids of its ends. */
 export type LinkEnds = Extract<StayReason, { readonly _tag: "staleData" }>["links"][number]

@@ -1,4 +1,7 @@
-/** The input of the policies that use the whole matrix: a group's voters, the round trips between them, and what blocks a move. */
+/**
+ * The input of the policies that use the whole matrix: a group's voters, the round trips between them, and what blocks
+ * a move.
+ */
 
 /** Round trip between two voters in ms, with how well it is known. Measured: `loMillis` equals `hiMillis`. */
 export interface Distance {
@@ -61,12 +64,10 @@ export interface QuorumView {
   /** The engine lets a transfer name its target. */
   readonly targeted: boolean
   /**
-   * Where a balancer wants the group to be led from, and how much more an operation may cost there than under the best voter. With `isKept`
-   * an operator wants it there, which overrules the policy.
+   * Where a balancer wants the group to be led from, and how much more an operation may cost there than under the best
+   * voter. With `isKept` an operator wants it there, which overrules the policy.
    */
-  readonly assigned?:
-    | { readonly id: string; readonly maxDetourMillis: number; readonly isKept?: true }
-    | undefined
+  readonly assigned?: { readonly id: string; readonly maxDetourMillis: number; readonly isKept?: true } | undefined
   /** What is left of this agent's cooldown after it has moved other groups; 0 when it may transfer. */
   readonly agentRestMillis: number
 }

@@ -1,6 +1,6 @@
 /**
- * The leaders that a balancer assigns to groups, so that no node leads too many. An assignment is followed as long as it barely slows
- * writes down.
+ * The leaders that a balancer assigns to groups, so that no node leads too many. An assignment is followed as long as
+ * it barely slows writes down.
  */
 import { scoreOf } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
@@ -15,11 +15,7 @@ export const assignedVoter = (
 /** How much more an operation may cost there than under the best voter, now and after every voter is back, in ms. */
 export const detourMillis = (
   view: QuorumView,
-  {
-    among,
-    rho,
-    voter
-  }: { readonly voter: number; readonly among: ReadonlyArray<number>; readonly rho: number }
+  { among, rho, voter }: { readonly voter: number; readonly among: ReadonlyArray<number>; readonly rho: number }
 ): number =>
   Math.max(
     ...(["now", "healed"] as const).map((outlook) => {

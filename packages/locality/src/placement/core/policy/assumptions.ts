@@ -1,8 +1,8 @@
 /**
  * Parses what-if assumptions such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`, and applies them to a view.
  *
- * The subject is a node, `zone` with a name, or two nodes joined by a hyphen. The change is `down`, a round trip, or a signed amount to add
- * to the round trip. A change to a zone or a single node applies to every link that leaves it.
+ * The subject is a node, `zone` with a name, or two nodes joined by a hyphen. The change is `down`, a round trip, or a
+ * signed amount to add to the round trip. A change to a zone or a single node applies to every link that leaves it.
  */
 import { type Distance, measuredDistance, type QuorumView } from "./QuorumView.ts"
 
@@ -54,12 +54,7 @@ export const parseAssumption = (text: string, nodes: ReadonlyArray<PlanNode>): A
   }
   const readChange = change === "down" ? cut : parseChange(change)
   if (readChange === undefined) {
-    return unreadable(
-      text,
-      change,
-      `down, a round trip such as 120ms, or +80ms; at most ${millisMax} ms`,
-      "last"
-    )
+    return unreadable(text, change, `down, a round trip such as 120ms, or +80ms; at most ${millisMax} ms`, "last")
   }
   const named = parseSubject(text, subject, nodes)
   if ("_tag" in named) return named
@@ -124,17 +119,10 @@ const replicasOf = (nodes: ReadonlyArray<PlanNode>): ReadonlySet<string> =>
 const listed = (names: ReadonlyArray<string>): string => {
   const distinct = [...new Set(names)].toSorted()
   const shown = distinct.slice(0, namesShown).join(", ")
-  return distinct.length > namesShown
-    ? `${shown} and ${distinct.length - namesShown} more`
-    : shown || "none known"
+  return distinct.length > namesShown ? `${shown} and ${distinct.length - namesShown} more` : shown || "none known"
 }
 
-const unreadable = (
-  text: string,
-  part: string,
-  expected: string,
-  which: "first" | "last" = "first"
-): Unreadable => ({
+const unreadable = (text: string, part: string, expected: string, which: "first" | "last" = "first"): Unreadable => ({
   _tag: "Unreadable",
   part,
   at: which === "first" ? text.indexOf(part) : text.lastIndexOf(part),
@@ -158,9 +146,7 @@ export const suppose = (view: QuorumView, assumption: Assumption): QuorumView =>
     distances: view.distances.map((row, a) =>
       row.map((distance, b) => {
         const [here = "", there = ""] = [ids[a], ids[b]]
-        return a !== b && (crosses(here, there) || crosses(there, here))
-          ? changed(distance, change)
-          : distance
+        return a !== b && (crosses(here, there) || crosses(there, here)) ? changed(distance, change) : distance
       })
     )
   }

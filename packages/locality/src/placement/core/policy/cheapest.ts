@@ -18,8 +18,8 @@ export const scoreNow = (view: QuorumView, voter: number, rho: number): number =
 export const indifferenceMillis = (millis: number): number => Math.max(1, 0.02 * millis)
 
 /**
- * The least score. Among equals the leader, then the voter that was wanted last time, so that noise between equals does not make a wish
- * fickle, then the voter whose farthest peer is nearest, then the smallest id.
+ * The least score. Among equals the leader, then the voter that was wanted last time, so that noise between equals does
+ * not make a wish fickle, then the voter whose farthest peer is nearest, then the smallest id.
  */
 export const cheapest = (
   view: QuorumView,
@@ -35,9 +35,7 @@ export const cheapest = (
   const least = Math.min(...scored.map(({ score }) => score))
   const equals = scored.filter(({ score }) => score <= least + indifferenceMillis(least))
   return (
-    equals.find(({ id }) => id === view.leader) ??
-    equals.find(({ id }) => id === wanted) ??
-    leastIsolated(view, equals)
+    equals.find(({ id }) => id === view.leader) ?? equals.find(({ id }) => id === wanted) ?? leastIsolated(view, equals)
   )
 }
 

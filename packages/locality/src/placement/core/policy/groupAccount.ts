@@ -12,7 +12,10 @@ import { clientCost, commitCost } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
 import { reportedScore } from "./reportedScore.ts"
 
-/** One voter as leader, one that is away as if it were back, in ms per operation; Infinity where nothing is committed, or a link is not measured. */
+/**
+ * One voter as leader, one that is away as if it were back, in ms per operation; Infinity where nothing is committed,
+ * or a link is not measured.
+ */
 export interface VoterAccount {
   readonly id: string
   /** T: the clients' way to it. */

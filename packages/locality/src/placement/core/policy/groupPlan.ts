@@ -1,4 +1,7 @@
-/** Where the leader would belong, and what an operation would cost, under given assumptions. It uses the reconciler's own policy. */
+/**
+ * Where the leader would belong, and what an operation would cost, under given assumptions. It uses the reconciler's
+ * own policy.
+ */
 import type { GroupPlanReport, PlacementReport } from "../../LocalityPlan.ts"
 import type { StayReason } from "../../PlacementDecision.ts"
 import { unguarded } from "../transfer/transferGuards.ts"
@@ -70,7 +73,6 @@ const bestOf = (view: QuorumView, leader: number, weigh: Weigh, limits: MatrixPo
 }
 
 const reachesQuorum = (view: QuorumView, voter: number): boolean =>
-  view.voters[voter]?.alive === true &&
-  Number.isFinite(commitCost(view, voter, { bound: "loMillis", outlook: "now" }))
+  view.voters[voter]?.alive === true && Number.isFinite(commitCost(view, voter, { bound: "loMillis", outlook: "now" }))
 
 const finite = (millis: number): number | undefined => (Number.isFinite(millis) ? millis : undefined)

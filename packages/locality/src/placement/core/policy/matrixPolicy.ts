@@ -1,6 +1,6 @@
 /**
- * The rules that all matrix policies share. Only the agent beside the leader decides. Evacuation comes first, then an operator's pin, then
- * the policy. The guards decide when a wanted transfer may start.
+ * The rules that all matrix policies share. Only the agent beside the leader decides. Evacuation comes first, then an
+ * operator's pin, then the policy. The guards decide when a wanted transfer may start.
  */
 import {
   evacuationCooldownMillis,
@@ -14,13 +14,7 @@ import {
 import { assignedVoter, detourMillis } from "./assignedLeader.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"
 import { remoteAcks } from "./quorumCost.ts"
-import {
-  boundedMillis,
-  type QuorumReason,
-  type QuorumVerdict,
-  stay,
-  type TransferWish
-} from "./QuorumVerdict.ts"
+import { boundedMillis, type QuorumReason, type QuorumVerdict, stay, type TransferWish } from "./QuorumVerdict.ts"
 import type { Ineligibility, QuorumView, QuorumVoter } from "./QuorumView.ts"
 
 /** How a policy over a matrix decides. */
@@ -67,11 +61,7 @@ export interface Weighing {
 }
 
 /** Compares the leader with the others; undefined when nobody may lead. */
-export type Weigh = (
-  view: QuorumView,
-  candidates: Candidates,
-  limits: MatrixPolicyLimits
-) => Weighing | undefined
+export type Weigh = (view: QuorumView, candidates: Candidates, limits: MatrixPolicyLimits) => Weighing | undefined
 
 /** Finds the transfer that is worth making, whatever the time. */
 export type Assessment<Reason = QuorumReason> = (
@@ -110,22 +100,29 @@ export const matrixPolicy =
     const wishing = recordWish(seen, target, nowMillis)
     const budget = {
       ...limits,
-      attemptsPerDay: view.targeted
-        ? limits.attemptsPerDay
-        : Math.min(limits.attemptsPerDay, untargetedAttemptsPerDay),
+      attemptsPerDay: view.targeted ? limits.attemptsPerDay : Math.min(limits.attemptsPerDay, untargetedAttemptsPerDay),
       settleMillis: pinned === undefined ? limits.settleMillis : Math.max(limits.settleMillis, unpinMillis)
     }
     const wait = whyWait(wishing, { target, gainMillis }, budget, view)
     return [wishing, wait === undefined ? transfer(view, finding, false) : stay(wait)]
   }
 
-/** An engine that chooses the next leader itself may choose a worse one, so its attempts are limited whatever the options say. */
+/**
+ * An engine that chooses the next leader itself may choose a worse one, so its attempts are limited whatever the
+ * options say.
+ */
 const untargetedAttemptsPerDay = 3
 
-/** A handover by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in between. */
+/**
+ * A handover by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in
+ * between.
+ */
 const unpinMillis = 10_000
 
-/** Leadership stays with the pinned voter, or returns to it. Undefined without a pin, or while that voter may not lead: the policy decides then. */
+/**
+ * Leadership stays with the pinned voter, or returns to it. Undefined without a pin, or while that voter may not lead:
+ * the policy decides then.
+ */
 const applyPin = (
   view: QuorumView,
   { current, others }: Candidates,
@@ -210,9 +207,7 @@ const whyUnsafe = (
   { current, others }: Candidates,
   { strictAllReachable }: MatrixPolicyLimits
 ): QuorumReason | undefined => {
-  const away = voters
-    .filter(({ alive }) => !alive)
-    .map(({ detail = "does not answer", id }) => ({ id, detail }))
+  const away = voters.filter(({ alive }) => !alive).map(({ detail = "does not answer", id }) => ({ id, detail }))
   if (strictAllReachable && away.length > 0) return { _tag: "voterUnreachable", voters: away }
   const alive = voters.length - away.length
   // A quorum and one to spare; two voters have no spare at the best of times.

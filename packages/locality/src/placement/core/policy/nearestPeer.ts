@@ -1,8 +1,8 @@
 /**
  * The policy `nearestPeer`: an isolated leader hands over to its nearest voter.
  *
- * The rule is simple and has known weaknesses: two mutual neighbours beyond the threshold hand over for ever, because the cooldown belongs
- * to a node, and the nearest voter need not be a good leader for the quorum.
+ * The rule is simple and has known weaknesses: two mutual neighbours beyond the threshold hand over for ever, because
+ * the cooldown belongs to a node, and the nearest voter need not be a good leader for the quorum.
  */
 import { unguarded } from "../transfer/transferGuards.ts"
 import type { GroupView, PolicyReason, Verdict } from "./LeaderPolicy.ts"
@@ -10,10 +10,11 @@ import { type Assessment, type MatrixPolicy, matrixPolicy, noChoice } from "./ma
 import type { QuorumReason } from "./QuorumVerdict.ts"
 
 /**
- * Transfers to the nearest voter when even that one is farther than the threshold (strictly), all voters answered and the cooldown is over.
+ * Transfers to the nearest voter when even that one is farther than the threshold (strictly), all voters answered and
+ * the cooldown is over.
  *
- * The gain is the round trip to the target: what a request forwarded from the target's site saves. Voters at the same distance are taken
- * in order of id, so that the verdict never depends on the order of the row.
+ * The gain is the round trip to the target: what a request forwarded from the target's site saves. Voters at the same
+ * distance are taken in order of id, so that the verdict never depends on the order of the row.
  */
 export const nearestPeer = (view: GroupView): Verdict => {
   if (view.leader !== view.self) return stay({ _tag: "notLeader", leader: view.leader })
@@ -50,8 +51,7 @@ const stay = (reason: PolicyReason): Verdict => ({ _tag: "Stay", reason })
 /** Why this policy leaves leadership where it is. */
 type NearestReason = QuorumReason | PolicyReason
 
-const isBarred = (ineligible: string | undefined): boolean =>
-  ineligible === "excluded" || ineligible === "lagging"
+const isBarred = (ineligible: string | undefined): boolean => ineligible === "excluded" || ineligible === "lagging"
 
 /** The rule over a view whose distances are those from the leader; the guards add the cooldown. */
 const assess: Assessment<NearestReason> = (

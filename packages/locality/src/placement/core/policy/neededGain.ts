@@ -11,8 +11,9 @@ export interface GainLimits {
 /** The defaults of `minGain` and `minGainRatio`. */
 export const usualGainLimits: GainLimits = { gainMillis: 5, gainRatio: 0.05 }
 
-/** The ms that another leader must save of an operation that costs `costMillis` now. Placement adds what errors of measurement could feign. */
-export const neededGain = (
-  costMillis: number,
-  { gainMillis, gainRatio }: GainLimits = usualGainLimits
-): number => Math.max(gainMillis, gainRatio * costMillis)
+/**
+ * The ms that another leader must save of an operation that costs `costMillis` now. Placement adds what errors of
+ * measurement could feign.
+ */
+export const neededGain = (costMillis: number, { gainMillis, gainRatio }: GainLimits = usualGainLimits): number =>
+  Math.max(gainMillis, gainRatio * costMillis)

@@ -1,8 +1,9 @@
 /**
  * The latency of an operation under a given leader, in ms: the trip from its client, plus the round trip to a quorum.
  *
- * Order statistics are monotone and 1-Lipschitz in the sup norm. So the lower (upper) bounds of the links give the lower (upper) bound of
- * the cost, and links known to within e give the cost to within e. Every guarantee of `quorumLatency` rests on this.
+ * Order statistics are monotone and 1-Lipschitz in the sup norm. So the lower (upper) bounds of the links give the
+ * lower (upper) bound of the cost, and links known to within e give the cost to within e. Every guarantee of
+ * `quorumLatency` rests on this.
  */
 import type { Distance, QuorumView } from "./QuorumView.ts"
 
@@ -36,12 +37,7 @@ export const commitCost = (view: QuorumView, leader: number, reckoning: Reckonin
 }
 
 /** When the voter's acknowledgement reaches the leader; never while one of them or the link is down. */
-const acknowledgement = (
-  view: QuorumView,
-  leader: number,
-  voter: number,
-  { bound, outlook }: Reckoning
-): number => {
+const acknowledgement = (view: QuorumView, leader: number, voter: number, { bound, outlook }: Reckoning): number => {
   const distance = view.distances[leader]?.[voter]
   const other = view.voters[voter]
   if (distance === undefined || other === undefined) return Number.POSITIVE_INFINITY
@@ -84,7 +80,5 @@ export const linksOf = (view: QuorumView, leader: number): ReadonlyArray<Decidin
 /** The links to the k nearest voters that answer: those that make up the commit cost. */
 export const decidingLinks = (view: QuorumView, leader: number): ReadonlyArray<DecidingLink> =>
   linksOf(view, leader)
-    .toSorted(
-      (a, b) => a.distance.hiMillis - b.distance.hiMillis || a.distance.loMillis - b.distance.loMillis
-    )
+    .toSorted((a, b) => a.distance.hiMillis - b.distance.hiMillis || a.distance.loMillis - b.distance.loMillis)
     .slice(0, remoteAcks(view.voters.length))

@@ -1,21 +1,11 @@
 /** The round trips within a group, read from the matrix, with an interval for each unmeasured link. */
-import {
-  type Freshness,
-  type LatencyMatrix,
-  type LinkReading,
-  readLink
-} from "../../../latency/core/latencyMatrix.ts"
-import {
-  fitPlaces,
-  intervalOf,
-  type MeasuredLinks,
-  triangleBand
-} from "../../../latency/core/missingLinks.ts"
+import { type Freshness, type LatencyMatrix, type LinkReading, readLink } from "../../../latency/core/latencyMatrix.ts"
+import { fitPlaces, intervalOf, type MeasuredLinks, triangleBand } from "../../../latency/core/missingLinks.ts"
 import { type Distance, measuredDistance } from "./QuorumView.ts"
 
 /**
- * How links are bounded that nobody measured: by the triangle alone, which is cheap and errs on the safe side, or by coordinates within it,
- * for who wants to decide on estimates; fitting them takes some 10 ms.
+ * How links are bounded that nobody measured: by the triangle alone, which is cheap and errs on the safe side, or by
+ * coordinates within it, for who wants to decide on estimates; fitting them takes some 10 ms.
  */
 export type Estimation = "triangle" | "coordinates"
 

@@ -1,9 +1,11 @@
 /**
- * The policy `quorumLatency`: leadership belongs to the voter under which an operation is cheapest, counted at the quorum's order statistic.
+ * The policy `quorumLatency`: leadership belongs to the voter under which an operation is cheapest, counted at the
+ * quorum's order statistic.
  *
- * A transfer needs a gain g of more than 4 delta + epsilon, where no score is off by more than delta and scores within epsilon are equals.
- * Then at most one transfer succeeds while nothing changes, whoever decides and however stale the shared rows are: if leadership moves to t,
- * then S(t) <= S(x) + 2 delta + epsilon for every x, and a second move from t to x would need S(t) - S(x) >= g - 2 delta.
+ * A transfer needs a gain g of more than 4 delta + epsilon, where no score is off by more than delta and scores within
+ * epsilon are equals. Then at most one transfer succeeds while nothing changes, whoever decides and however stale the
+ * shared rows are: if leadership moves to t, then S(t) <= S(x) + 2 delta + epsilon for every x, and a second move from
+ * t to x would need S(t) - S(x) >= g - 2 delta.
  */
 import { assignedVoter, detourMillis } from "./assignedLeader.ts"
 import { cheapest, indifferenceMillis, scoreNow, type ScoredVoter } from "./cheapest.ts"
@@ -39,8 +41,9 @@ const assess: Assessment = (view, candidates, limits) => {
 }
 
 /**
- * Leadership goes to where a balancer wants it while an operation costs at most `maxDetourMillis` more there, and leaves that place for a faster one
- * only when it costs more than that by what a transfer must gain: so noise never sends it to and fro. Undefined where speed decides.
+ * Leadership goes to where a balancer wants it while an operation costs at most `maxDetourMillis` more there, and
+ * leaves that place for a faster one only when it costs more than that by what a transfer must gain: so noise never
+ * sends it to and fro. Undefined where speed decides.
  */
 const applyAssignment = (
   view: QuorumView,
@@ -59,7 +62,10 @@ const applyAssignment = (
   return { _tag: "Wish", target: id, gainMillis, isAssigned: true }
 }
 
-/** Decides whether a group's leadership should move to the voter with the fastest quorum. The same state and view always give the same verdict. */
+/**
+ * Decides whether a group's leadership should move to the voter with the fastest quorum. The same state and view always
+ * give the same verdict.
+ */
 export const quorumLatency = matrixPolicy(assess)
 
 /** The cheapest voter, what it would gain for certain, and what a transfer must gain. */
@@ -71,17 +77,15 @@ export const weighLatency: Weigh = (view, candidates, limits) => {
 const bestOf = (view: QuorumView, { current, others, wanted }: Candidates, { rho }: MatrixPolicyLimits) =>
   cheapest(view, current === -1 ? others : [current, ...others], rho, wanted)
 
-const compare = (
-  view: QuorumView,
-  { current }: Candidates,
-  best: ScoredVoter,
-  limits: MatrixPolicyLimits
-) => ({
+const compare = (view: QuorumView, { current }: Candidates, best: ScoredVoter, limits: MatrixPolicyLimits) => ({
   gainMillis: gainOf(view, current, view.targeted ? [best.voter] : healthyOthers(view, current), limits),
   neededMillis: boundedMillis(neededFor(view, current, best.voter, limits))
 })
 
-/** Candidates when the engine picks the next leader itself. It may pick a poor one, so the expected gain is the average over all of them. */
+/**
+ * Candidates when the engine picks the next leader itself. It may pick a poor one, so the expected gain is the average
+ * over all of them.
+ */
 const healthyOthers = ({ voters }: QuorumView, current: number): ReadonlyArray<number> =>
   voters.flatMap(({ alive }, voter) => (alive && voter !== current ? [voter] : []))
 
@@ -108,8 +112,7 @@ const neededFor = (view: QuorumView, current: number, target: number, limits: Ma
   const links = [...decidingLinks(view, current), ...decidingLinks(view, target)]
   const quorumError = links.reduce((most, { distance }) => Math.max(most, distance.errorMillis), 0)
   const originError = view.origins.reduce(
-    (most, { distances }) =>
-      Math.max(most, distances[current]?.errorMillis ?? 0, distances[target]?.errorMillis ?? 0),
+    (most, { distances }) => Math.max(most, distances[current]?.errorMillis ?? 0, distances[target]?.errorMillis ?? 0),
     0
   )
   const delta = originError + rho * quorumError
@@ -119,8 +122,8 @@ const neededFor = (view: QuorumView, current: number, target: number, limits: Ma
 }
 
 /**
- * The links that must be measured first: those that decide the leader's and the target's cost, and those of any voter that might yet turn out
- * better than the target by what a transfer needs, as that would be a second transfer.
+ * The links that must be measured first: those that decide the leader's and the target's cost, and those of any voter
+ * that might yet turn out better than the target by what a transfer needs, as that would be a second transfer.
  */
 const whyUnknown = (
   view: QuorumView,

@@ -1,6 +1,9 @@
 import type { PlacementDecision } from "../../PlacementDecision.ts"
 
-/** What an operation would cost less under the best voter, in ms; 0 where that is not known, as scores beyond every distance say. */
+/**
+ * What an operation would cost less under the best voter, in ms; 0 where that is not known, as scores beyond every
+ * distance say.
+ */
 export const regretMillis = ({
   action,
   leader,

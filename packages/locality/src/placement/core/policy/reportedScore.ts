@@ -4,8 +4,8 @@ import { scoreOf } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
 
 /**
- * The score in ms. It is Infinity while it depends on a link that no agent has measured: the upper bound of such a link is a detour
- * through a third node, which makes near voters look farther than the far one.
+ * The score in ms. It is Infinity while it depends on a link that no agent has measured: the upper bound of such a link
+ * is a detour through a third node, which makes near voters look farther than the far one.
  */
 export const reportedScore = (
   view: QuorumView,

@@ -31,8 +31,8 @@ const assess: Assessment = (view, candidates, limits) => {
 }
 
 /**
- * Chooses a group's leader by preference. A voter that precedes the leader in the preference list takes over, once it has remained the choice for long
- * enough and the guards allow it. Distances do not matter; the gain is reported and may be negative. Unlisted voters come last, and rank
- * equally.
+ * Chooses a group's leader by preference. A voter that precedes the leader in the preference list takes over, once it
+ * has remained the choice for long enough and the guards allow it. Distances do not matter; the gain is reported and
+ * may be negative. Unlisted voters come last, and rank equally.
  */
 export const staticPreference = matrixPolicy(assess)

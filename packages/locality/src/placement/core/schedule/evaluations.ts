@@ -1,4 +1,7 @@
-/** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
+/**
+ * One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run
+ * the policy.
+ */
 import { isStarting } from "../../../latency/core/probeSchedule.ts"
 import type { PlacementDecision, LocalityAction, StayReason } from "../../PlacementDecision.ts"
 import { type GroupStatus, leadsHere, type Reading } from "../engineReading.ts"
@@ -57,7 +60,10 @@ const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
     : [reachability]
 }
 
-/** Runs the policy once all answers are in. A wanted transfer waits until all groups are evaluated; any other verdict is final at once. */
+/**
+ * Runs the policy once all answers are in. A wanted transfer waits until all groups are evaluated; any other verdict is
+ * final at once.
+ */
 export const judge = (state: PlacementState, group: string, nowMillis: number): PlacementStep => {
   const { guards, reading } = groupOf(state, group)
   const { pass } = state
@@ -86,9 +92,7 @@ const observationOf = (state: PlacementState, reading: Reading, view: QuorumView
   const { limits } = state
   const row = Object.fromEntries(newestRow(state, reading))
   if (!leadsHere(reading) || policies[limits.policy].weigh === undefined) return { self, leader, term, row }
-  const scores = view.voters.map(
-    ({ id }, voter) => [id, boundedMillis(reportedScore(view, voter, limits))] as const
-  )
+  const scores = view.voters.map(({ id }, voter) => [id, boundedMillis(reportedScore(view, voter, limits))] as const)
   return { self, leader, term, row, scores: Object.fromEntries(scores) }
 }
 
@@ -123,12 +127,7 @@ export const lookFailed = (
   if (state.pass?.looks.has(group) !== true) return [state, nothing]
   const open = new Set([...state.open].filter((key) => key !== reachabilityKey(group)))
   const sight = { self: undefined, leader: undefined, term: undefined, row: {} }
-  return conclude(
-    { ...endEvaluation(state, group), open },
-    { group, sight },
-    { _tag: "Stay", reason },
-    nowMillis
-  )
+  return conclude({ ...endEvaluation(state, group), open }, { group, sight }, { _tag: "Stay", reason }, nowMillis)
 }
 
 /** Records the decision about a group, its rule, and when to evaluate the group again. */
@@ -142,8 +141,7 @@ export const conclude = (
   const rule = action._tag === "Stay" ? action.reason._tag : action.outcome._tag
   const sinceMillis = decided?.rule === rule ? decided.sinceMillis : nowMillis
   const waited = { nowMillis, sinceMillis }
-  const [lacking, named] =
-    action._tag === "Stay" ? nameLacking(state, group, action.reason, waited) : [[], undefined]
+  const [lacking, named] = action._tag === "Stay" ? nameLacking(state, group, action.reason, waited) : [[], undefined]
   const decision: Omit<PlacementDecision, "at"> = {
     group,
     ...sight,

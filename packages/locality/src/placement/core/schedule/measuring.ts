@@ -57,14 +57,14 @@ export const linkQuestions = (
     )
     .map((effect) => ({ key: linkKey(effect.link), effect }))
 
-/** Links probed at a time between passes: enough for one group of nine. With dozens of groups, more would cause the noise that keeps links restless. */
+/**
+ * Links probed at a time between passes: enough for one group of nine. With dozens of groups, more would cause the
+ * noise that keeps links restless.
+ */
 const urgentLinksMax = 8
 
 /** Between passes: more rounds on links that have few, and on those that this agent or another lacks to decide. */
-export const probeUrgentLinks = (
-  state: PlacementState,
-  { nowMillis, random }: Happened<"Woke">
-): PlacementStep => {
+export const probeUrgentLinks = (state: PlacementState, { nowMillis, random }: Happened<"Woke">): PlacementStep => {
   const readings = [...state.groups.values()].flatMap(({ reading }) => reading ?? [])
   const lacking = [...state.groups.values()].flatMap((group) => group.lacking)
   const asked = [...lacking, ...state.heard.flatMap((report) => report.wanted)]
@@ -75,8 +75,7 @@ export const probeUrgentLinks = (
   const { minRounds } = state.limits
   const at = { nowMillis, minRounds, isStarting: isStarting(state, nowMillis) }
   const urgent = [...links].filter(
-    ([key, { link }]) =>
-      !state.open.has(key) && isUrgent(roundsOf(state, link), { ...at, isWanted: wanted.has(link) })
+    ([key, { link }]) => !state.open.has(key) && isUrgent(roundsOf(state, link), { ...at, isWanted: wanted.has(link) })
   )
   const need = (link: Link) => Number(wanted.has(link) || isYoung(roundsOf(state, link), minRounds))
   const probedAt = (link: Link) => roundsOf(state, link).all.at(-1)?.atMillis ?? 0
@@ -85,8 +84,7 @@ export const probeUrgentLinks = (
       ? urgent
       : urgent
           .toSorted(
-            ([, { link: one }], [, { link: other }]) =>
-              need(other) - need(one) || probedAt(one) - probedAt(other)
+            ([, { link: one }], [, { link: other }]) => need(other) - need(one) || probedAt(one) - probedAt(other)
           )
           .slice(0, urgentLinksMax)
   const probed = { ...state, open: new Set([...state.open, ...probes.map(([key]) => key)]) }
@@ -100,9 +98,7 @@ export const considerProbes = (state: PlacementState, nowMillis: number, random:
     ({ decided, lacking, reading }) =>
       (lacking.length > 0 && nowMillis - (decided?.sinceMillis ?? nowMillis) < firstMeasurementsMillis) ||
       (reading !== undefined &&
-        linksFromHere(state, reading).some(({ link }) =>
-          isYoung(roundsOf(state, link), state.limits.minRounds)
-        ))
+        linksFromHere(state, reading).some(({ link }) => isYoung(roundsOf(state, link), state.limits.minRounds)))
   )
   const pauseMillis = isRestless ? restlessMillis : urgentPauseMillis
   return { ...state, probeAgainMillis: nowMillis + jittered(pauseMillis, random) }
@@ -138,8 +134,8 @@ const millisMax = 600_000
 const firstMeasurementsMillis = 30_000
 
 /**
- * The links that a decision lacked, to be asked for, and the reason with what is known about them: where no agent has told of either end, and
- * for how long measurements are still expected.
+ * The links that a decision lacked, to be asked for, and the reason with what is known about them: where no agent has
+ * told of either end, and for how long measurements are still expected.
  */
 export const nameLacking = (
   { groups, matrix: { own, rows } }: PlacementState,

@@ -4,12 +4,16 @@ import type { GuardLimits, GuardState } from "../transfer/transferGuards.ts"
 
 /** The shortest wait that an evaluation sets for the next one, in ms. A change, such as new options, may end it sooner. */
 export const pauseMillisMin = 5000
-/** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. Each evaluation costs requests, so many groups wait longer. */
+/**
+ * Time between evaluations right after the agent's start, while measurements are still noisy, in ms. Each evaluation
+ * costs requests, so many groups wait longer.
+ */
 const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * groups)
 
 /**
- * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted transfer is evaluated at even
- * intervals over the time for which it must persist. A failing engine is tried again after as long as it has been failing.
+ * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted
+ * transfer is evaluated at even intervals over the time for which it must persist. A failing engine is tried again
+ * after as long as it has been failing.
  */
 export const lookAgainMillis = (
   reason: StayReason | undefined,
@@ -28,8 +32,7 @@ export const lookAgainMillis = (
   }
 ): number => {
   if (reason === undefined) return Number.POSITIVE_INFINITY
-  if (isStarting && reason._tag === "gainTooSmall" && reason.gainMillis > 0)
-    return nowMillis + noisyPauseMillis(groups)
+  if (isStarting && reason._tag === "gainTooSmall" && reason.gainMillis > 0) return nowMillis + noisyPauseMillis(groups)
   const pauseMillis =
     reason._tag === "engineError" || reason._tag === "electing"
       ? nowMillis - sinceMillis

@@ -1,20 +1,23 @@
 /**
  * When a group is evaluated.
  *
- * An evaluation costs requests to the engine, so the regular pass over all groups (`beat`) is rare: every 90 s by default. That alone would
- * be slow. Suppose that n1 leads a group, and its agent finds n2 better. The guards want three such evaluations that span a minute, and
- * regular passes would need three minutes for them. So the group is evaluated again after 30 s and after 60 s, in early passes that cover
- * only the groups that are due. A group is due when:
+ * An evaluation costs requests to the engine, so the regular pass over all groups (`beat`) is rare: every 90 s by
+ * default. That alone would be slow. Suppose that n1 leads a group, and its agent finds n2 better. The guards want
+ * three such evaluations that span a minute, and regular passes would need three minutes for them. So the group is
+ * evaluated again after 30 s and after 60 s, in early passes that cover only the groups that are due. A group is due
+ * when:
  *
  * - the wait that its last decision named may be over, or a failing engine should be tried again (`nextEvaluation.ts`);
  * - all the links that its last decision lacked have been measured (`groupsDue`);
- * - its assigned leader or the options have changed (`../inputs.ts`), or another agent reports a transfer (`../reports.ts`).
+ * - its assigned leader or the options have changed (`../inputs.ts`), or another agent reports a transfer
+ *   (`../reports.ts`).
  *
- * The agent does not watch the engine. It notices an election at the group's next evaluation, or when `explain` reads the group.
+ * The agent does not watch the engine. It notices an election at the group's next evaluation, or when `explain` reads
+ * the group.
  *
- * What must hold: one pass runs at a time, including its transfers, and whatever becomes due meanwhile waits for its end. Early passes
- * never shift the regular ones. Regular passes that become due during a pass over all groups are dropped, so a slow engine causes no
- * backlog. `evaluations.ts` has the steps of one evaluation.
+ * What must hold: one pass runs at a time, including its transfers, and whatever becomes due meanwhile waits for its
+ * end. Early passes never shift the regular ones. Regular passes that become due during a pass over all groups are
+ * dropped, so a slow engine causes no backlog. `evaluations.ts` has the steps of one evaluation.
  */
 import { jittered } from "../../../latency/core/probeSchedule.ts"
 import { distinctLinks, openLinks } from "../../../latency/core/wantedLinks.ts"
@@ -33,13 +36,7 @@ import { considerProbes } from "./measuring.ts"
 import { nextTick } from "./ticks.ts"
 
 /** When the agent must be woken next; Infinity while a pass is in progress. */
-export const wakeMillis = ({
-  beat,
-  groups,
-  listAgainMillis,
-  pass,
-  probeAgainMillis
-}: PlacementState): number =>
+export const wakeMillis = ({ beat, groups, listAgainMillis, pass, probeAgainMillis }: PlacementState): number =>
   pass === undefined
     ? [...groups.values()].reduce(
         (earliest, group) => Math.min(earliest, group.lookAgainMillis),
@@ -75,7 +72,10 @@ export const begin = (
   return [{ ...state, beat, pass }, isFull ? [{ _tag: "List" }] : []]
 }
 
-/** A regular pass starts up to 20 % of an interval early or late, so that agents that start together don't probe together. */
+/**
+ * A regular pass starts up to 20 % of an interval early or late, so that agents that start together don't probe
+ * together.
+ */
 const regularPassAt = (
   { limits: { intervalMillis } }: PlacementState,
   dueMillis: number,
@@ -109,7 +109,10 @@ export const recordGroups = (state: PlacementState, groups: ReadonlyArray<string
   }
 }
 
-/** Records a failed listing. Until the first listing succeeds, each retry waits as long as we have been trying, and at least 5 s. */
+/**
+ * Records a failed listing. Until the first listing succeeds, each retry waits as long as we have been trying, and at
+ * least 5 s.
+ */
 export const recordListFailure = (
   state: PlacementState,
   { detail, nowMillis }: Extract<PlacementEvent, { readonly _tag: "NotListed" }>

@@ -1,4 +1,7 @@
-/** The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many evaluations need its response. */
+/**
+ * The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many
+ * evaluations need its response.
+ */
 import type { Link } from "../../../latency/core/wantedLinks.ts"
 import { placeOf, type Reading } from "../engineReading.ts"
 import { mapWith } from "../persistent.ts"

@@ -1,6 +1,6 @@
 /**
- * The cooldown of a group after each attempt to move its leader, for programs that run `nearestPeer` themselves. Times are monotonic ms of
- * one node. `LeaderLocality` uses the guards of `transferGuards.ts` instead.
+ * The cooldown of a group after each attempt to move its leader, for programs that run `nearestPeer` themselves. Times
+ * are monotonic ms of one node. `LeaderLocality` uses the guards of `transferGuards.ts` instead.
  */
 
 /** The last attempt of one group. */
@@ -23,9 +23,7 @@ export const recordAttempt = (attempts: Attempts, group: string, nowMillis: numb
 /** Extends the group's cooldown at least until then: an engine may refuse writes for a while after a failed attempt. */
 export const freezeUntil = (attempts: Attempts, group: string, untilMillis: number): Attempts => {
   const attempt = attempts.get(group)
-  return attempt === undefined
-    ? attempts
-    : new Map(attempts).set(group, { ...attempt, frozenUntilMillis: untilMillis })
+  return attempt === undefined ? attempts : new Map(attempts).set(group, { ...attempt, frozenUntilMillis: untilMillis })
 }
 
 /** What is left of the group's cooldown; 0 when it is over, at exactly one cooldown after the attempt too. */
@@ -42,9 +40,7 @@ export const cooldownLeftMillis = (
 
 /** Drops attempts that no longer matter, so that groups that went away leave nothing behind. */
 export const forgetElapsed = (attempts: Attempts, nowMillis: number, cooldownMillis: number): Attempts =>
-  new Map(
-    [...attempts].filter(([group]) => cooldownLeftMillis(attempts, group, nowMillis, cooldownMillis) > 0)
-  )
+  new Map([...attempts].filter(([group]) => cooldownLeftMillis(attempts, group, nowMillis, cooldownMillis) > 0))
 
 /**
  * @deprecated Renamed to `cooldownLeftMillis`.

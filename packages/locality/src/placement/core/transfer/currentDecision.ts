@@ -7,8 +7,7 @@ import { whyNotOurs } from "./ownership.ts"
 export const asOfNow = (decision: PlacementDecision, status: GroupStatus): PlacementDecision => {
   const { leader, self, term } = status
   if (decision.leader === leader && decision.term === term) return decision
-  if (decision.action._tag === "Transfer" && leaderAfter(decision.leader, decision.action) === leader)
-    return decision
+  if (decision.action._tag === "Transfer" && leaderAfter(decision.leader, decision.action) === leader) return decision
   const reason = whyNotOurs(status) ?? ({ _tag: "settling" } as const)
   return { ...decision, self, leader, term, row: {}, scores: undefined, action: { _tag: "Stay", reason } }
 }

@@ -1,23 +1,25 @@
 /**
  * The guards of a transfer: how long a wanted move of one group's leader must wait.
  *
- * Each transfer pauses writes, and measurements are noisy. Suppose that n1 and n2 are about equally good, and a burst of traffic makes n1
- * look slow. Without guards, n1's agent would hand over to n2, and n2's agent would hand back after the next burst. So `whyWait` demands
- * that:
+ * Each transfer pauses writes, and measurements are noisy. Suppose that n1 and n2 are about equally good, and a burst
+ * of traffic makes n1 look slow. Without guards, n1's agent would hand over to n2, and n2's agent would hand back after
+ * the next burst. So `whyWait` demands that:
  *
- * - the group is not frozen, by `attemptsPerDay` attempts in 24 h, or by one that cost more than it could win back (`payback.ts`);
+ * - the group is not frozen, by `attemptsPerDay` attempts in 24 h, or by one that cost more than it could win back
+ *   (`payback.ts`);
  * - the cooldown after the last attempt is over, and this agent is not moving too many groups at once (`attempts.ts`);
  * - the leader has settled: this agent has seen the same leader and term for `settleMillis`;
  * - the wish has persisted: the same target in `persistenceRounds` evaluations in a row, and for `persistenceMillis`.
  *
- * What must hold: an attempt counts however it ends, and whichever agent made it. After the transfer it is n2's agent that decides, so n1's
- * agent records and publishes the attempt before it calls the engine (`transfers.ts`). Attempts are kept only in memory, and times are
- * monotonic ms of this node. After a failed attempt, the agent that made it also avoids that target, for a minute at first and an hour at
- * most.
+ * What must hold: an attempt counts however it ends, and whichever agent made it. After the transfer it is n2's agent
+ * that decides, so n1's agent records and publishes the attempt before it calls the engine (`transfers.ts`). Attempts
+ * are kept only in memory, and times are monotonic ms of this node. After a failed attempt, the agent that made it also
+ * avoids that target, for a minute at first and an hour at most.
  *
- * A draining node cannot wait that long. It waits only `evacuationMillis` after the last attempt, and for the short freeze after a failure.
- * Its attempts start a cooldown, but don't count toward `attemptsPerDay`. The policy `nearestPeer` has only the cooldown and that short
- * freeze, and counts only its own agent's attempts. `../policy/matrixPolicy.ts` applies the guards.
+ * A draining node cannot wait that long. It waits only `evacuationMillis` after the last attempt, and for the short
+ * freeze after a failure. Its attempts start a cooldown, but don't count toward `attemptsPerDay`. The policy
+ * `nearestPeer` has only the cooldown and that short freeze, and counts only its own agent's attempts.
+ * `../policy/matrixPolicy.ts` applies the guards.
  */
 import type { QuorumReason, TransferWish } from "../policy/QuorumVerdict.ts"
 
@@ -49,9 +51,7 @@ export interface GuardState {
     | { readonly leader: string; readonly term: number | undefined; readonly sinceMillis: number }
     | undefined
   /** What was wanted in the last evaluations. */
-  readonly wish:
-    | { readonly target: string; readonly evaluations: number; readonly sinceMillis: number }
-    | undefined
+  readonly wish: { readonly target: string; readonly evaluations: number; readonly sinceMillis: number } | undefined
   /** Of the last 24 h, oldest first, at most `attemptsKept`. */
   readonly attempts: ReadonlyArray<TransferAttempt>
   /** Targets that were not reached, and until when they are left alone. */
@@ -124,7 +124,10 @@ const isSame = (one: TransferAttempt, other: TransferAttempt): boolean =>
   one.term === other.term &&
   Math.abs(one.atMillis - other.atMillis) < sameAttemptMillis
 
-/** Records how an attempt of this agent ended. `target` is undefined if the engine chose for itself, so no voter is backed off. */
+/**
+ * Records how an attempt of this agent ended. `target` is undefined if the engine chose for itself, so no voter is
+ * backed off.
+ */
 export const recordEnd = (
   state: GuardState,
   {
@@ -176,9 +179,7 @@ export const whyWait = (
   { agentRestMillis, nowMillis }: { readonly nowMillis: number; readonly agentRestMillis: number }
 ): QuorumReason | undefined => {
   const until = (untilMillis: number) => ({ ...wish, remainingMillis: untilMillis - nowMillis })
-  const voluntary = state.attempts.filter(
-    (attempt) => attempt.voluntary && attempt.atMillis > nowMillis - dayMillis
-  )
+  const voluntary = state.attempts.filter((attempt) => attempt.voluntary && attempt.atMillis > nowMillis - dayMillis)
   const costly = voluntary.findLast((attempt) => attempt.costly === true)
   if (costly !== undefined) return { _tag: "frozen", cause: "payback", ...until(costly.atMillis + dayMillis) }
   const oldest = voluntary.at(-limits.attemptsPerDay)

@@ -1,9 +1,9 @@
 /**
  * Carries out transfers one at a time: evacuations first, then the largest gain.
  *
- * The order of steps matters. The group is read again, the target's process must answer, the target must be fit to lead, and the policy must still want the transfer. Then the
- * attempt is recorded and published, and only then is the engine called. So neither the next pass nor the next leader's agent repeats a call that
- * failed or hung.
+ * The order of steps matters. The group is read again, the target's process must answer, the target must be fit to
+ * lead, and the policy must still want the transfer. Then the attempt is recorded and published, and only then is the
+ * engine called. So neither the next pass nor the next leader's agent repeats a call that failed or hung.
  */
 import type { HandOverOutcome, StayReason } from "../../PlacementDecision.ts"
 import { groupView } from "../groupView.ts"
@@ -94,16 +94,12 @@ const whyNotNow = (
   return remainingMillis > 0 ? { _tag: "cooldown", target, gainMillis, remainingMillis } : undefined
 }
 
-/** Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the transfer is no longer wanted. */
+/**
+ * Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the
+ * transfer is no longer wanted.
+ */
 export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): PlacementStep => {
-  const {
-    draining = before.drainingReplicas,
-    group,
-    heard = before.heard,
-    nowMillis,
-    silence,
-    status
-  } = event
+  const { draining = before.drainingReplicas, group, heard = before.heard, nowMillis, silence, status } = event
   const informed = isNews(before, heard) ? hear(before, heard, nowMillis) : before
   const state = { ...informed, drainingReplicas: draining }
   const { pass } = state
@@ -131,8 +127,7 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
   const fault = whySuccessorIsUnfit(wish)
   const isRedirected = verdict._tag === "Transfer" && verdict.target !== wish.verdict.target
   if (fault !== undefined) {
-    if (isRedirected && wish.unfit?.has(verdict.target) !== true)
-      return confirm(state, pass, { ...wish, verdict })
+    if (isRedirected && wish.unfit?.has(verdict.target) !== true) return confirm(state, pass, { ...wish, verdict })
     const [concluded, effects] = giveUp(state, pass, { _tag: "noTarget", detail: fault.detail }, nowMillis)
     return [withGroup(concluded, wish.group, passOver(wish, verdict, state.limits, nowMillis)), effects]
   }
@@ -145,14 +140,19 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
 /** How long a voter is left out, beyond the time that another target needs to persist. */
 const passOverMillis = 60_000
 
-/** Why the next leader may not lead. An engine that chooses for itself may take any voter that responds, which only a drain may risk. */
+/**
+ * Why the next leader may not lead. An engine that chooses for itself may take any voter that responds, which only a
+ * drain may risk.
+ */
 const whySuccessorIsUnfit = ({ reachability, unfit, verdict: { evacuation, target, untargeted } }: Wish) =>
   [...(unfit ?? [])].find(
-    ([id]) =>
-      id === target || (untargeted === true && !evacuation && reachability?.get(id)?.reachable === true)
+    ([id]) => id === target || (untargeted === true && !evacuation && reachability?.get(id)?.reachable === true)
   )?.[1]
 
-/** What to remember about a group whose next leader an inspection has ruled out. `instead` is the policy's verdict without the unfit voters. */
+/**
+ * What to remember about a group whose next leader an inspection has ruled out. `instead` is the policy's verdict
+ * without the unfit voters.
+ */
 const passOver = (
   wish: Wish,
   instead: QuorumVerdict<StayReason>,
@@ -161,8 +161,7 @@ const passOver = (
 ): Partial<GroupState> => {
   const lookAgainMillis = nowMillis + pauseMillisMin
   if (wish.verdict.evacuation) return { lookAgainMillis }
-  const untilMillis =
-    nowMillis + Math.max(persistenceMillis, persistenceRounds * pauseMillisMin) + passOverMillis
+  const untilMillis = nowMillis + Math.max(persistenceMillis, persistenceRounds * pauseMillisMin) + passOverMillis
   const passedOver = { voters: wish.unfit ?? new Map(), untilMillis }
   const hasAlternative = instead._tag === "Stay" && ("target" in instead.reason || "links" in instead.reason)
   if (hasAlternative) return { lookAgainMillis, passedOver }
@@ -198,12 +197,7 @@ export const notConfirmed = (
 const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis: number): PlacementStep =>
   pass.handOver === undefined
     ? [state, nothing]
-    : conclude(
-        { ...state, pass: { ...pass, handOver: undefined } },
-        pass.handOver,
-        staying(reason),
-        nowMillis
-      )
+    : conclude({ ...state, pass: { ...pass, handOver: undefined } }, pass.handOver, staying(reason), nowMillis)
 
 /** Remembers how the attempt ended. The others are told when it was not worth it, as the next decision is theirs. */
 export const transferred = (
@@ -249,7 +243,10 @@ export const transferred = (
   )
 }
 
-/** Uses the transfer's duration as an upper bound of the gap in writes. Undefined when leadership moved for another reason than speed. */
+/**
+ * Uses the transfer's duration as an upper bound of the gap in writes. Undefined when leadership moved for another
+ * reason than speed.
+ */
 const paybackOf = (
   { limits }: PlacementState,
   { verdict: { evacuation, gainMillis, isAssigned } }: Wish,
@@ -269,12 +266,7 @@ const noteCostly = (state: PlacementState, group: string, nowMillis: number): Pl
 }
 
 /** Records the new leader at once, so that no answer names the old one until the next evaluation. */
-const withLeader = (
-  state: PlacementState,
-  group: string,
-  target: string,
-  outcome: HandOverOutcome
-): PlacementState => {
+const withLeader = (state: PlacementState, group: string, target: string, outcome: HandOverOutcome): PlacementState => {
   const { reading } = groupOf(state, group)
   if (reading === undefined || (outcome._tag !== "moved" && outcome._tag !== "movedElsewhere")) return state
   const leader = outcome._tag === "moved" ? target : outcome.leader
@@ -282,8 +274,5 @@ const withLeader = (
   return withGroup(state, group, { reading: { ...reading, status } })
 }
 
-const withGuards = (
-  state: PlacementState,
-  group: string,
-  change: (guards: GuardState) => GuardState
-): PlacementState => withGroup(state, group, { guards: change(groupOf(state, group).guards) })
+const withGuards = (state: PlacementState, group: string, change: (guards: GuardState) => GuardState): PlacementState =>
+  withGroup(state, group, { guards: change(groupOf(state, group).guards) })

@@ -5,10 +5,7 @@ import { driverIdOf, whyMayNotLead, whyPassedOver } from "@coterie/election/rule
 import type { GroupStatus } from "../engineReading.ts"
 
 /** By voter id. A `lagging` voter recovers by itself, and an `excluded` one needs an operator. */
-export type UnfitVoters = ReadonlyMap<
-  string,
-  { readonly obstacle: "excluded" | "lagging"; readonly detail: string }
->
+export type UnfitVoters = ReadonlyMap<string, { readonly obstacle: "excluded" | "lagging"; readonly detail: string }>
 
 /** Each is undefined if there is none. */
 export interface Inspections {
@@ -24,10 +21,7 @@ export const groupIn = ({ groups }: EngineReading, id: string): ReplicaGroup | u
 }
 
 /** A voter that no inspection shows is not judged. */
-export const findUnfit = (
-  { earlier, fresh }: Inspections,
-  { group, self, voters }: GroupStatus
-): UnfitVoters =>
+export const findUnfit = ({ earlier, fresh }: Inspections, { group, self, voters }: GroupStatus): UnfitVoters =>
   new Map(
     voters.flatMap(({ id }) => {
       if (id === self) return []

@@ -60,8 +60,7 @@ describe("rowRelay", () => {
             }
             sent.push(message)
             if (kind === "lose") return
-            const arriving =
-              kind === "repeat an old one" ? (sent[Math.floor(sent.length / 2)] ?? message) : message
+            const arriving = kind === "repeat an old one" ? (sent[Math.floor(sent.length / 2)] ?? message) : message
             const [after, answer] = receive(inbox, arriving)
             inbox = after
             if (kind !== "lose answer") answered = answer

@@ -5,16 +5,7 @@ import { planGroup, type PlanPolicy } from "../../../../src/placement/core/polic
 import { quorumLatency, weighLatency } from "../../../../src/placement/core/policy/quorumLatency.ts"
 import type { QuorumView } from "../../../../src/placement/core/policy/QuorumView.ts"
 import { staticPreference, weighPreference } from "../../../../src/placement/core/policy/staticPreference.ts"
-import {
-  awsRegions,
-  awsRtts,
-  farIds,
-  farRtts,
-  first,
-  patient,
-  targetOf,
-  viewOf
-} from "../../../support/quorumViews.ts"
+import { awsRegions, awsRtts, farIds, farRtts, first, patient, targetOf, viewOf } from "../../../support/quorumViews.ts"
 
 const policy: PlanPolicy = { decide: quorumLatency, weigh: weighLatency, limits: patient }
 const view = viewOf(farIds, farRtts, "far")

@@ -76,10 +76,7 @@ describe("nearestPeer", () => {
     assert.strictEqual(next("b"), "a")
   })
 
-  const row = fc.dictionary(
-    fc.string({ minLength: 1, maxLength: 8 }),
-    fc.double({ min: 0, max: 1000, noNaN: true })
-  )
+  const row = fc.dictionary(fc.string({ minLength: 1, maxLength: 8 }), fc.double({ min: 0, max: 1000, noNaN: true }))
 
   it("property: the target is a measured voter, beyond the threshold, and no voter is nearer", () => {
     fc.assert(
@@ -110,8 +107,6 @@ describe("nearestPeer", () => {
       { unreachable: down },
       { cooldownRemainingMillis: 1 }
     )
-    fc.assert(
-      fc.property(row, guard, (rtts, changes) => assert.strictEqual(targetOf(view(rtts, changes)), undefined))
-    )
+    fc.assert(fc.property(row, guard, (rtts, changes) => assert.strictEqual(targetOf(view(rtts, changes)), undefined)))
   })
 })

@@ -27,9 +27,7 @@ const symmetric = (raw: Rtts): Rtts =>
   raw.map((_, a) => raw.map((__, b) => (a === b ? 0 : (raw[Math.min(a, b)]?.[Math.max(a, b)] ?? 0))))
 
 const offBy = (truth: Rtts, offs: Rtts, error: number): Rtts =>
-  truth.map((row, a) =>
-    row.map((millis, b) => (a === b ? 0 : millis + error * (symmetric(offs)[a]?.[b] ?? 0)))
-  )
+  truth.map((row, a) => row.map((millis, b) => (a === b ? 0 : millis + error * (symmetric(offs)[a]?.[b] ?? 0))))
 
 const withOrigin = (view: QuorumView, row: ReadonlyArray<number>, error: number): QuorumView => ({
   ...view,
@@ -41,26 +39,20 @@ const nameAll = (truth: Rtts) => truth.map((_, index) => `n${index}`)
 describe("quorumLatency: the lemmas", () => {
   it("lemma 1: links known within e give every score within (1 + rho) e", () => {
     fc.assert(
-      fc.property(
-        world,
-        fc.double({ min: 0, max: 1, noNaN: true }),
-        ({ agents, error, origin, truth: raw }, rho) => {
-          const truth = symmetric(raw)
-          const ids = nameAll(truth)
-          const measured = offBy(truth, agents[0] ?? [], error)
-          const clients = origin[0] ?? []
-          const measuredClients = clients.map(
-            (millis, voter) => millis + error * (agents[1]?.[0]?.[voter] ?? 0)
-          )
-          const real = withOrigin(viewOf(ids, truth, "n0"), clients, 0)
-          const seen = withOrigin(viewOf(ids, measured, "n0"), measuredClients, error)
-          for (const voter of ids.keys()) {
-            const how = { bound: "hiMillis", outlook: "now" } as const
-            const difference = Math.abs(scoreOf(real, voter, rho, how) - scoreOf(seen, voter, rho, how))
-            assert.isAtMost(difference, (1 + rho) * error + 1e-9)
-          }
+      fc.property(world, fc.double({ min: 0, max: 1, noNaN: true }), ({ agents, error, origin, truth: raw }, rho) => {
+        const truth = symmetric(raw)
+        const ids = nameAll(truth)
+        const measured = offBy(truth, agents[0] ?? [], error)
+        const clients = origin[0] ?? []
+        const measuredClients = clients.map((millis, voter) => millis + error * (agents[1]?.[0]?.[voter] ?? 0))
+        const real = withOrigin(viewOf(ids, truth, "n0"), clients, 0)
+        const seen = withOrigin(viewOf(ids, measured, "n0"), measuredClients, error)
+        for (const voter of ids.keys()) {
+          const how = { bound: "hiMillis", outlook: "now" } as const
+          const difference = Math.abs(scoreOf(real, voter, rho, how) - scoreOf(seen, voter, rho, how))
+          assert.isAtMost(difference, (1 + rho) * error + 1e-9)
         }
-      ),
+      }),
       { numRuns: 500 }
     )
   })

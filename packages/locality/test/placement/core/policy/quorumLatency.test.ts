@@ -69,9 +69,7 @@ describe("quorumLatency where nearestPeer fails: groups of AWS regions", () => {
       "us-west-1"
     ]
     const rtts = awsRtts(ids)
-    const worse = ids.find(
-      (id) => costUnder(ids, rtts, nearestTarget(ids, rtts, id) ?? id) > costUnder(ids, rtts, id)
-    )
+    const worse = ids.find((id) => costUnder(ids, rtts, nearestTarget(ids, rtts, id) ?? id) > costUnder(ids, rtts, id))
     assert.isDefined(worse)
     assert.closeTo(costUnder(ids, rtts, worse), 151.8, 0.1)
     const target = targetOf(first(viewOf(ids, rtts, worse))) ?? worse
@@ -202,11 +200,7 @@ describe("quorumLatency: every no has its reason", () => {
     const close = distances.map((row, a) =>
       row.map((distance, b) => (Math.min(a, b) === 2 && Math.max(a, b) > 2 ? measuredDistance(1) : distance))
     )
-    assert.deepStrictEqual(
-      reasonOf(first({ ...far, distances: close })),
-      undefined,
-      "n2 has its quorum at 1 ms"
-    )
+    assert.deepStrictEqual(reasonOf(first({ ...far, distances: close })), undefined, "n2 has its quorum at 1 ms")
     const both = distances.map((row, a) =>
       row.map((distance, b) => (a !== b && a >= 1 && b >= 3 ? estimate : distance))
     )
@@ -214,9 +208,7 @@ describe("quorumLatency: every no has its reason", () => {
     assert.isDefined(targetOf(first({ ...far, distances: both }, { ...eager, allowEstimated: true })))
   })
   it("staleData: what was known once is no longer good enough", () => {
-    const stale = far.distances.map((row) =>
-      row.map((distance) => ({ ...distance, basis: "stale" as const }))
-    )
+    const stale = far.distances.map((row) => row.map((distance) => ({ ...distance, basis: "stale" as const })))
     assert.strictEqual(reasonOf(first({ ...far, distances: stale }))?._tag, "staleData")
   })
   it("gainTooSmall: less than 5 ms, less than the ratio, or less than what errors could feign", () => {
@@ -245,8 +237,7 @@ describe("quorumLatency: every no has its reason", () => {
       [10, 30, 100, 100, 0]
     ]
     const view = changeVoter(viewOf(ids, rtts, "a"), "c", { alive: false })
-    const score = (voter: number, outlook: "now" | "healed") =>
-      scoreOf(view, voter, 1, { bound: "hiMillis", outlook })
+    const score = (voter: number, outlook: "now" | "healed") => scoreOf(view, voter, 1, { bound: "hiMillis", outlook })
     assert.isAbove(score(0, "now"), score(1, "now") + 5)
     assert.isBelow(score(0, "healed"), score(1, "healed"))
     assert.deepInclude(reasonOf(first(view)), { _tag: "gainTooSmall", best: "b", gainMillis: -20 })
@@ -273,11 +264,7 @@ describe("quorumLatency: every no has its reason", () => {
     )
   })
   it("settling: a new term begins the wait anew", () => {
-    const { verdicts } = watch([
-      at(far, 0),
-      { ...at(far, 59_000), term: 2 },
-      { ...at(far, 118_999), term: 2 }
-    ])
+    const { verdicts } = watch([at(far, 0), { ...at(far, 59_000), term: 2 }, { ...at(far, 118_999), term: 2 }])
     assert.deepInclude(reasonOf(verdicts[2] ?? first(far)), { _tag: "settling", remainingMillis: 1 })
   })
   it("cooldown: after an attempt by any agent, and after too many of this one", () => {
@@ -364,23 +351,16 @@ describe("quorumLatency: what else counts", () => {
   it("the average counts whom the engine may choose, and three rolls a day are enough", () => {
     const limits = { ...eager, allowUntargeted: true }
     const far = { ...viewOf(farIds, farRtts, "far"), targeted: false, nowMillis: 1000 }
-    assert.deepInclude(
-      first(changeVoter(far, "n1", { penaltyMillis: 400, ineligible: "draining" }), limits),
-      {
-        _tag: "Transfer",
-        target: "n2",
-        gainMillis: 136,
-        untargeted: true
-      }
-    )
+    assert.deepInclude(first(changeVoter(far, "n1", { penaltyMillis: 400, ineligible: "draining" }), limits), {
+      _tag: "Transfer",
+      target: "n2",
+      gainMillis: 136,
+      untargeted: true
+    })
     let state = unguarded
     for (const atMillis of [1, 2, 3]) {
       assert.strictEqual(quorumLatency(state, far, limits)[1]._tag, "Transfer")
-      state = recordAttempt(
-        state,
-        { from: "far", to: "n1", term: atMillis, atMillis, voluntary: true },
-        atMillis
-      )
+      state = recordAttempt(state, { from: "far", to: "n1", term: atMillis, atMillis, voluntary: true }, atMillis)
     }
     assert.deepInclude(reasonOf(quorumLatency(state, far, limits)[1]), { _tag: "frozen", cause: "budget" })
     assert.strictEqual(quorumLatency(state, { ...far, targeted: true }, limits)[1]._tag, "Transfer")
@@ -398,9 +378,7 @@ describe("quorumLatency: what else counts", () => {
     const noisy = Array.from({ length: 12 }, (_, look) =>
       viewOf(
         farIds,
-        farRtts.map((row, a) =>
-          row.map((millis, b) => millis * (1 + 0.01 * Math.sin(7 * look + 3 * (a + b))))
-        ),
+        farRtts.map((row, a) => row.map((millis, b) => millis * (1 + 0.01 * Math.sin(7 * look + 3 * (a + b))))),
         "far",
         { nowMillis: look * 30_000 }
       )

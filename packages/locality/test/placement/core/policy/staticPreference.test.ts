@@ -2,15 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { staticPreference } from "../../../../src/placement/core/policy/staticPreference.ts"
 import { unguarded } from "../../../../src/placement/core/transfer/transferGuards.ts"
-import {
-  changeVoter,
-  eager,
-  farIds,
-  farRtts,
-  patient,
-  reasonOf,
-  viewOf
-} from "../../../support/quorumViews.ts"
+import { changeVoter, eager, farIds, farRtts, patient, reasonOf, viewOf } from "../../../support/quorumViews.ts"
 
 const limits = { ...eager, preference: ["n3", "n2"] }
 const decide = (view: Parameters<typeof staticPreference>[1], patience = limits) =>

@@ -1,11 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { lookAgainMillis } from "../../../../src/placement/core/schedule/nextEvaluation.ts"
-import {
-  recordAttempt,
-  recordWish,
-  unguarded
-} from "../../../../src/placement/core/transfer/transferGuards.ts"
+import { recordAttempt, recordWish, unguarded } from "../../../../src/placement/core/transfer/transferGuards.ts"
 import { patient } from "../../../support/quorumViews.ts"
 
 const waiting = { target: "b", gainMillis: 9 }
@@ -54,7 +50,6 @@ describe("the next look at a group", () => {
 
 it("after the start, a small gain is evaluated again the later, the more groups there are", () => {
   const small = { _tag: "gainTooSmall", best: "b", gainMillis: 1, neededMillis: 5 }
-  const pauseWith = (groups) =>
-    lookAgainMillis(small, unguarded, patient, { ...at(0), isStarting: true, groups })
+  const pauseWith = (groups) => lookAgainMillis(small, unguarded, patient, { ...at(0), isStarting: true, groups })
   assert.deepStrictEqual([1, 30, 300].map(pauseWith), [10_000, 10_000, 90_000])
 })

@@ -44,16 +44,10 @@ describe("transferGuards", () => {
   })
   it("attempts are forgotten after a day, and at once when an operator forgives them", () => {
     const state = recordAttempt(unguarded, attempt(0), 0)
-    assert.deepStrictEqual(recordAttempt(state, attempt(90_000_000, 2), 90_000_000).attempts, [
-      attempt(90_000_000, 2)
-    ])
+    assert.deepStrictEqual(recordAttempt(state, attempt(90_000_000, 2), 90_000_000).attempts, [attempt(90_000_000, 2)])
     const forgiven = forgive(state, 1000)
     assert.deepStrictEqual(forgiven.attempts, [])
-    assert.deepStrictEqual(
-      recordAttempt(forgiven, attempt(0), 2000).attempts,
-      [],
-      "another agent still tells of it"
-    )
+    assert.deepStrictEqual(recordAttempt(forgiven, attempt(0), 2000).attempts, [], "another agent still tells of it")
   })
   it("an attempt that turned out costly freezes the group for a day, also when only heard of, until forgiven", () => {
     const known = recordAttempt(unguarded, attempt(0), 0)
@@ -93,16 +87,10 @@ describe("transferGuards", () => {
           state = recordWish(state, "b", nowMillis)
           if (wait(state, nowMillis) !== undefined) continue
           made.push(nowMillis)
-          state = recordEnd(
-            recordAttempt(state, attempt(nowMillis), nowMillis),
-            { ...failed, moved },
-            nowMillis
-          )
+          state = recordEnd(recordAttempt(state, attempt(nowMillis), nowMillis), { ...failed, moved }, nowMillis)
         }
         assert.isAtMost(made.length, patient.attemptsPerDay)
-        assert.isTrue(
-          made.every((at, index) => index === 0 || at - (made[index - 1] ?? 0) >= patient.cooldownMillis)
-        )
+        assert.isTrue(made.every((at, index) => index === 0 || at - (made[index - 1] ?? 0) >= patient.cooldownMillis))
       })
     )
   })

@@ -1,4 +1,7 @@
-/** Encodes calls between members. They travel in SWIM's frames but don't affect liveness: the protocol's core never sees them. */
+/**
+ * Encodes calls between members. They travel in SWIM's frames but don't affect liveness: the protocol's core never sees
+ * them.
+ */
 import type { PingTarget } from "../messages.ts"
 import { wireLimits } from "./limits.ts"
 import { readTarget, writeTarget } from "./targetCodec.ts"
@@ -17,15 +20,7 @@ import {
   type Reader,
   fail
 } from "./wireReader.ts"
-import {
-  type Writer,
-  writeAscii,
-  writeBytes,
-  writeText,
-  writeU8,
-  writeVarint,
-  written
-} from "./wireWriter.ts"
+import { type Writer, writeAscii, writeBytes, writeText, writeU8, writeVarint, written } from "./wireWriter.ts"
 
 /** A question to one process; at most one `Reply` or `CallRefused` answers it. */
 export interface Call {

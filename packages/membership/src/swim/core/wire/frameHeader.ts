@@ -1,8 +1,8 @@
 /**
  * The plaintext header before every body: its cluster, its sender, and the key that protects it.
  *
- * The magic number and the version have the same position in all versions, so that a receiver can always tell a foreign datagram from one
- * of another release.
+ * The magic number and the version have the same position in all versions, so that a receiver can always tell a foreign
+ * datagram from one of another release.
  */
 import type { MemberProcess } from "../memberKey.ts"
 import {
@@ -19,15 +19,7 @@ import {
   readU64,
   readU8
 } from "./wireReader.ts"
-import {
-  type Writer,
-  writeAscii,
-  writeInstance,
-  writeU16,
-  writeU32,
-  writeU64,
-  writeU8
-} from "./wireWriter.ts"
+import { type Writer, writeAscii, writeInstance, writeU16, writeU32, writeU64, writeU8 } from "./wireWriter.ts"
 
 /** First two bytes of every frame. */
 export const frameMagic = 0xc07e

@@ -1,4 +1,7 @@
-/** The limits of everything on the wire. The decoder rejects values beyond them, so senders check their own values first. */
+/**
+ * The limits of everything on the wire. The decoder rejects values beyond them, so senders check their own values
+ * first.
+ */
 
 /** Bounds of version 1 of the wire. */
 export const wireLimits = {

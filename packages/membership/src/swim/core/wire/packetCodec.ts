@@ -1,7 +1,8 @@
 /**
  * Encodes a packet's body: one message, followed by items up to the end.
  *
- * Later versions add extensions as items with kinds from 128. A node that does not know them skips them, and never forwards them.
+ * Later versions add extensions as items with kinds from 128. A node that does not know them skips them, and never
+ * forwards them.
  */
 import type { Ack, GossipItem, Nack, NotMe, PacketMessage, PacketSizes, Ping, PingReq } from "../messages.ts"
 import { type CallMessage, isCallType, readCallMessage, writeCallMessage } from "./callCodec.ts"

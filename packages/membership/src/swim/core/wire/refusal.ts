@@ -1,7 +1,8 @@
 /**
  * Why frames are refused, and how a node reports that on a stream where it cannot send an authenticated response.
  *
- * A plaintext refusal proves nothing, and only serves to inform the operator. Its first four bytes are the same in all versions.
+ * A plaintext refusal proves nothing, and only serves to inform the operator. Its first four bytes are the same in all
+ * versions.
  */
 import { frameMagic, wireVersion } from "./frameHeader.ts"
 import { written, writeU16, writeU8 } from "./wireWriter.ts"
@@ -58,7 +59,10 @@ export const encodeRefusal = (reason: RefusalReason): Uint8Array =>
     writeU8(writer, refusalReasons.indexOf(reason))
   })
 
-/** The reason, if these bytes begin with a refusal in plain text of any version; `told` for one that this version does not know. */
+/**
+ * The reason, if these bytes begin with a refusal in plain text of any version; `told` for one that this version does
+ * not know.
+ */
 export const decodeRefusal = (bytes: Uint8Array): RefusalReason | undefined => {
   const [magicHigh = 0, magicLow = 0, , use, code = 0] = bytes
   if (bytes.length < refusalBytes || ((magicHigh << 8) | magicLow) !== frameMagic) return undefined

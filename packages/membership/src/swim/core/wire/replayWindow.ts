@@ -1,4 +1,7 @@
-/** The replay window for one sender. Each sequence number is accepted once, in any order within the window (the ring of words from RFC 6479). */
+/**
+ * The replay window for one sender. Each sequence number is accepted once, in any order within the window (the ring of
+ * words from RFC 6479).
+ */
 
 /** What was seen up to `highest`; owned by this module. */
 export interface ReplayWindow {

@@ -1,5 +1,6 @@
 /**
- * Encodes the messages of a stream. Responses and pushes come in parts, so that neither side ever holds more than one bounded message.
+ * Encodes the messages of a stream. Responses and pushes come in parts, so that neither side ever holds more than one
+ * bounded message.
  *
  * Later versions add extensions after a message, as codes from 128. A node that does not know them skips them.
  */
@@ -34,16 +35,7 @@ import {
   type Reader,
   skipExtensions
 } from "./wireReader.ts"
-import {
-  measure,
-  type Writer,
-  writeBytes,
-  writeU16,
-  writeU32,
-  writeU8,
-  writeVarint,
-  written
-} from "./wireWriter.ts"
+import { measure, type Writer, writeBytes, writeU16, writeU32, writeU8, writeVarint, written } from "./wireWriter.ts"
 
 /** Part of an answer; `last` when none follows. Only the first part names the buckets that differ. */
 export interface SyncAnswerPart extends SyncAnswer {
@@ -64,13 +56,7 @@ export interface CallPart {
 }
 
 /** One message of a stream: of a push/pull, of a ping, or of a call. */
-export type StreamMessage =
-  | PacketMessage
-  | SyncRequest
-  | SyncAnswerPart
-  | SyncPushPart
-  | SyncRefused
-  | CallPart
+export type StreamMessage = PacketMessage | SyncRequest | SyncAnswerPart | SyncPushPart | SyncRefused | CallPart
 
 const types = { SyncRequest: 16, SyncAnswer: 17, SyncPush: 18, SyncRefused: 19, CallPart: 20 } as const
 
@@ -104,8 +90,7 @@ export const pushParts = (entries: ReadonlyArray<SyncEntry>): ReadonlyArray<Sync
   }))
 
 /** Cuts a call or its answer into messages that keep `wireLimits`; the last one says so. */
-export const callParts = (message: CallMessage): ReadonlyArray<CallPart> =>
-  callPartsOf(encodeCallMessage(message))
+export const callParts = (message: CallMessage): ReadonlyArray<CallPart> => callPartsOf(encodeCallMessage(message))
 
 /** Cuts bytes, at least one, into messages that keep `wireLimits`; the last one says so. */
 export const callPartsOf = (bytes: Uint8Array): ReadonlyArray<CallPart> => {
@@ -251,8 +236,7 @@ const writeEntries = (writer: Writer, entries: ReadonlyArray<SyncEntry>): void =
   for (const entry of entries) writeEntry(writer, entry)
 }
 
-const readEntries = (reader: Reader): Array<SyncEntry> =>
-  readList(reader, wireLimits.entriesPerPart, readEntry)
+const readEntries = (reader: Reader): Array<SyncEntry> => readList(reader, wireLimits.entriesPerPart, readEntry)
 
 const writeEntry = (writer: Writer, { ageMillis, doubt, record }: SyncEntry): void => {
   writeU8(writer, (record === undefined ? 0 : recordBit) | (doubt === undefined ? 0 : doubtBit))

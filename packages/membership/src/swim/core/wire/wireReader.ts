@@ -1,17 +1,18 @@
 /**
  * Reads the wire's primitives from untrusted bytes, and never throws.
  *
- * The first failure is kept and ends the input, so every later read returns a harmless default and every loop stops. Each value has exactly
- * one encoding, and any other is rejected.
+ * The first failure is kept and ends the input, so every later read returns a harmless default and every loop stops.
+ * Each value has exactly one encoding, and any other is rejected.
  */
 import { generationMax } from "../memberKey.ts"
 import { wireLimits } from "./limits.ts"
 import { readUtf8 } from "./utf8.ts"
 
 /**
- * Why bytes were refused. `truncated`: they end too early; `unknown`: a type, kind or code that this version does not have; `bounds`: a value
- * or length beyond its limit; `form`: not the one form of its value; `text`: characters that are not allowed; `inconsistent`: parts that
- * contradict each other; `trailing`: more than the message; `magic`, `version`: no frame, or one of another wire version.
+ * Why bytes were refused. `truncated`: they end too early; `unknown`: a type, kind or code that this version does not
+ * have; `bounds`: a value or length beyond its limit; `form`: not the one form of its value; `text`: characters that
+ * are not allowed; `inconsistent`: parts that contradict each other; `trailing`: more than the message; `magic`,
+ * `version`: no frame, or one of another wire version.
  */
 export type MalformedReason =
   | "magic"
@@ -131,16 +132,14 @@ export const readVarint = (reader: Reader, max: number, expected: string): numbe
 }
 
 /** An integer below 2^32 in groups of seven bits. */
-export const readVarint32 = (reader: Reader): number =>
-  readVarint(reader, 2 ** 32 - 1, "an integer below 2^32")
+export const readVarint32 = (reader: Reader): number => readVarint(reader, 2 ** 32 - 1, "an integer below 2^32")
 
 /** An integer below 2^53 in groups of seven bits. */
 export const readVarint53 = (reader: Reader): number =>
   readVarint(reader, Number.MAX_SAFE_INTEGER, "an integer below 2^53")
 
 /** A generation in groups of seven bits. */
-export const readGeneration = (reader: Reader): number =>
-  readVarint(reader, generationMax, "a generation below 2^52")
+export const readGeneration = (reader: Reader): number => readVarint(reader, generationMax, "a generation below 2^52")
 
 /** A generation in eight bytes. */
 export const readGeneration64 = (reader: Reader): number => {

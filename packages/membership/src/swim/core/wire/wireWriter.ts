@@ -1,8 +1,8 @@
 /**
  * Writes the wire's primitives into a buffer that the caller owns.
  *
- * Bytes beyond the end of the buffer are dropped but counted, so writing into an empty buffer measures: the size of a value is by
- * construction the number of bytes that it takes.
+ * Bytes beyond the end of the buffer are dropped but counted, so writing into an empty buffer measures: the size of a
+ * value is by construction the number of bytes that it takes.
  */
 import { writeUtf8 } from "./utf8.ts"
 

@@ -23,8 +23,7 @@ const refusal = (decoded: Decoded<unknown> | Malformed) =>
 
 type Cases = Readonly<Record<string, readonly [hex: string, refusal: string]>>
 
-const named = (cases: Cases) =>
-  Object.entries(cases).map(([name, [hex, expected]]) => ({ name, hex, expected }))
+const named = (cases: Cases) => Object.entries(cases).map(([name, [hex, expected]]) => ({ name, hex, expected }))
 
 const instance = "00112233445566778899aabbccddeeff"
 const key = { id: "a", generation: 1, instance, incarnation: 0 }
@@ -55,27 +54,18 @@ describe("a packet is refused with reason and place", () => {
     "with an unknown item": ["06 06", "unknown@1: the kind of an item"],
     "that ends in an integer": ["06 04 01 61 80", "truncated@5: a generation below 2^52"],
     "with a longer form of an integer": ["06 04 01 61 81 00", "form@4: the shortest form of an integer"],
-    "with an integer of nine bytes": [
-      "06 04 01 61 ff ff ff ff ff ff ff ff 01",
-      "bounds@4: a generation below 2^52"
-    ],
+    "with an integer of nine bytes": ["06 04 01 61 ff ff ff ff ff ff ff ff 01", "bounds@4: a generation below 2^52"],
     "with a generation beyond the greatest": [
       "06 04 01 61 80 80 80 80 80 80 80 08",
       "bounds@4: a generation below 2^52"
     ],
     "with an unsafe integer": ["08 ff ff ff ff ff ff ff 1f 00", "bounds@1: an integer below 2^53"],
-    "with an incarnation of 33 bits": [
-      `06 04 01 61 01 ${instance} ff ff ff ff 1f`,
-      "bounds@21: an integer below 2^32"
-    ],
+    "with an incarnation of 33 bits": [`06 04 01 61 01 ${instance} ff ff ff ff 1f`, "bounds@21: an integer below 2^32"],
     "with an empty id": ["06 04 00", "bounds@2: a length from 1 to 128"],
     "with an id of 129 characters": [`06 04 81 ${"61".repeat(129)}`, "bounds@2: a length from 1 to 128"],
     "with a space in an id": ["06 04 01 20", "text@3: printable ASCII without spaces"],
     "with a byte beyond ASCII in an id": ["06 04 01 c3", "text@3: printable ASCII without spaces"],
-    "with the subject's id as the accuser": [
-      `06 04 ${keyHex} 01 61`,
-      "form@22: an empty id for the subject itself"
-    ],
+    "with the subject's id as the accuser": [`06 04 ${keyHex} 01 61`, "form@22: an empty id for the subject itself"],
     "with an unknown cause": [`06 02 ${keyHex} 00 03 000000`, "unknown@23: a cause below 3"],
     "with reserved bits": [`06 02 ${keyHex} 00 08 000000`, "form@23: reserved bits that are zero"],
     "with an unknown nack": ["04 00000001 02", "unknown@5: a code below 2"],
@@ -84,15 +74,9 @@ describe("a packet is refused with reason and place", () => {
       `06 01 ${keyHex} 8102 ${"61".repeat(257)}`,
       "bounds@22: at most 256 characters"
     ],
-    "with versions out of order": [
-      `06 01 ${keyHex} 03683a31 020103 00 00`,
-      "inconsistent@26: min <= current <= max"
-    ],
+    "with versions out of order": [`06 01 ${keyHex} 03683a31 020103 00 00`, "inconsistent@26: min <= current <= max"],
     "with 33 labels": [`06 01 ${recordHex} 21`, "bounds@30: at most 32 labels"],
-    "with a label twice": [
-      `06 01 ${recordHex} 02 0161 00 0161 00`,
-      "form@34: labels in ascending order of their keys"
-    ],
+    "with a label twice": [`06 01 ${recordHex} 02 0161 00 0161 00`, "form@34: labels in ascending order of their keys"],
     "with labels out of order": [
       `06 01 ${recordHex} 02 0162 00 0161 00`,
       "form@34: labels in ascending order of their keys"

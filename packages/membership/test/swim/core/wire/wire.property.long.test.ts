@@ -153,30 +153,26 @@ describe("messages of a stream", () => {
 
   it("carry any number of entries in parts within bounds", () => {
     fc.assert(
-      fc.property(
-        fc.array(syncEntry, { minLength: 1, maxLength: 8 }),
-        fc.nat({ max: 1200 }),
-        (some, count) => {
-          const entries = Array.from({ length: count }, (_, index) => some[index % some.length] ?? entry)
-          const answers = answerParts({ _tag: "SyncAnswer", differing: [1, 1023], entries })
-          const pushes = pushParts(entries)
-          assert.deepStrictEqual(answers.map(({ differing }) => differing.length).slice(0, 2), [
-            2,
-            ...(answers.length > 1 ? [0] : [])
-          ])
-          for (const parts of [answers, pushes]) {
-            assert.deepStrictEqual(
-              parts.flatMap((part) => part.entries),
-              entries
-            )
-            assert.deepStrictEqual(
-              parts.map(({ last }) => last),
-              parts.map((_, index) => index === parts.length - 1)
-            )
-            for (const part of parts) assert.isAtMost(encodeStreamMessage(part).length, 65_536)
-          }
+      fc.property(fc.array(syncEntry, { minLength: 1, maxLength: 8 }), fc.nat({ max: 1200 }), (some, count) => {
+        const entries = Array.from({ length: count }, (_, index) => some[index % some.length] ?? entry)
+        const answers = answerParts({ _tag: "SyncAnswer", differing: [1, 1023], entries })
+        const pushes = pushParts(entries)
+        assert.deepStrictEqual(answers.map(({ differing }) => differing.length).slice(0, 2), [
+          2,
+          ...(answers.length > 1 ? [0] : [])
+        ])
+        for (const parts of [answers, pushes]) {
+          assert.deepStrictEqual(
+            parts.flatMap((part) => part.entries),
+            entries
+          )
+          assert.deepStrictEqual(
+            parts.map(({ last }) => last),
+            parts.map((_, index) => index === parts.length - 1)
+          )
+          for (const part of parts) assert.isAtMost(encodeStreamMessage(part).length, 65_536)
         }
-      ),
+      }),
       { numRuns: 20 }
     )
   })

@@ -18,7 +18,10 @@ export interface Asking {
   readonly isOwnHost: boolean
   /** A browser sent it for a page: it names the page in `Origin`. */
   readonly isPage: boolean
-  /** Present if that page is the agent's own. `isLoopback`: the browser loaded it from its own machine, by a name that nobody else can have. */
+  /**
+   * Present if that page is the agent's own. `isLoopback`: the browser loaded it from its own machine, by a name that
+   * nobody else can have.
+   */
   readonly ownPage?: { readonly isLoopback: boolean } | undefined
   /** The cluster that it is meant for, if it says so. */
   readonly cluster?: string | undefined
@@ -103,9 +106,7 @@ const refusePage = ({ isLocal, ownPage, token }: Asking, { hasTokens }: AccessRu
 const refuseCaller = (asking: Asking, needed: Role, rules: AccessRules): Refusal | undefined => {
   if (asking.token === undefined) return withoutToken(asking, needed, rules)
   if (asking.token === "unknown")
-    return unauthorized(
-      "this node does not know the token; coterie token create makes a token for api.tokens_file"
-    )
+    return unauthorized("this node does not know the token; coterie token create makes a token for api.tokens_file")
   if (roles.indexOf(asking.token) < roles.indexOf(needed))
     return forbidden(`this needs a token with the role ${needed}; your token has the role ${asking.token}`)
   return changesSecrets(asking, rules) && !asking.isLocal && !asking.isEncrypted
@@ -135,8 +136,7 @@ const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
       )
 }
 
-const orElseOpen = (staysHere: boolean): string =>
-  staysHere ? "" : ", or give operators a token: api.tokens_file"
+const orElseOpen = (staysHere: boolean): string => (staysHere ? "" : ", or give operators a token: api.tokens_file")
 
 const forbidden = (detail: string): Refusal => ({ reason: "forbidden", detail })
 const unauthorized = (detail: string): Refusal => ({ reason: "unauthorized", detail })

@@ -3,7 +3,10 @@ import { isWholeResponse } from "../../../core/isWholeResponse.ts"
 import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
 import type { FindableKind } from "./target.ts"
 
-/** A request that each kind answers in its own way. It has no `Host` line by default: Valkey logs that line as an attack. */
+/**
+ * A request that each kind answers in its own way. It has no `Host` line by default: Valkey logs that line as an
+ * attack.
+ */
 export const question = (host?: string): string =>
   `GET /version HTTP/1.0\r\n${host === undefined ? "" : `Host: ${host}\r\n`}\r\n`
 
@@ -17,11 +20,7 @@ export const isEnough = (answer: string): boolean =>
   answer.startsWith("HTTP/") ? isWholeResponse(answer) : answer.includes("\n")
 
 /** The first of the kinds that recognizes the answer. `isSecure` says whether it came over TLS. */
-export const recognize = (
-  kinds: ReadonlyArray<FindableKind>,
-  answer: string,
-  isSecure: boolean
-): Server | undefined =>
+export const recognize = (kinds: ReadonlyArray<FindableKind>, answer: string, isSecure: boolean): Server | undefined =>
   kinds.flatMap((kind) => {
     const found = kind.address.recognize?.(answer, isSecure)
     return found === undefined ? [] : [{ ...found, kind }]

@@ -2,7 +2,10 @@
 
 const unquoted = (text: string): string => text.trim().replace(/^(["'`])(.*)\1$/s, "$2")
 
-/** The address in quotes, in the line of an env file, in a command for `redis-cli -u`, or in a connection string of .NET. */
+/**
+ * The address in quotes, in the line of an env file, in a command for `redis-cli -u`, or in a connection string of
+ * .NET.
+ */
 export const addressIn = (pasted: string): string => {
   const text = unquoted(unquoted(pasted).replace(/^(export )?[A-Z][A-Z\d_]*=(?=["']?[a-z+]+:\/\/)/, ""))
   const [, url] = /^(?:redis|valkey)-cli\s(?:.*\s)?(?:-u|--uri)\s+(\S+)/.exec(text) ?? []

@@ -71,7 +71,10 @@ export interface Target {
 /** Whether the address is a path. */
 export const isSocket = ({ address }: Pick<Target, "address">): boolean => /^\.{0,2}\//.test(address)
 
-/** The addresses of a list with commas. A password may hold commas too, so a login ends at the last @ before the next scheme. */
+/**
+ * The addresses of a list with commas. A password may hold commas too, so a login ends at the last @ before the next
+ * scheme.
+ */
 export const splitAddresses = (text: string): ReadonlyArray<string> =>
   addressIn(text)
     .split(/,\s*(?=[a-z+]+:\/\/)/i)
@@ -83,7 +86,10 @@ export const splitAddresses = (text: string): ReadonlyArray<string> =>
         .map((host) => name + login + host.trim() + query)
     })
 
-/** Scheme, login, place and query, each with its separator. The login ends at the last @ before a query with a password, so that no password needs escapes. */
+/**
+ * Scheme, login, place and query, each with its separator. The login ends at the last @ before a query with a password,
+ * so that no password needs escapes.
+ */
 const partsOf = (text: string) =>
   /^([a-z][a-z\d+.-]*:\/\/|unix:)?((?:(?![?&]password=).)*@)?([^?]*)(.*)$/is.exec(text.trim())
 

@@ -66,8 +66,7 @@ const answering = (members: ReadonlyArray<EngineMember>): number =>
 const tooFewMembers = rule({
   code: "check.tooFewMembers",
   level: "problem",
-  detect: ({ expected = 0, members }: ExpectationFacts) =>
-    answering(members) < expected ? [{ members: [] }] : [],
+  detect: ({ expected = 0, members }: ExpectationFacts) => (answering(members) < expected ? [{ members: [] }] : []),
   summary: (_, { expected = 0, members }) =>
     `only ${answering(members)} of ${plural(expected, "expected member")} ${answering(members) === 1 ? "answers" : "answer"}`,
   remedy:
@@ -80,8 +79,4 @@ const tooFewMembers = rule({
 })
 
 /** In the order of the manual. */
-export const expectationRules: ReadonlyArray<Rule<ExpectationFacts>> = [
-  addressUnreachable,
-  otherCluster,
-  tooFewMembers
-]
+export const expectationRules: ReadonlyArray<Rule<ExpectationFacts>> = [addressUnreachable, otherCluster, tooFewMembers]

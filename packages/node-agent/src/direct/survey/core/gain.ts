@@ -1,9 +1,10 @@
 /**
  * Estimates from one poll what a better leader would save.
  *
- * A link that the engine has not measured is known only within bounds. If this machine is `a` from one node and `b` from another, the round trip
- * between them lies between `|a - b|` and `a + b`. That is enough to prove that a far leader is far, or that all nodes are near. The bounds assume
- * that no detour through this machine is faster than the direct route.
+ * A link that the engine has not measured is known only within bounds. If this machine is `a` from one node and `b`
+ * from another, the round trip between them lies between `|a - b|` and `a + b`. That is enough to prove that a far
+ * leader is far, or that all nodes are near. The bounds assume that no detour through this machine is faster than the
+ * direct route.
  */
 import { neededGain } from "@coterie/locality/core/neededGain"
 import { kthSmallest, remoteAcks } from "@coterie/locality/core/quorumCost"
@@ -32,7 +33,10 @@ export type Gain =
   | { readonly verdict: "betterLeader"; readonly leader: string; readonly savesMs: number }
   | { readonly verdict: "wellPlaced" | "unknown" }
 
-/** The network takes at most as long as the fastest probe. The more the probes differ, the more of that time may be a busy machine's. */
+/**
+ * The network takes at most as long as the fastest probe. The more the probes differ, the more of that time may be a
+ * busy machine's.
+ */
 export const boundsOf = (probes: ReadonlyArray<number>): Bounds | undefined => {
   if (probes.length === 0) return undefined
   const most = Math.min(...probes)
@@ -40,9 +44,7 @@ export const boundsOf = (probes: ReadonlyArray<number>): Bounds | undefined => {
 }
 
 const linkBetween = ({ between, fromHere }: Distances, one: string, other: string): Bounds => {
-  const measured = [between.get(one)?.get(other), between.get(other)?.get(one)].filter(
-    (ms) => ms !== undefined
-  )
+  const measured = [between.get(one)?.get(other), between.get(other)?.get(one)].filter((ms) => ms !== undefined)
   if (measured.length > 0) return { least: Math.min(...measured), most: Math.max(...measured) }
   const [a, b] = [fromHere.get(one), fromHere.get(other)]
   return a === undefined || b === undefined

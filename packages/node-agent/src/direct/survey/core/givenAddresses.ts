@@ -16,7 +16,10 @@ export const placesOf = ({ address, aliases = [], name }: EngineMember): Readonl
     return host === undefined ? [] : [{ host: plainHost(host), port: Number(port) }]
   })
 
-/** The members that answer in `theirs`, and that `ours` does not list. Clusters may share names, and one member may have several addresses. */
+/**
+ * The members that answer in `theirs`, and that `ours` does not list. Clusters may share names, and one member may have
+ * several addresses.
+ */
 export const strangersIn = (
   theirs: ReadonlyArray<EngineMember>,
   ours: ReadonlyArray<EngineMember>
@@ -34,8 +37,7 @@ export const unclaimed = <Given extends Place>(
   known: ReadonlyArray<Place>,
   resolved: ReadonlyMap<string, ReadonlyArray<string>>
 ): ReadonlyArray<Given> => {
-  const spellings = ({ host, port }: Place) =>
-    [host, ...(resolved.get(host) ?? [])].map((one) => `${one} ${port}`)
+  const spellings = ({ host, port }: Place) => [host, ...(resolved.get(host) ?? [])].map((one) => `${one} ${port}`)
   const claimed = new Set(known.flatMap(spellings))
   return given.filter((place) => !spellings(place).some((one) => claimed.has(one)))
 }

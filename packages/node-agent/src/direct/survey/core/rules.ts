@@ -22,8 +22,7 @@ const noGroups = rule({
   code: "check.noGroups",
   level: "note",
   detect: ({ views }: CheckFacts) => when(views.length === 0),
-  summary: (_, { nodes }) =>
-    `this user sees no group with several replicas on ${fewOf(nodes.map(({ name }) => name))}`,
+  summary: (_, { nodes }) => `this user sees no group with several replicas on ${fewOf(nodes.map(({ name }) => name))}`,
   page: {
     meaning: "The engine has no replicated group that this user may see, so there is no leader to place yet.",
     seen: "Every node answers, and none lists a group.",
@@ -36,16 +35,14 @@ const oneVoter = rule({
   level: "note",
   detect: ({ views }: CheckFacts) =>
     when(
-      views.length > 0 &&
-        views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
+      views.length > 0 && views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
     ),
   summary: () => "there is only one voter, so leadership has nowhere to go",
   remedy: "if you expected more, run check at another member too",
   page: {
     meaning: "Each group has a single voter, and stops when that voter does.",
     seen: "The node that was asked lists no other voter.",
-    remedy:
-      "If you expected more, run `check` at another member too: this node may have founded a cluster of its own."
+    remedy: "If you expected more, run `check` at another member too: this node may have founded a cluster of its own."
   }
 })
 
@@ -60,8 +57,7 @@ const peerPort = rule({
   summary: (_, { title, url }) => `${addressOf(url)} is the port for ${title}'s peers`,
   remedy: (_, { usualPort }) => `clients and agents use another one, usually ${usualPort}`,
   page: {
-    meaning:
-      "The address that was given is a member's port for replication, at which etcd answers some requests too.",
+    meaning: "The address that was given is a member's port for replication, at which etcd answers some requests too.",
     seen: "The address is a member's peer address, and no member advertises it to clients.",
     remedy: "Give the port for clients."
   }

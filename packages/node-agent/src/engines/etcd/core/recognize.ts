@@ -3,16 +3,11 @@ import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
 
 /** The peer port tells the version too, but without the headers for CORS. */
 export const recognize = (answer: string, isSecure: boolean): Recognized | undefined =>
-  /"etcdserver"\s*:/.test(answer)
-    ? { isSecure, mayBeOtherPort: !/^access-control-allow-/im.test(answer) }
-    : undefined
+  /"etcdserver"\s*:/.test(answer) ? { isSecure, mayBeOtherPort: !/^access-control-allow-/im.test(answer) } : undefined
 
 /** The client URLs in a list of members. */
 export const clientUrlsIn = (response: string): ReadonlyArray<string> =>
-  Array.from(
-    response.matchAll(/"(https?:\/\/[\w.:[\]-]+)\/?"(?<="clientURLs":\[[^{}]*)/g),
-    ([, url = ""]) => url
-  )
+  Array.from(response.matchAll(/"(https?:\/\/[\w.:[\]-]+)\/?"(?<="clientURLs":\[[^{}]*)/g), ([, url = ""]) => url)
 
 /** The id of the member that gave this response. */
 export const responderOf = (response: string): string | undefined => /"member_id":"(\d+)"/.exec(response)?.[1]
@@ -38,8 +33,7 @@ export const explainResponses = (
     const url = urls.find((one) => one.includes(`//${hostname}:`)) ?? urls[0]
     return `${host} is the peer port of etcd; ${url === undefined ? advice : `try ${url}`}`
   }
-  if (proxyHealth.includes('"health":'))
-    return `${host} is a gRPC proxy of etcd, which hides the members; ${advice}`
+  if (proxyHealth.includes('"health":')) return `${host} is a gRPC proxy of etcd, which hides the members; ${advice}`
   return /^etcd_\w+/m.test(metrics) && /^HTTP\S+ 404/.test(version)
     ? `${host} is the metrics port of etcd, or an older gRPC proxy; ${advice}`
     : undefined

@@ -1,4 +1,7 @@
-/** Gives the agents a user in a new group, so that they can change its members while its tenant has authentication enabled. */
+/**
+ * Gives the agents a user in a new group, so that they can change its members while its tenant has authentication
+ * enabled.
+ */
 import { Effect, Redacted } from "effect"
 
 import { userOf } from "../../../runtime/engines/credentials.ts"

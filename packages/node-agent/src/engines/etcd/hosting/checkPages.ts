@@ -1,4 +1,7 @@
-/** Checks the pages of a backup. etcd computes a snapshot's checksum while it sends the file, so that says nothing about damage on its disk. */
+/**
+ * Checks the pages of a backup. etcd computes a snapshot's checksum while it sends the file, so that says nothing about
+ * damage on its disk.
+ */
 import { execFile } from "node:child_process"
 
 import { Effect } from "effect"
@@ -8,9 +11,7 @@ import { hasBrokenPages } from "./core/hasBrokenPages.ts"
 
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */
 export const checkPages = Effect.fnUntraced(function* (file: string, tools: BackupTools) {
-  const tool = yield* tools.restoreProgram(
-    tools.engineVersion?.startsWith("3.4.") === true ? "etcdctl" : "etcdutl"
-  )
+  const tool = yield* tools.restoreProgram(tools.engineVersion?.startsWith("3.4.") === true ? "etcdctl" : "etcdutl")
   const [program = tool, ...before] = (yield* tools.confined?.(tool, file) ?? Effect.undefined) ?? []
   return yield* Effect.callback<string | undefined, string>((resume, signal) => {
     execFile(
@@ -20,8 +21,7 @@ export const checkPages = Effect.fnUntraced(function* (file: string, tools: Back
       (error, _, output) => {
         if (error === null) resume(Effect.undefined)
         else if (hasBrokenPages(output)) resume(Effect.succeed("its database has a corrupt page"))
-        else
-          resume(Effect.fail(`cannot check its pages: ${tool} has ended with ${error.signal ?? error.code}`))
+        else resume(Effect.fail(`cannot check its pages: ${tool} has ended with ${error.signal ?? error.code}`))
       }
     )
   })

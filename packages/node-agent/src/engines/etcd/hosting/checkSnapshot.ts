@@ -27,6 +27,5 @@ export const checkSnapshot = Effect.fnUntraced(function* (file: string) {
     await pipeline(createReadStream(file, { end: start - 1 }), hash, { signal })
     return (await buffer(hash)).equals(await buffer(createReadStream(file, { start })))
   })
-  if (!isWhole)
-    return yield* Effect.fail(`the backup is cut off or damaged, as its checksum does not match; ${remedy}`)
+  if (!isWhole) return yield* Effect.fail(`the backup is cut off or damaged, as its checksum does not match; ${remedy}`)
 })

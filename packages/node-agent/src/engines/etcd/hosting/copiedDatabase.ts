@@ -23,21 +23,13 @@ export const isCopiedDatabase = (file: string): Effect.Effect<boolean, string> =
   })
 
 /** `snapshot status` walks all pages. Returns warnings. */
-export const checkCopiedDatabase = Effect.fnUntraced(function* (
-  founding: Founding,
-  tool: string,
-  file: string
-) {
+export const checkCopiedDatabase = Effect.fnUntraced(function* (founding: Founding, tool: string, file: string) {
   const status = yield* Effect.mapError(
     founding.run(tool, ["snapshot", "status", "--write-out=json", file]),
     (why) => `the database is damaged; copy member/snap/db of a stopped member, or give a snapshot (${why})`
   )
   // Other programs use bbolt too, and their files would restore as an empty group.
   if (status.includes('"revision":0,'))
-    return yield* Effect.fail(
-      "the database holds no keys of etcd; give a snapshot, or a member's member/snap/db"
-    )
-  return [
-    "the file has no checksum, like a copy of member/snap/db; such a copy may lack the member's last writes"
-  ]
+    return yield* Effect.fail("the database holds no keys of etcd; give a snapshot, or a member's member/snap/db")
+  return ["the file has no checksum, like a copy of member/snap/db; such a copy may lack the member's last writes"]
 })

@@ -1,4 +1,7 @@
-/** A restored database above its quota would refuse every write. The file's size proves nothing, because it includes history and free pages. */
+/**
+ * A restored database above its quota would refuse every write. The file's size proves nothing, because it includes
+ * history and free pages.
+ */
 import { formatBytes } from "@coterie/election/rules"
 import { Duration, Effect } from "effect"
 
@@ -12,7 +15,10 @@ const roomyShare = 0.8
 const hasCompacted = (metrics: string): boolean =>
   gaugeOf(metrics, "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count") !== 0
 
-/** Fails if the data cannot fit, and returns warnings. `isCompacting`: the restore has told etcd to drop the history, which it does after its start. */
+/**
+ * Fails if the data cannot fit, and returns warnings. `isCompacting`: the restore has told etcd to drop the history,
+ * which it does after its start.
+ */
 export const fitQuota = Effect.fnUntraced(function* (access: Access, url: string, isCompacting: boolean) {
   const measure = Effect.map(askReplica(access, `${url}/metrics`), (response) => {
     const size = gaugeOf(response?.body ?? "", "etcd_mvcc_db_total_size_in_bytes")

@@ -1,4 +1,7 @@
-/** The log in a member's data directory. A member that has started without a quorum serves no request, so only its files can be asked. */
+/**
+ * The log in a member's data directory. A member that has started without a quorum serves no request, so only its files
+ * can be asked.
+ */
 import { appendFile, readdir, readFile, truncate } from "node:fs/promises"
 import { join } from "node:path"
 
@@ -50,8 +53,8 @@ const readTail = Effect.fnUntraced(function* (path: string) {
 })
 
 /**
- * Marks every entry as committed, and returns the last index. etcd acknowledges a write before its commit index or its database is on disk, so
- * after a crash only the entries themselves are complete.
+ * Marks every entry as committed, and returns the last index. etcd acknowledges a write before its commit index or its
+ * database is on disk, so after a crash only the entries themselves are complete.
  */
 export const commitLog = Effect.fnUntraced(function* (dataDirectory: string) {
   const { file, last, tail } = yield* readLog(dataDirectory)

@@ -85,9 +85,7 @@ const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): Readonly
     `--listen-peer-urls=${listenUrl(peerUrl)}`,
     `--initial-advertise-peer-urls=${peerUrl}`,
     `--initial-cluster=${peers.join(",")}`,
-    ...(reason === "found"
-      ? [`--initial-cluster-token=${replica.token}`]
-      : ["--initial-cluster-state=existing"]),
+    ...(reason === "found" ? [`--initial-cluster-token=${replica.token}`] : ["--initial-cluster-state=existing"]),
     ...replica.flags
   ]
 }
@@ -129,9 +127,7 @@ const restore = Effect.fnUntraced(function* (
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
   // The checksum was computed over whatever the member's disk held. A check that cannot run stops no restore.
-  const damage = hasChecksum
-    ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined)
-    : undefined
+  const damage = hasChecksum ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined) : undefined
   if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []
   if (data._tag === "survivor") {
@@ -154,23 +150,23 @@ const restore = Effect.fnUntraced(function* (
   return { isCompacting: canBump, warnings: canBump ? warnings : [...warnings, unbumped] }
 })
 
-/** Lets etcd apply the whole log of a survivor's copy to its database. It starts no election meanwhile, and commits each entry at once. */
+/**
+ * Lets etcd apply the whole log of a survivor's copy to its database. It starts no election meanwhile, and commits each
+ * entry at once.
+ */
 const replay = Effect.fnUntraced(function* (founding: Founding, copy: string, access: Access) {
   const { replica } = founding
   const index = yield* commitLog(copy)
   const isApplied = (metrics: string) => gaugeOf(metrics, "etcd_server_proposals_applied_total") >= index
-  yield* founding.launch(
-    awaitResponse(access, `${replica.url.replace(/^https/, "http")}/metrics`, isApplied),
-    [
-      `--data-dir=${copy}`,
-      "--listen-client-urls=http://127.0.0.1:0",
-      "--advertise-client-urls=http://127.0.0.1:0",
-      "--listen-peer-urls=http://127.0.0.1:0",
-      `--listen-metrics-urls=http://${listenerFor(replica, replica.url)}`,
-      "--heartbeat-interval=5000",
-      "--election-timeout=50000",
-      "--initial-election-tick-advance=false",
-      "--backend-batch-limit=1"
-    ]
-  )
+  yield* founding.launch(awaitResponse(access, `${replica.url.replace(/^https/, "http")}/metrics`, isApplied), [
+    `--data-dir=${copy}`,
+    "--listen-client-urls=http://127.0.0.1:0",
+    "--advertise-client-urls=http://127.0.0.1:0",
+    "--listen-peer-urls=http://127.0.0.1:0",
+    `--listen-metrics-urls=http://${listenerFor(replica, replica.url)}`,
+    "--heartbeat-interval=5000",
+    "--election-timeout=50000",
+    "--initial-election-tick-advance=false",
+    "--backend-batch-limit=1"
+  ])
 })

@@ -1,4 +1,7 @@
-/** Reads a member's snapshot over gRPC. The JSON gateway would encode it as base64, and refuses some client certificates. */
+/**
+ * Reads a member's snapshot over gRPC. The JSON gateway would encode it as base64, and refuses some client
+ * certificates.
+ */
 import { createHash } from "node:crypto"
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2"
 import { buffer } from "node:stream/consumers"
@@ -32,10 +35,7 @@ export const streamSnapshot = Effect.fnUntraced(function* ({ engine, key }: Acce
     connect(url, options)
       // Each call gets the session's error on its own stream.
       .on("error", () => {})
-      .once(
-        "connect",
-        (opened: ClientHttp2Session) => opened.destroyed || opened.setLocalWindowSize(windowBytes)
-      )
+      .once("connect", (opened: ClientHttp2Session) => opened.destroyed || opened.setLocalWindowSize(windowBytes))
   )
   yield* Effect.addFinalizer(() => Effect.sync(() => session.destroy()))
   const token =
@@ -91,7 +91,5 @@ async function* call(session: ClientHttp2Session, method: string, request: Uint8
   }
   if (fields["grpc-status"] === "0") return
   const why = String(fields["grpc-message"] ?? "etcd closed the connection")
-  throw new Error(
-    /permission denied|name is empty/.test(why) ? `${why}; the agents' user needs the role root` : why
-  )
+  throw new Error(/permission denied|name is empty/.test(why) ? `${why}; the agents' user needs the role root` : why)
 }

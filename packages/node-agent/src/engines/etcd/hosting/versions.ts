@@ -1,4 +1,7 @@
-/** Which releases of etcd may run together. A member that is two minor versions ahead writes log entries on which the others panic. */
+/**
+ * Which releases of etcd may run together. A member that is two minor versions ahead writes log entries on which the
+ * others panic.
+ */
 import { Effect } from "effect"
 
 import { oldestOf, seriesOf } from "../../../core/releases.ts"
@@ -15,7 +18,10 @@ export const etcdVersions = (access: () => Access): EngineVersions => ({
     }).pipe(Effect.map(oldestOf))
 })
 
-/** It is that of the oldest member, or the target of `etcdctl downgrade enable`. A new cluster says 3.0.0 until it has decided. */
+/**
+ * It is that of the oldest member, or the target of `etcdctl downgrade enable`. A new cluster says 3.0.0 until it has
+ * decided.
+ */
 const clusterVersionAt = (access: Access, url: string) =>
   askReplica(access, `${url}/version`).pipe(
     Effect.timeout("2 seconds"),

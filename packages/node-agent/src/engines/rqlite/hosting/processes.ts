@@ -79,11 +79,7 @@ const tlsFilesIn = (flags: ReadonlyArray<string>, side: string) => ({
   key: pathIn(flags, `${side}-key`)
 })
 
-const argumentsOf = (
-  replica: PlacedReplica,
-  start: Start,
-  user: string | undefined
-): ReadonlyArray<string> => {
+const argumentsOf = (replica: PlacedReplica, start: Start, user: string | undefined): ReadonlyArray<string> => {
   const { hasData, peers, reason, role } = start
   // rqlite refuses -cdc-config beside -raft-non-voter.
   const mayCapture = role === "voter" && (hasData || reason !== "restart")
@@ -146,9 +142,7 @@ const checkUsers = Effect.fnUntraced(function* (flags: ReadonlyArray<string>, { 
 const boot = Effect.fnUntraced(function* (url: string, file: string, access: Access) {
   // A refusal in the middle of a large upload would only reset the connection. rqlite checks the permission before the method.
   if ((yield* askReplica(access, `${url}/boot`))?.status === 401)
-    return yield* Effect.fail(
-      `rqlite refuses to load the backup; give ${access.key}.username the permission load`
-    )
+    return yield* Effect.fail(`rqlite refuses to load the backup; give ${access.key}.username the permission load`)
   const response = yield* askReplica(access, `${url}/boot`, file)
   if (response?.status !== 200)
     return yield* Effect.fail(`rqlite did not load the backup: ${response?.body.trim() ?? "it has stopped"}`)
@@ -169,9 +163,7 @@ const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
       `rqlite cannot read the backup's schema (${said}); the backup is damaged, or needs a later rqlite`
     )
   if (verdict === "unchecked")
-    return [
-      `warning: rqlite could not check the backup (${said}), so it may be damaged; check the group's data`
-    ]
+    return [`warning: rqlite could not check the backup (${said}), so it may be damaged; check the group's data`]
   // A connection that only reads calls a sound full-text index damaged.
   return verdict === "sound" || /fts\d/i.test(said) ? [] : [`warning: PRAGMA quick_check reports: ${said}`]
 })

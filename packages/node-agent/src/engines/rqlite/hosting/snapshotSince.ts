@@ -1,4 +1,7 @@
-/** Finds rqlite's recent snapshots. Each is a directory named TERM-INDEX-TIME, which ends in `.tmp` until the snapshot is complete. */
+/**
+ * Finds rqlite's recent snapshots. Each is a directory named TERM-INDEX-TIME, which ends in `.tmp` until the snapshot
+ * is complete.
+ */
 import { readdir, stat } from "node:fs/promises"
 import { join } from "node:path"
 
@@ -12,7 +15,6 @@ export const snapshotSince = (dataDirectory: string, millis: number) =>
     for (const store of (await readdir(dataDirectory)).filter((name) => stores.test(name)))
       for (const name of await readdir(join(dataDirectory, store)))
         // The rename that completes a snapshot sets this time.
-        if (/^\d+-\d+-\d+$/.test(name) && (await stat(join(dataDirectory, store, name))).ctimeMs >= millis)
-          return name
+        if (/^\d+-\d+-\d+$/.test(name) && (await stat(join(dataDirectory, store, name))).ctimeMs >= millis) return name
     return undefined
   })

@@ -26,22 +26,18 @@ const Status = Schema.fromJsonString(
 const wouldStall = ({ store: { sqlite3 } }: typeof Status.Type): boolean =>
   (sqlite3.conn_pool_stats?.ro.in_use ?? 0) > 0
 
-/** `fmt=delete` needs no checkpoint, but copies the database on its own disk first. A build from the sources shows only its major version. */
+/**
+ * `fmt=delete` needs no checkpoint, but copies the database on its own disk first. A build from the sources shows only
+ * its major version.
+ */
 const canCopy = ({ build }: typeof Status.Type): boolean => {
   const version = /\d+\.\d+/.exec(build?.version ?? "")?.[0]
   return version === undefined || isWithin(version, { from: "8.42" })
 }
 
-export const streamBackup = Effect.fnUntraced(function* (
-  access: Access,
-  url: string,
-  hasRoomForCopy: boolean
-) {
+export const streamBackup = Effect.fnUntraced(function* (access: Access, url: string, hasRoomForCopy: boolean) {
   const status = Effect.flatMap(askReplica(access, `${url}/status`), (response) =>
-    Effect.mapError(
-      Schema.decodeEffect(Status)(response?.body ?? ""),
-      () => `${url} does not show its status`
-    )
+    Effect.mapError(Schema.decodeEffect(Status)(response?.body ?? ""), () => `${url} does not show its status`)
   )
   const last = yield* Effect.repeat(status, {
     while: wouldStall,
@@ -62,11 +58,7 @@ export const streamBackup = Effect.fnUntraced(function* (
     return yield* Effect.fail(`rqlite refuses the backup: ${why.trim()}`)
   }
   // A snapshot moves the WAL into the file that rqlite sends. Just after a change of members, it skips that without an error.
-  if (
-    !needsCopy &&
-    before.sqlite3.wal_size > 0 &&
-    (yield* status).store.raft.last_snapshot_index < before.fsm_index
-  )
+  if (!needsCopy && before.sqlite3.wal_size > 0 && (yield* status).store.raft.last_snapshot_index < before.fsm_index)
     return yield* Effect.fail("rqlite gives no current backup while the group's members are changing")
   return verified(response)
 })

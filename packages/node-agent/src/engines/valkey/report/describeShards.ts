@@ -7,10 +7,7 @@ import type { ValkeyServerReport, ValkeyShardReport } from "./responses.ts"
 const none = "-"
 
 /** One line for each server, a shard's primary first. */
-export const describeShards = (
-  shards: ReadonlyArray<ValkeyShardReport>,
-  paint: Paint
-): ReadonlyArray<string> =>
+export const describeShards = (shards: ReadonlyArray<ValkeyShardReport>, paint: Paint): ReadonlyArray<string> =>
   tableLines(
     ["SLOTS", "SERVER", "ROLE", "ANSWERS", "KEYS", "MEMORY", "ZONE", "VERSION", "AGENT"].map(paint.strong),
     shards.flatMap((shard) =>
@@ -44,7 +41,5 @@ const serverRow = (server: ValkeyServerReport, isEmptied: boolean, paint: Paint)
 
 const describeMemory = ({ maxBytes, usedBytes }: ValkeyServerReport): string => {
   if (usedBytes === undefined) return none
-  return maxBytes === undefined
-    ? shortBytes(usedBytes)
-    : `${shortBytes(usedBytes)} of ${shortBytes(maxBytes)}`
+  return maxBytes === undefined ? shortBytes(usedBytes) : `${shortBytes(usedBytes)} of ${shortBytes(maxBytes)}`
 }

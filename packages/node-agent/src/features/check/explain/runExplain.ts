@@ -29,10 +29,7 @@ export const allRules = (features: ReadonlyArray<Feature>) =>
   knownRules(features, Object.values(engineKindsOf(features)))
 
 /** A table in which a long summary continues in its own column. */
-const listLines = (
-  rules: ReadonlyArray<RuleInfo>,
-  strong: (text: string) => string
-): ReadonlyArray<string> => {
+const listLines = (rules: ReadonlyArray<RuleInfo>, strong: (text: string) => string): ReadonlyArray<string> => {
   const width = Math.max(...rules.map(({ code }) => code.length))
   const cells = (code: string, level: string) => `${code.padEnd(width)}  ${level.padEnd("problem".length)}  `
   return [

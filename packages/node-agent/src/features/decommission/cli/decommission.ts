@@ -1,4 +1,7 @@
-/** `coterie decommission`, `replace` and `recommission`. The agents carry an operation out; a command only orders and watches it. */
+/**
+ * `coterie decommission`, `replace` and `recommission`. The agents carry an operation out; a command only orders and
+ * watches it.
+ */
 import { Duration, Effect, Schedule, Schema } from "effect"
 
 import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
@@ -44,17 +47,14 @@ const goesOn = "\nthe operation goes on: the same command shows it again, and --
 export const operate = Effect.fnUntraced(function* (node: string, { cancel, detach, ...payload }: Wanted) {
   if (cancel && payload.dryRun === true) return yield* usageError("--cancel has no --dry-run")
   const params = { id: yield* nodeId(node) }
-  const first = yield* ask((routes) =>
-    cancel ? routes.cancel({ params }) : routes.decommission({ params, payload })
-  )
+  const first = yield* ask((routes) => (cancel ? routes.cancel({ params }) : routes.decommission({ params, payload })))
   if (payload.dryRun === true && first.state === "planned") {
     yield* printReport(DecommissionReport, first, () => describePlan(first))
     if (first.blockers.length === 0) return
     return yield* new CliFailure({ code: exitCode.refused, detail: describeBlockers(first).join("\n") })
   }
   for (const warning of first.warnings) yield* note(`warning: ${warning}`)
-  const last =
-    detach || payload.dryRun === true ? first : yield* Effect.onInterrupt(watch(first), () => note(goesOn))
+  const last = detach || payload.dryRun === true ? first : yield* Effect.onInterrupt(watch(first), () => note(goesOn))
   yield* printReport(DecommissionReport, last, () => [describeState(last), ...followUps(last)])
   if (last.state === "cancelled" && !cancel)
     return yield* new CliFailure({ code: exitCode.internal, detail: "the operation was cancelled" })

@@ -34,8 +34,7 @@ const commandLines = ({ command, notes }: NonNullable<Progress["start"]>) =>
 /** Such as "[####------] 2/5 waiting for n4 to catch up, about 8s to go". */
 export const progressBar = ({ blockers, etaMs, stepsDone, stepsTotal, waitsFor }: Progress): string => {
   const filled = Math.floor((10 * stepsDone) / Math.max(1, stepsTotal))
-  const doing =
-    blockers.length > 0 ? "blocked" : waitsFor === undefined ? "working" : `waiting for ${waitsFor}`
+  const doing = blockers.length > 0 ? "blocked" : waitsFor === undefined ? "working" : `waiting for ${waitsFor}`
   return `[${"#".repeat(filled).padEnd(10, "-")}] ${stepsDone}/${stepsTotal} ${doing}${toGo(etaMs)}`
 }
 
@@ -50,9 +49,7 @@ export const describeState = (progress: Progress): string => {
 
 /** What is left for the operator to do. */
 export const followUps = (progress: Progress): ReadonlyArray<string> =>
-  progress.followUps.length === 0
-    ? []
-    : ["left for you to do, in this order:", ...numbered(progress.followUps)]
+  progress.followUps.length === 0 ? [] : ["left for you to do, in this order:", ...numbered(progress.followUps)]
 
 const titleOf = ({ member, replacement }: Progress): string =>
   replacement === undefined ? `decommissioning ${member}` : `replacing ${member} with ${replacement}`

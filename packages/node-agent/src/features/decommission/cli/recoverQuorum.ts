@@ -17,10 +17,7 @@ const send = (payload: typeof QuorumRecoveryRequest.Type) =>
 const print = (report: typeof QuorumRecoveryReport.Type) =>
   printReport(QuorumRecoveryReport, report, () => report.sentences)
 
-export const recoverQuorum = Effect.fnUntraced(function* (wanted: {
-  readonly yes: boolean
-  readonly dryRun: boolean
-}) {
+export const recoverQuorum = Effect.fnUntraced(function* (wanted: { readonly yes: boolean; readonly dryRun: boolean }) {
   const preview = yield* send({ dryRun: true })
   if (wanted.dryRun || preview.state === "unchanged") return yield* print(preview)
   yield* note(preview.sentences.join("\n"))
@@ -29,7 +26,6 @@ export const recoverQuorum = Effect.fnUntraced(function* (wanted: {
   if (report.leader !== undefined) return yield* print(report)
   return yield* new CliFailure({
     code: exitCode.underWay,
-    detail:
-      "the surviving agents are the only voters now, but have no leader yet; coterie why leader says why"
+    detail: "the surviving agents are the only voters now, but have no leader yet; coterie why leader says why"
   })
 })

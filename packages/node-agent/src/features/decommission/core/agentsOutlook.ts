@@ -38,8 +38,7 @@ export const agentBlockers = ({
 }: AgentsFacts) => {
   const left = voters.filter((voter) => staying.includes(voter))
   const missing = voters.filter((voter) => voter !== node && !staying.includes(voter))
-  const isStoreLost =
-    storeAddresses.length > 0 && storeAddresses.every((address) => leavingAddresses.includes(address))
+  const isStoreLost = storeAddresses.length > 0 && storeAddresses.every((address) => leavingAddresses.includes(address))
   const lacksQuorum = voters.includes(node) && replacement !== node && left.length < quorumSize(voters.length)
   return [
     lacksQuorum && {
@@ -61,7 +60,10 @@ export const agentBlockers = ({
 /** Fewer voters than this survive no failure. */
 const votersMin = 3
 
-/** Objects to taking the agents from three voters to two. `successorVotes` is false if the replacement's agent cannot get a vote. */
+/**
+ * Objects to taking the agents from three voters to two. `successorVotes` is false if the replacement's agent cannot
+ * get a vote.
+ */
 export const tooFewVoters = (facts: AgentsFacts, successorVotes: boolean) => {
   const { byItself, isAlive, node, replacement, staying, voters } = facts
   const keepsVote =
@@ -82,9 +84,7 @@ export const tooFewVoters = (facts: AgentsFacts, successorVotes: boolean) => {
 
 const quorumRemedy = (missing: ReadonlyArray<string>, isByItself: boolean): string => {
   if (missing.length === 0)
-    return isByItself
-      ? "start another agent first, with coterie join"
-      : "add a voter to the list of voters first"
+    return isByItself ? "start another agent first, with coterie join" : "add a voter to the list of voters first"
   const ifGone = isByItself
     ? "if replaced, start the new node's agent first"
     : "if decommissioned, finish the edits to the list of voters first"
@@ -95,9 +95,7 @@ const quorumRemedy = (missing: ReadonlyArray<string>, isByItself: boolean): stri
 export const agentEdits = (facts: AgentsFacts): ReadonlyArray<string> => {
   if (facts.replacement === facts.node) return [...storeEdits(facts), ...joining(facts)]
   const inList =
-    facts.byItself === undefined
-      ? [...listEdits(facts), ...newAgent(facts)]
-      : [...forgetting(facts), ...joining(facts)]
+    facts.byItself === undefined ? [...listEdits(facts), ...newAgent(facts)] : [...forgetting(facts), ...joining(facts)]
   return [...storeEdits(facts), ...seedEdits(facts), ...inList]
 }
 
@@ -105,20 +103,11 @@ const forgetting = ({ byItself, isDead, node }: AgentsFacts): ReadonlyArray<stri
   isDead && byItself?.isSwim === true ? [`run coterie members force-leave ${node}`] : []
 
 /** A living voter keeps its vote until its successor has one. */
-const joining = ({
-  byItself,
-  isAlive,
-  node,
-  replacement,
-  staying,
-  voters
-}: AgentsFacts): ReadonlyArray<string> => {
+const joining = ({ byItself, isAlive, node, replacement, staying, voters }: AgentsFacts): ReadonlyArray<string> => {
   if (byItself?.hasSuccessor !== true || replacement === undefined) return []
   const waits = isAlive && replacement !== node && voters.includes(node) && !voters.includes(replacement)
   if (replacement === node ? isAlive : staying.includes(replacement))
-    return waits
-      ? [`stop the agent of ${node}, unless it ends by itself: it does once ${replacement} votes`]
-      : []
+    return waits ? [`stop the agent of ${node}, unless it ends by itself: it does once ${replacement} votes`] : []
   // An agent that has just been started is not a member yet, so it looks like one that never was.
   const start = `start an agent beside ${replacement}, unless you already have${waits ? `; that of ${node} then ends by itself` : ""}`
   return [
@@ -143,14 +132,7 @@ const storeEdits = ({ leavingAddresses, newAddresses, storeAddresses }: AgentsFa
     )
 
 /** For a listed voter, the edit of the list says it. */
-const newAgent = ({
-  isAlive,
-  isDead,
-  node,
-  replacement,
-  staying,
-  voters
-}: AgentsFacts): ReadonlyArray<string> =>
+const newAgent = ({ isAlive, isDead, node, replacement, staying, voters }: AgentsFacts): ReadonlyArray<string> =>
   replacement === undefined || !(isAlive || isDead) || staying.includes(replacement) || voters.includes(node)
     ? []
     : [`start an agent beside ${replacement}, with a node.id of its own: that of ${node} stays drained`]
@@ -177,15 +159,11 @@ const listEdits = ({
       : []
   const lists = isVoter ? "membership.peers (and election.voters, if that is set)" : "membership.peers"
   const drop =
-    isVoter || isListedPeer
-      ? [`take ${node} out of ${lists} on every other agent, and restart them one at a time`]
-      : []
+    isVoter || isListedPeer ? [`take ${node} out of ${lists} on every other agent, and restart them one at a time`] : []
   const forget = isDead && drop.length === 0 ? [`run coterie members force-leave ${node}`] : []
   return [
     ...forget,
-    ...(isAlive ? [...add, ...drop] : [...drop, ...add]).map((edit) =>
-      isVoter ? `${edit}; ${leaderless}` : edit
-    ),
+    ...(isAlive ? [...add, ...drop] : [...drop, ...add]).map((edit) => (isVoter ? `${edit}; ${leaderless}` : edit)),
     ...(isVoter && isAlive ? [`stop the agent of ${node}`] : [])
   ]
 }

@@ -1,4 +1,7 @@
-/** Finds remaining agents whose `backend.url` points to a departing server. They would lose their connection to the cluster. */
+/**
+ * Finds remaining agents whose `backend.url` points to a departing server. They would lose their connection to the
+ * cluster.
+ */
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 
 interface Agent {

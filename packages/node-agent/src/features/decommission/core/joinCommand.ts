@@ -34,14 +34,10 @@ export const joinCommand = (facts: JoinFacts) => {
     ...shared.flatMap(([key, value]) => (value === "***" ? [] : [`${key}=${moved(key, value, facts)}`])),
     ...inline.map((key) => `${key}_file=${fileFor(key)}`),
     ...(peers.some((peer) => peer.id === id) ? [] : [`node.advertise=${address}`]),
-    ...(settings.has("election.voters.0")
-      ? voters.map((voter, index) => `election.voters.${index}=${voter}`)
-      : [])
+    ...(settings.has("election.voters.0") ? voters.map((voter, index) => `election.voters.${index}=${voter}`) : [])
   ]
   const files = shared.filter(([key]) => /(_file|\.tls\.(ca|cert|key))$/.test(key)).map(([, path]) => path)
-  const unset = ["node.zone", "node.tags"].filter((key) =>
-    [...settings.keys()].some((one) => one.startsWith(key))
-  )
+  const unset = ["node.zone", "node.tags"].filter((key) => [...settings.keys()].some((one) => one.startsWith(key)))
   const hasBackend = settings.has("backend.kind") || settings.has("backends.0.kind")
   return {
     name: id,
@@ -77,11 +73,7 @@ const joinLike = ({ address, id, settings, voters }: JoinFacts) => ({
 })
 
 /** The new agent listens as the leader does, moved to its own host and ports. */
-const moved = (
-  key: string,
-  value: string,
-  { address, leaderAddress, members, settings }: JoinFacts
-): string => {
+const moved = (key: string, value: string, { address, leaderAddress, members, settings }: JoinFacts): string => {
   const [, engine] = /^(backend|backends\.\d+)\.url$/.exec(key) ?? []
   if (engine !== undefined) {
     const prefix = `${settings.get(`${engine}.name`)}/`

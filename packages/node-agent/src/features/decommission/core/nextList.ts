@@ -68,15 +68,14 @@ const voterChanges = (list: AgentList, changes: ListChanges): VoterChanges => {
   }
 }
 
-/** The list shares 32 KiB with the operators' decisions. A former voter that is forgotten and returns becomes an additional voter. */
+/**
+ * The list shares 32 KiB with the operators' decisions. A former voter that is forgotten and returns becomes an
+ * additional voter.
+ */
 const formerMax = 32
 
 /** Only operators change the wanted number: by taking a voter out, or by adding one while there is no vacancy. */
-const movedAfter = (
-  list: AgentList,
-  voters: AgentList["voters"],
-  changes: ListChanges
-): AgentList["moved"] => {
+const movedAfter = (list: AgentList, voters: AgentList["voters"], changes: ListChanges): AgentList["moved"] => {
   const isOut = (id: string) => !voters.some((voter) => voter.id === id)
   const removed = voterIds(list).filter(isOut)
   const ordered = removed.filter((id) => changes.leaving.some((one) => one.id === id))
@@ -90,9 +89,8 @@ const movedAfter = (
   const wanted = (list.moved?.wanted ?? list.voters.length) - ordered.length
   return {
     wanted: changes.extra === undefined ? Math.max(voters.length, wanted) : wanted,
-    former: [
-      ...formerVoters(list, changes).filter(isOut),
-      ...removed.filter((id) => !ordered.includes(id))
-    ].slice(-formerMax)
+    former: [...formerVoters(list, changes).filter(isOut), ...removed.filter((id) => !ordered.includes(id))].slice(
+      -formerMax
+    )
   }
 }

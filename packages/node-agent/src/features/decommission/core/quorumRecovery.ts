@@ -43,9 +43,7 @@ export const planRecovery = ({
 }: RecoveryFacts): RecoveryPlan | { readonly recovered: AgentList } | { readonly refusal: string } => {
   const before = survivors.map(({ list }) => list).reduce((a, b) => (b.version > a.version ? b : a))
   const voters = voterIds(before)
-  const keepers = survivors.filter(
-    ({ folder, id }) => folder !== undefined && holdsVote(before, id, folder, true)
-  )
+  const keepers = survivors.filter(({ folder, id }) => folder !== undefined && holdsVote(before, id, folder, true))
   const leader = survivors.find((one) => one.leader !== undefined)?.leader
   if (leader !== undefined || keepers.length >= quorumSize(voters.length)) {
     if (stillLost(before).length > 0) return { recovered: before }
@@ -72,14 +70,14 @@ export const planRecovery = ({
 }
 
 /**
- * The lost voters would need months of elections, at one a second, to get this far. It is small enough for a hundred recoveries before a new
- * voter takes a term for a corrupt one.
+ * The lost voters would need months of elections, at one a second, to get this far. It is small enough for a hundred
+ * recoveries before a new voter takes a term for a corrupt one.
  */
 const leap = 10_000_000
 
 /**
- * One number is the new version and the floor of the terms. `random`, from 0 to 1, keeps two recoveries at once from giving one version to two
- * lists. The lost voters stay peers, so that they get the list as soon as they return.
+ * One number is the new version and the floor of the terms. `random`, from 0 to 1, keeps two recoveries at once from
+ * giving one version to two lists. The lost voters stay peers, so that they get the list as soon as they return.
  */
 export const recoveredList = (
   { before, lost }: RecoveryPlan,

@@ -13,8 +13,8 @@ export interface GivenAddress {
 }
 
 /**
- * Ports default to the old member's. A dead member may not tell its ports; the port that all others have then stands in. Returns the flags that
- * are missing if the others differ.
+ * Ports default to the old member's. A dead member may not tell its ports; the port that all others have then stands
+ * in. Returns the flags that are missing if the others differ.
  */
 export const replacementAddress = (
   given: GivenAddress,

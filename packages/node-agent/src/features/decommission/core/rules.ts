@@ -18,9 +18,7 @@ export const blocked = rule({
   code: "decommission.blocked",
   level: "problem",
   detect: ({ blockers, node }: Running) =>
-    blockers.map((blocker, index) =>
-      Object.assign(about(index === 0 ? node : `${node} (${index + 1})`), blocker)
-    ),
+    blockers.map((blocker, index) => Object.assign(about(index === 0 ? node : `${node} (${index + 1})`), blocker)),
   summary: ({ problem }, { command }) => `${command} is blocked: ${problem}`,
   remedy: ({ remedy }) => remedy,
   page: {
@@ -89,10 +87,4 @@ export const voteBlocked = rule({
   }
 })
 
-export const decommissionRules: ReadonlyArray<RuleInfo> = [
-  blocked,
-  awaitsStart,
-  returned,
-  stillVoter,
-  voteBlocked
-]
+export const decommissionRules: ReadonlyArray<RuleInfo> = [blocked, awaitsStart, returned, stillVoter, voteBlocked]

@@ -31,9 +31,7 @@ export const shardBlockers = (spaces: ReadonlyArray<Space>, { allowsFewer, node,
     const hosts = takers.filter((taker) => processes.some((one) => one.node === taker && one.capacity > 0))
     const hasShards = own.some(({ shards }) => shards > 0)
     if (hasShards && hosts.length === 0)
-      return [
-        { problem: `no other process can run the shards of ${name}`, remedy: "start one, or undrain one" }
-      ]
+      return [{ problem: `no other process can run the shards of ${name}`, remedy: "start one, or undrain one" }]
     const wanted = 1 + (copies?.standbys ?? 0)
     if (allowsFewer || hosts.length >= wanted || !own.some(hasLoadedCopies)) return []
     return [
@@ -45,14 +43,12 @@ export const shardBlockers = (spaces: ReadonlyArray<Space>, { allowsFewer, node,
   })
 
 /**
- * Names of the spaces in which the node still keeps a copy. A draining process drops each copy once enough others are warm. A drain stops waiting
- * for that after `warmUp`; a decommission must not, as the copy is then gone for good.
+ * Names of the spaces in which the node still keeps a copy. A draining process drops each copy once enough others are
+ * warm. A drain stops waiting for that after `warmUp`; a decommission must not, as the copy is then gone for good.
  */
 export const spacesWithCopies = (spaces: ReadonlyArray<Space>, { allowsFewer, node }: Departure) =>
   spaces
-    .filter(
-      ({ processes }) => !allowsFewer && processes.some((one) => one.node === node && hasLoadedCopies(one))
-    )
+    .filter(({ processes }) => !allowsFewer && processes.some((one) => one.node === node && hasLoadedCopies(one)))
     .map(({ name }) => name)
 
 /** The copies of a silent process are lost already. */

@@ -70,11 +70,7 @@ export const track = (before: Tracking, turn: Turn, nowMillis: number): Tracking
   }
 }
 
-const stallAfter = (
-  stall: Tracking["stall"],
-  { blockers, sent }: Turn,
-  nowMillis: number
-): Tracking["stall"] => {
+const stallAfter = (stall: Tracking["stall"], { blockers, sent }: Turn, nowMillis: number): Tracking["stall"] => {
   if (sent === undefined && blockers.length === 0) return undefined
   return stall !== undefined && stall.summary === sent?.summary
     ? stall

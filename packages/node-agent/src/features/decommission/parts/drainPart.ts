@@ -101,11 +101,7 @@ const asDrained = (decided: Decided, operation: Operation): Decided => {
 }
 
 /** An earlier drain may empty a shard that is to stay, or spare one that is to go. */
-const coversTheRightServers = (
-  { drainedServers = [] }: Decided,
-  operation: Operation,
-  hasSlots: boolean
-): boolean => {
+const coversTheRightServers = ({ drainedServers = [] }: Decided, operation: Operation, hasSlots: boolean): boolean => {
   const covered = drainedServers.find((entry) => entry.node === operation.node)?.servers
   const leaving = serversOf(operation)
   if (leaving === undefined) return true
@@ -133,10 +129,7 @@ const withNew = (known: ReadonlyArray<Blocker>, found: ReadonlyArray<Blocker>): 
 const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Decided) {
   const { node } = operation
   const sources = yield* sourcesOf(operation)
-  const outlooks = yield* Effect.forEach(
-    sources,
-    (source) => source.outlook?.(node, decided) ?? Effect.undefined
-  )
+  const outlooks = yield* Effect.forEach(sources, (source) => source.outlook?.(node, decided) ?? Effect.undefined)
   return outlooks.flatMap((outlook) =>
     outlook?.refusal === undefined ? [] : [{ problem: `${node} cannot be drained`, remedy: outlook.refusal }]
   )

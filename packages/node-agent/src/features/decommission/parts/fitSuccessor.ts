@@ -7,7 +7,10 @@ import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
 
-/** Why no other voter could take over from the member that leaves, for a dry run. Other steps may come before that handover. */
+/**
+ * Why no other voter could take over from the member that leaves, for a dry run. Other steps may come before that
+ * handover.
+ */
 export const successorBlockers = Effect.fnUntraced(function* (
   reading: MembersReading,
   intent: GroupIntent,
@@ -22,7 +25,10 @@ export const successorBlockers = Effect.fnUntraced(function* (
   return candidates.some(mayLead) ? [] : candidates.map(asBlocker)
 })
 
-/** The same step, unless it is a handover to a member that may not lead. Then another voter takes over, or the removal is blocked. */
+/**
+ * The same step, unless it is a handover to a member that may not lead. Then another voter takes over, or the removal
+ * is blocked.
+ */
 export const withFitSuccessor = Effect.fnUntraced(function* (
   step: RemovalStep,
   reading: MembersReading,
@@ -68,15 +74,12 @@ const candidatesIn = Effect.fnUntraced(function* (
   if (found === undefined) return undefined
   const { group, reading } = found
   return members
-    .filter(
-      ({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== intent.old.id
-    )
+    .filter(({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== intent.old.id)
     .map(({ id, name }) => {
       const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
       // A reading that is made of the groups lags, and may not show the replacement's vote yet. Its data has just been copied.
       const isNew =
-        name === intent.replacement?.name &&
-        !group.copies.some((copy) => copy.member === member && copy.canLead)
+        name === intent.replacement?.name && !group.copies.some((copy) => copy.member === member && copy.canLead)
       return { id, name, problem: isNew ? undefined : whyMayNotLead(reading, group, member) }
     })
 })

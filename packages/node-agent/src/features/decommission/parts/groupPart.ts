@@ -1,4 +1,7 @@
-/** One step in one group, taken by an agent that can read it. Reading, check and change happen in one process, with nothing in between. */
+/**
+ * One step in one group, taken by an agent that can read it. Reading, check and change happen in one process, with
+ * nothing in between.
+ */
 import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } from "@coterie/election"
 import { Effect } from "effect"
 
@@ -37,9 +40,7 @@ export const stepInGroup = Effect.fnUntraced(function* (
   const { reading } = view
   const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
   if (!isSameDomain || !reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
-    return yield* Effect.fail(
-      `${groupPhrase(intent.group)} has none of the members that the operation began with`
-    )
+    return yield* Effect.fail(`${groupPhrase(intent.group)} has none of the members that the operation began with`)
   const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
   const next = nextRemovalStep(removal, reading)
   const step = mode === "check" ? next : yield* withFitSuccessor(next, reading, intent, readEngines)

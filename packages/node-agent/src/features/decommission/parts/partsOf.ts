@@ -14,9 +14,7 @@ export const partsOf = (operation: Operation, mode: Mode) => {
   const { consent, groups } = operation
   const inGroups = groups.map((intent) =>
     ownToken.pipe(
-      Effect.flatMap((token) =>
-        MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode, token }))
-      ),
+      Effect.flatMap((token) => MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode, token }))),
       Effect.map((report) => (groups.length > 1 ? named(intent.group, report) : report)),
       Effect.catch((problem) => Effect.succeed(blocked(problem, unreadableRemedy)))
     )

@@ -1,22 +1,26 @@
 /**
  * On a platform, the agents' leader gives the vote of a failed agent to a spare.
  *
- * Only some agents vote in their own election, and without a majority of those no leader repairs any group. Say n1, n2 and n3 vote, and n4 does not.
- * n3 dies, and its replicas are replaced. If its vote stayed, the loss of n2 a month later would stop all repairs, however many machines were left.
+ * Only some agents vote in their own election, and without a majority of those no leader repairs any group. Say n1, n2
+ * and n3 vote, and n4 does not. n3 dies, and its replicas are replaced. If its vote stayed, the loss of n2 a month
+ * later would stop all repairs, however many machines were left.
  *
- * So once n3 has been dead, unable to write or without its state directory for `replaceAfter`, the leader n1 has n4 store its appointment as a spare.
- * It then changes the list of voters twice (`changeList.ts`): n3 goes, and n4 is added. In the other order, the list would need three of its four
- * voters while n3 is dead, and the loss of the spare would cost the majority. If n3 returns, it is an agent without a vote.
+ * So once n3 has been dead, unable to write or without its state directory for `replaceAfter`, the leader n1 has n4
+ * store its appointment as a spare. It then changes the list of voters twice (`changeList.ts`): n3 goes, and n4 is
+ * added. In the other order, the list would need three of its four voters while n3 is dead, and the loss of the spare
+ * would cost the majority. If n3 returns, it is an agent without a vote.
  *
  * What must hold:
  *
- * - A failed voter goes only when a fit spare has responded, the working voters are a majority, and every living agent can follow the change.
- *   Otherwise the vote stays, and `obstacle` says why. A voter that a restart or a decommission is working on is left alone.
- * - A move that has begun is finished first, even during a pause. The list stores the wanted number of voters, so any later leader sees the vacancy.
- * - The leader's timers survive the new term that each change begins, but not a time in which this agent did not lead. Only a voter that cannot write
- *   reports how long it has been failing.
- * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone has been up for
- *   `replaceAfter`. All voters work then, so the new one is added first.
+ * - A failed voter goes only when a fit spare has responded, the working voters are a majority, and every living agent
+ *   can follow the change. Otherwise the vote stays, and `obstacle` says why. A voter that a restart or a decommission
+ *   is working on is left alone.
+ * - A move that has begun is finished first, even during a pause. The list stores the wanted number of voters, so any
+ *   later leader sees the vacancy.
+ * - The leader's timers survive the new term that each change begins, but not a time in which this agent did not lead.
+ *   Only a voter that cannot write reports how long it has been failing.
+ * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone has
+ *   been up for `replaceAfter`. All voters work then, so the new one is added first.
  *
  * `core/nextVoteStep.ts` decides, and `candidacy.ts` is the part of the other agents.
  */
@@ -81,8 +85,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
       // The resignation ends this work, and so must not be part of it.
       if (step?._tag === "Resign") yield* Effect.forkDetach(Effect.ignore(election.resign))
       const isMoving =
-        step?._tag === "Move" &&
-        (yield* changeList(store, changesFor(step, [...failingSince.keys()], candidacy)))
+        step?._tag === "Move" && (yield* changeList(store, changesFor(step, [...failingSince.keys()], candidacy)))
       if (!isMoving) nextPollMillis = now + pollMillis() / 2
       return isMoving
     }),
@@ -98,9 +101,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
 /** Whether the voters are as many as wanted, and as well spread as before any move. It asks nobody. */
 const isAsWanted = Effect.fnUntraced(function* (list: AgentList) {
   if (list.moved === undefined) return true
-  const zones = new Map(
-    (yield* (yield* Membership).members).map(({ id, metadata }) => [id, metadata["zone"]])
-  )
+  const zones = new Map((yield* (yield* Membership).members).map(({ id, metadata }) => [id, metadata["zone"]]))
   const crowded = crowdedZone(
     voterIds(list).map((id) => zones.get(id)),
     [...zones.values()]
@@ -108,7 +109,10 @@ const isAsWanted = Effect.fnUntraced(function* (list: AgentList) {
   return list.voters.length === list.moved.wanted && crowded === undefined
 })
 
-/** The voters that are dead, cannot write, or have lost their state directory. `forMillis` is 0 unless the voter knows better. */
+/**
+ * The voters that are dead, cannot write, or have lost their state directory. `forMillis` is 0 unless the voter knows
+ * better.
+ */
 const failuresOf = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, { ask }: Candidacy) {
   const living = yield* livingMembers
   const { answers } = yield* gather(
@@ -147,7 +151,10 @@ const survey = Effect.fnUntraced(function* (store: OperationStore, { ask }: Cand
   return { candidates, silent: silent.map(({ agent }) => agent), busy, isPaused: paused !== null }
 })
 
-/** Undefined unless the spare has stored its appointment. Failing voters are not asked, so they don't count towards the new majority. */
+/**
+ * Undefined unless the spare has stored its appointment. Failing voters are not asked, so they don't count towards the
+ * new majority.
+ */
 const changesFor = Effect.fnUntraced(function* (
   { spare, voter }: Readonly<Record<"spare" | "voter", string | undefined>>,
   failing: ReadonlyArray<string>,

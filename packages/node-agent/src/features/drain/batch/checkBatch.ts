@@ -1,6 +1,6 @@
 /**
- * Checks a list of changes as a whole, and turns it into decisions. Undrains come first, then drains, then the rest in its order: so each
- * drain is checked beside all others, and each pin against the nodes that are drained in the end.
+ * Checks a list of changes as a whole, and turns it into decisions. Undrains come first, then drains, then the rest in
+ * its order: so each drain is checked beside all others, and each pin against the nodes that are drained in the end.
  */
 import type { Decided, Decision } from "@coterie/rebalancer"
 import { decide } from "@coterie/rebalancer/core/decided"
@@ -53,11 +53,7 @@ const only = (decision: Decision, notes: ReadonlyArray<string> = []): Checked =>
 })
 const skipped = (why: string): Checked => ({ decisions: [], notes: [`skipped: ${why}`] })
 
-const checkChange = Effect.fnUntraced(function* (
-  change: Change,
-  decided: Decided,
-  later: ReadonlyArray<Change>
-) {
+const checkChange = Effect.fnUntraced(function* (change: Change, decided: Decided, later: ReadonlyArray<Change>) {
   switch (change.action) {
     case "drain":
     case "undrain":
@@ -67,9 +63,7 @@ const checkChange = Effect.fnUntraced(function* (
     case "unpin": {
       const place = placeOf(change)
       if (findPin(decided, change) !== undefined) return only({ _tag: "unpin", ...place })
-      return change.ifExists === true
-        ? skipped(`${nameOfPin(place)} is not pinned`)
-        : yield* notPinned(place, decided)
+      return change.ifExists === true ? skipped(`${nameOfPin(place)} is not pinned`) : yield* notPinned(place, decided)
     }
     case "pause":
       return change.ifNotExists === true && decided.paused !== null
@@ -85,19 +79,15 @@ const checkNode = Effect.fnUntraced(function* (
   decided: Decided,
   later: ReadonlyArray<Change>
 ) {
-  const aliases =
-    action === "undrain" && !decided.drained.includes(node) ? yield* drainedAs(node, decided) : []
+  const aliases = action === "undrain" && !decided.drained.includes(node) ? yield* drainedAs(node, decided) : []
   if (aliases.length === 0) {
     const found = yield* Effect.result(findNode(node, decided))
-    if (found._tag === "Failure")
-      return ifExists === true ? skipped(found.failure.message) : yield* found.failure
+    if (found._tag === "Failure") return ifExists === true ? skipped(found.failure.message) : yield* found.failure
   }
   // Of the drains and undrains of one node, the last one counts.
   if (later.some((other) => (other.action === "drain" || other.action === "undrain") && other.node === node))
     return { decisions: [], notes: [] } satisfies Checked
-  return yield* action === "drain"
-    ? checkDrain(node, decided)
-    : Effect.succeed(undrains(node, aliases, decided))
+  return yield* action === "drain" ? checkDrain(node, decided) : Effect.succeed(undrains(node, aliases, decided))
 })
 
 const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Decided): Checked => ({
@@ -112,8 +102,7 @@ const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Dec
 
 const checkDrain = Effect.fnUntraced(function* (node: string, decided: Decided) {
   const { refusal, servers } = yield* outlookOf(node, decided)
-  if (refusal !== undefined)
-    return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
   return only({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
 })
 

@@ -1,4 +1,7 @@
-/** The warnings about the drains and undrains of a stored batch. They are those of `coterie drain` and `coterie undrain`. */
+/**
+ * The warnings about the drains and undrains of a stored batch. They are those of `coterie drain` and `coterie
+ * undrain`.
+ */
 import type { Decided, Decision } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
@@ -19,13 +22,9 @@ export const drainNotes = Effect.fnUntraced(function* (decisions: ReadonlyArray<
         Effect.timeoutOrElse({
           duration: patience,
           orElse: () =>
-            Effect.succeed([
-              `the engine did not answer in time; coterie drain ${node} --dry-run shows what is there`
-            ])
+            Effect.succeed([`the engine did not answer in time; coterie drain ${node} --dry-run shows what is there`])
         }),
-        Effect.map((sentences = []) =>
-          sentences.map((text) => (changes.length > 1 ? `${node}: ${text}` : text))
-        )
+        Effect.map((sentences = []) => sentences.map((text) => (changes.length > 1 ? `${node}: ${text}` : text)))
       ),
     { concurrency: "unbounded" }
   )

@@ -19,9 +19,7 @@ export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {
   const { decided, decisions, notes } = yield* Effect.retry(checkAndStore(batch), {
     schedule: recheck,
     while: (error) =>
-      error._tag === "BatchRefused" &&
-      error.reason === "versionChanged" &&
-      batch.expectedVersion === undefined
+      error._tag === "BatchRefused" && error.reason === "versionChanged" && batch.expectedVersion === undefined
   })
   const { self } = yield* Membership
   if (decisions.some((decision) => decision._tag === "undrain" && decision.node === self))

@@ -13,7 +13,10 @@ const pauseMillis = (pollMillis: number): number => Math.min(5000, Math.max(500,
 /** An obstacle that lasts this long without any progress is unlikely to pass by itself; a failover takes less. */
 const patienceMillis = 20_000
 
-/** Polls until the node is empty, everything that is left needs an operator, or `read` fails. Says what it waits for, and how long. */
+/**
+ * Polls until the node is empty, everything that is left needs an operator, or `read` fails. Says what it waits for,
+ * and how long.
+ */
 export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect<NodeDrainReport, E, R>) {
   const line = makeProgressLine()
   let blocked = { holds: "", sinceMillis: 0 }
@@ -22,8 +25,7 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
     const report = yield* Effect.tapError(read, () => line.end)
     const { draining, etaMs, holds, member } = report
     const nowMillis = yield* monotonicMillis
-    if (JSON.stringify(holds) !== blocked.holds)
-      blocked = { holds: JSON.stringify(holds), sinceMillis: nowMillis }
+    if (JSON.stringify(holds) !== blocked.holds) blocked = { holds: JSON.stringify(holds), sinceMillis: nowMillis }
     const isOverdue = nowMillis - blocked.sinceMillis >= patienceMillis
     if (
       draining &&

@@ -27,9 +27,7 @@ export const askOverrides = <
   askAgent(
     routes,
     (agent) =>
-      Effect.mapError(question(agent), (error) =>
-        error._tag === "NotThere" ? refusedError(error.message) : error
-      ),
+      Effect.mapError(question(agent), (error) => (error._tag === "NotThere" ? refusedError(error.message) : error)),
     deciding
   )
 
@@ -92,16 +90,12 @@ export const undrainNode = Effect.fnUntraced(function* (node: string) {
 export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Duration) {
   const payload = { forMs: Duration.toMillis(duration) }
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.pause({ payload }))
-  yield* printReport(OverridesReport, report, () => [
-    `${describePause(report)}; coterie resume ends the pause`
-  ])
+  yield* printReport(OverridesReport, report, () => [`${describePause(report)}; coterie resume ends the pause`])
 })
 
 export const resumeMoves = Effect.gen(function* () {
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.resume())
-  yield* printReport(OverridesReport, report, () => [
-    "resumed automatic moves of leaders, replicas, slots and shards"
-  ])
+  yield* printReport(OverridesReport, report, () => ["resumed automatic moves of leaders, replicas, slots and shards"])
 })
 
 /** Says what operators have pinned, and where. */
@@ -134,8 +128,7 @@ const describeDrain = ({ decided, draining, holds, member }: NodeDrainReport): R
 ]
 
 const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): string => {
-  if (undrained.length === 0)
-    return `${member} was not drained, so nothing changed; coterie drain lists what is`
+  if (undrained.length === 0) return `${member} was not drained, so nothing changed; coterie drain lists what is`
   return `${member} is no longer drained${undrained.includes(member) ? "" : `; it was drained as ${undrained.join(" and ")}`}`
 }
 

@@ -31,9 +31,7 @@ export const whileDrained = <E, R>(
     if (confirmed === undefined || confirmed.drained.includes(member)) return report
     const undrained = describeDecision({ _tag: "undrain", node: member })
     // The operator's name may precede the action, and a reason may follow it.
-    const entry = confirmed.record.findLast(({ decision }) =>
-      ` ${decision.split(": ")[0]}`.endsWith(` ${undrained}`)
-    )
+    const entry = confirmed.record.findLast(({ decision }) => ` ${decision.split(": ")[0]}`.endsWith(` ${undrained}`))
     return yield* ended(entry?.decision ?? undrained)
   })
 }

@@ -15,8 +15,8 @@ const prefix = "leader:"
 const labelLengthMax = 64 - prefix.length
 
 /**
- * How a pin names its group. A name that is too long keeps both ends, around a hash of the whole. Earlier releases store and spread such a pin
- * like any other, whereas a new field would make them refuse all overrides.
+ * How a pin names its group. A name that is too long keeps both ends, around a hash of the whole. Earlier releases
+ * store and spread such a pin like any other, whereas a new field would make them refuse all overrides.
  */
 const labelOf = (group: string): string => {
   if (group.length <= labelLengthMax) return group
@@ -46,9 +46,7 @@ export const slotOfPin = ({ shard, space }: Omit<Pin, "node">): number | undefin
 export const nameOfPin = (pin: Omit<Pin, "node">): string => {
   if (slotOfPin(pin) !== undefined) return `slot ${pin.shard}`
   const group = groupOfPin(pin)
-  return group === undefined
-    ? `shard ${pin.shard} of ${pin.space}`
-    : groupPhrase(group, "the engine's leader")
+  return group === undefined ? `shard ${pin.shard} of ${pin.space}` : groupPhrase(group, "the engine's leader")
 }
 
 /** The replica to which the group is pinned, if any. */
@@ -59,10 +57,7 @@ export const pinnedReplica = (pins: ReadonlyArray<Pin>, group: string): string |
 }
 
 /** The replica that should lead, by group. A group with a long name is found only if it is among `known`. */
-export const pinnedLeaders = (
-  pins: ReadonlyArray<Pin>,
-  known: Iterable<string>
-): ReadonlyMap<string, string> => {
+export const pinnedLeaders = (pins: ReadonlyArray<Pin>, known: Iterable<string>): ReadonlyMap<string, string> => {
   const names = new Map([...known].map((group) => [labelOf(group), group]))
   return new Map(
     pins.flatMap((pin) => {

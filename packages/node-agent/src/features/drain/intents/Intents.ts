@@ -1,4 +1,7 @@
-/** The intents of long operations. The leader stores them beside the overrides, so that the next leader can go on. Only this file decodes them. */
+/**
+ * The intents of long operations. The leader stores them beside the overrides, so that the next leader can go on. Only
+ * this file decodes them.
+ */
 import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
 import { Effect, Option, Schema } from "effect"
 
@@ -12,8 +15,8 @@ import { Turn } from "./Turn.ts"
 export type StoreFailure = LeaderUnavailable | MutationRefused
 
 /**
- * One stored intent; null if there is none. Both members fail with `LeaderUnavailable` unless this agent leads. They fail with `MutationRefused`
- * if the intent cannot be decoded, so it is neither overwritten nor taken for none.
+ * One stored intent; null if there is none. Both members fail with `LeaderUnavailable` unless this agent leads. They
+ * fail with `MutationRefused` if the intent cannot be decoded, so it is neither overwritten nor taken for none.
  */
 interface Intent<A> {
   readonly read: Effect.Effect<A | null, StoreFailure>
@@ -29,7 +32,10 @@ export interface Intents {
   readonly agents: Intent<typeof AgentList.Type>
 }
 
-/** Returns the intents, with the overrides and the election that they rely on. Fails with a sentence if the agents keep no overrides. */
+/**
+ * Returns the intents, with the overrides and the election that they rely on. Fails with a sentence if the agents keep
+ * no overrides.
+ */
 export const openIntents = Effect.gen(function* () {
   const decisions = yield* (yield* Overrides).required
   const { election } = yield* AgentElection
@@ -84,9 +90,5 @@ const intentIn = <A>(
 }
 
 /** The API's error for an override or an intent that was not stored. */
-export const storeFailure = (
-  error: DecisionRefused | DecisionsUnavailable | Schema.SchemaError
-): StoreFailure =>
-  error._tag === "DecisionsUnavailable"
-    ? leaderUnavailable(error)
-    : new MutationRefused({ detail: error.message })
+export const storeFailure = (error: DecisionRefused | DecisionsUnavailable | Schema.SchemaError): StoreFailure =>
+  error._tag === "DecisionsUnavailable" ? leaderUnavailable(error) : new MutationRefused({ detail: error.message })

@@ -64,11 +64,17 @@ export const Operation = Schema.Struct({
   /** Absent for a name that only an engine knows, which cannot be drained. */
   drain: Schema.optionalKey(Schema.Struct({ wasDrained: Schema.Boolean })),
   groups: Schema.Array(GroupIntent),
-  /** Earlier releases stored this one intent, so it keeps its place. The drain reads it too, to know whether slots must move. */
+  /**
+   * Earlier releases stored this one intent, so it keeps its place. The drain reads it too, to know whether slots must
+   * move.
+   */
   valkey: Schema.optionalKey(ServersIntent),
   /** The intents of all other engines. */
   engines: Schema.optionalKey(Schema.Array(EngineIntent)),
-  /** Present if the list of agents follows by itself; else the operator edits it. `successor` is the agent of the replacement. */
+  /**
+   * Present if the list of agents follows by itself; else the operator edits it. `successor` is the agent of the
+   * replacement.
+   */
   agents: Schema.optionalKey(
     Schema.Struct({
       successor: Schema.optionalKey(Schema.Struct({ address: Schema.String, votes: Schema.Boolean })),
@@ -98,9 +104,7 @@ export const storedIntents = (
   found: ReadonlyArray<EngineIntent & { readonly kind: string }>
 ): Pick<Operation, "engines" | "valkey"> => {
   const own = found.find(({ kind }) => kind === ownField)?.intent
-  const engines = found
-    .filter(({ kind }) => kind !== ownField)
-    .map(({ engine, intent }) => ({ engine, intent }))
+  const engines = found.filter(({ kind }) => kind !== ownField).map(({ engine, intent }) => ({ engine, intent }))
   return { ...(Schema.is(ServersIntent)(own) && { [ownField]: own }), ...(engines.length > 0 && { engines }) }
 }
 

@@ -16,7 +16,10 @@ export const RestartProgress = Schema.Struct({
   command: Schema.optional(Schema.String),
   /** By group, the original leader, to which it returns at the end. */
   homes: Schema.optional(Schema.Record(Schema.String, Schema.String)),
-  /** The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node has a turn. */
+  /**
+   * The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node
+   * has a turn.
+   */
   started: Schema.optional(
     Schema.Struct({
       node: Schema.String,

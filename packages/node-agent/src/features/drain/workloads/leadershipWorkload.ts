@@ -22,9 +22,7 @@ export const leadershipWorkload = Effect.gen(function* () {
       ({ id, state }) =>
         (state === "alive" || state === "suspect") && hasVote(agents.config(), id) && !drained.includes(id)
     )
-    return [
-      hasSuccessor ? workload : { ...workload, stays: "no other agent can lead: start or undrain a voter" }
-    ]
+    return [hasSuccessor ? workload : { ...workload, stays: "no other agent can lead: start or undrain a voter" }]
   })
   return { kind: workload.kind, on } satisfies WorkloadSource
 })

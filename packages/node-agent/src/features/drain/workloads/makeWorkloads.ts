@@ -33,9 +33,7 @@ export const makeWorkloads = (): Workloads["Service"] => {
         if (counts === undefined) return undefined
         const before = paces.get(node) ?? new Map<string, Pace>()
         const kinds = new Set([...before.keys(), ...counts.keys()])
-        const after = new Map(
-          [...kinds].map((kind) => [kind, notePace(before.get(kind), counts.get(kind) ?? 0, now)])
-        )
+        const after = new Map([...kinds].map((kind) => [kind, notePace(before.get(kind), counts.get(kind) ?? 0, now)]))
         paces.set(node, after)
         const etas = [...after.values()].flatMap((pace) => etaMillis(pace, now) ?? [])
         const isKnown = counts.size === 0 || etas.some((eta) => eta > 0)

@@ -11,8 +11,7 @@ const remaining = Metric.gauge("drain_remaining", {
 })
 
 const eta = Metric.gauge("drain_eta_seconds", {
-  description:
-    "Estimated time until a drained node is empty, at the rate so far; reported by the agents' leader"
+  description: "Estimated time until a drained node is empty, at the rate so far; reported by the agents' leader"
 })
 
 /** Time between two reports while a drained node still has work, and once all are empty. */
@@ -32,9 +31,7 @@ const follow = (nodes: ReadonlyArray<string>) =>
 export const watchDrains = Overrides.use(({ changes }) =>
   changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),
-    Stream.switchMap(({ drained }) =>
-      Stream.fromEffect(drained.length === 0 ? Effect.void : follow(drained))
-    ),
+    Stream.switchMap(({ drained }) => Stream.fromEffect(drained.length === 0 ? Effect.void : follow(drained))),
     Stream.runDrain,
     Effect.forkScoped
   )

@@ -13,7 +13,10 @@ const listedMax = 50
 /** Rows for groups that need attention, below that sum. */
 const notableMax = 20
 
-/** One line per group, with the agent that reports it: the agent beside the leader, if reachable. Many groups are summed up, unless `all` are wanted. */
+/**
+ * One line per group, with the agent that reports it: the agent beside the leader, if reachable. Many groups are summed
+ * up, unless `all` are wanted.
+ */
 export const describeGroups = (
   { groups, problems }: GroupsReport,
   paint: Paint,
@@ -57,18 +60,7 @@ const isWaiting = ({ decision }: GroupReport): boolean => {
 }
 
 const groupRow = (
-  {
-    decision,
-    electing,
-    error,
-    group,
-    leader,
-    node = none,
-    quorumLost = false,
-    self,
-    term,
-    voters
-  }: GroupReport,
+  { decision, electing, error, group, leader, node = none, quorumLost = false, self, term, voters }: GroupReport,
   paint: Paint
 ) => {
   if (error !== undefined) return [group, paint.bad("?"), none, none, none, node, error]

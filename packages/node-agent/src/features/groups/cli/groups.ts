@@ -12,8 +12,7 @@ export const showGroups = Effect.fnUntraced(function* (all: boolean) {
   const groups = yield* ask(GroupsApi, (agent) => agent.state.groups()).pipe(orCheck)
   yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint, all))
   yield* noteMissing(groups)
-  if (groups.error !== undefined)
-    return yield* new CliFailure({ code: exitCode.unreachable, detail: groups.error })
+  if (groups.error !== undefined) return yield* new CliFailure({ code: exitCode.unreachable, detail: groups.error })
   if (groups.engine === undefined)
     yield* note(
       "no agent reports an engine with groups; for a Valkey Cluster run coterie engine, otherwise set backend.kind"

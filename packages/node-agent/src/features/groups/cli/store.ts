@@ -18,7 +18,10 @@ import { GroupsApi, loadStoreFields, storeApi } from "../api.ts"
 import { explainCause } from "../core/leaderChanges.ts"
 import { HistoryReport, type StoreReplica, type StoreReport } from "../responses.ts"
 
-/** Prints every replica of every group, or what the engine shows in their place. Fails with exit code 3 when nothing answers. */
+/**
+ * Prints every replica of every group, or what the engine shows in their place. Fails with exit code 3 when nothing
+ * answers.
+ */
 export const showStore = Effect.fnUntraced(function* (kinds: Engines["Service"]) {
   const { fields, schema } = yield* Effect.promise(() => loadStoreFields(kinds))
   const report = yield* ask(storeApi(schema), (agent) => agent.state.store()).pipe(orCheck)
@@ -27,11 +30,7 @@ export const showStore = Effect.fnUntraced(function* (kinds: Engines["Service"])
     return yield* new CliFailure({ code: exitCode.unreachable, detail: "no member of the engine answers" })
 })
 
-const describeStore = (
-  report: StoreReport,
-  fields: ReadonlyArray<StoreField>,
-  paint: Paint
-): ReadonlyArray<string> => {
+const describeStore = (report: StoreReport, fields: ReadonlyArray<StoreField>, paint: Paint): ReadonlyArray<string> => {
   const { findings = [], groups, members = [] } = report
   const own = fields.flatMap((field) => {
     const value: unknown = Reflect.get(report, field.name)
@@ -85,7 +84,10 @@ export const describeHistory = ({ changes }: HistoryReport, paint: Paint): Reado
     ])
   )
 
-/** One line for each replica. The column BEHIND is there if an agent tracks the age of its replica, and SIZE if each member holds one group. */
+/**
+ * One line for each replica. The column BEHIND is there if an agent tracks the age of its replica, and SIZE if each
+ * member holds one group.
+ */
 const describeReplicas = (
   groups: StoreReport["groups"],
   members: NonNullable<StoreReport["members"]>,
@@ -96,19 +98,9 @@ const describeReplicas = (
   const sizes = new Map(members.map((member) => [member.name, sizeOf(member.storage)]))
   const size = groups.length === 1 && members.some(({ storage }) => storage !== undefined) ? ["SIZE"] : []
   return tableLines(
-    [
-      "GROUP",
-      "REPLICA",
-      "ROLE",
-      "ANSWERS",
-      "POSITION",
-      "LAG",
-      ...behind,
-      "WRITE",
-      "VERSION",
-      "AGENT",
-      ...size
-    ].map(paint.strong),
+    ["GROUP", "REPLICA", "ROLE", "ANSWERS", "POSITION", "LAG", ...behind, "WRITE", "VERSION", "AGENT", ...size].map(
+      paint.strong
+    ),
     groups.flatMap(({ group, replicas }) =>
       replicas.map((replica, index) => [
         index === 0 ? group : "",

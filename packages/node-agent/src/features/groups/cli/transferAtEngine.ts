@@ -56,12 +56,10 @@ export const transferAtEngine = Effect.fnUntraced(
     const to = memberCalled(reading, wanted.to)
     const names = reading.members.map(({ name }) => name)
     if (!names.includes(to)) return yield* refused(`the engine has no node ${to}; nodes: ${fewOf(names)}`)
-    if (group.leader === undefined)
-      return yield* refused(`${groupName(group)} has no leader; coterie check says why`)
+    if (group.leader === undefined) return yield* refused(`${groupName(group)} has no leader; coterie check says why`)
     if (group.leader === to) return yield* refused(`${to} already leads ${groupName(group)}`)
     const [{ acceptsUnchecked }, { choosesSuccessor }] = [wanted, handOver]
-    const reason =
-      whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked }) ?? (yield* obstacle)
+    const reason = whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked }) ?? (yield* obstacle)
     if (reason !== undefined) return yield* refused(reason)
     const better = preferredTo(group, to)
     if (better.length > 0)
@@ -75,8 +73,7 @@ export const transferAtEngine = Effect.fnUntraced(
     }
     const leader = yield* Effect.mapError(
       Effect.andThen(handOver.check?.(move) ?? Effect.void, handOver.run(move)),
-      ({ detail, kind }) =>
-        new CliFailure({ code: kind === "unknown" ? exitCode.underWay : exitCode.refused, detail })
+      ({ detail, kind }) => new CliFailure({ code: kind === "unknown" ? exitCode.underWay : exitCode.refused, detail })
     )
     const other = leader === group.leader ? "unchanged" : "movedElsewhere"
     const outcome = leader === to ? "moved" : other

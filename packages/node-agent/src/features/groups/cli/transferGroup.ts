@@ -86,9 +86,7 @@ export const describeGroupTransfer = ({
 ]
 
 export const unpinGroup = Effect.fnUntraced(function* (group: string) {
-  const report = yield* askOverrides(GroupPinsApi, (agent) =>
-    agent.steering.unpinGroup({ params: { group } })
-  )
+  const report = yield* askOverrides(GroupPinsApi, (agent) => agent.steering.unpinGroup({ params: { group } }))
   yield* printReport(OverridesReport, report, () => [
     `unpinned ${groupPhrase(group, "the engine")}; its leader may move again`
   ])

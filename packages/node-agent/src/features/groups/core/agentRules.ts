@@ -30,8 +30,7 @@ export interface AgentFacts {
 }
 
 /** Whether a process answers at the address of an agent that counts as gone. */
-export const isRunning = ({ instead, refuses }: GoneAgent): boolean =>
-  refuses === true || instead !== undefined
+export const isRunning = ({ instead, refuses }: GoneAgent): boolean => refuses === true || instead !== undefined
 
 const wrongAddress = rule({
   code: "agent.wrongAddress",
@@ -71,16 +70,13 @@ const missing = rule({
   level: "problem",
   detect: ({ gone }: AgentFacts) =>
     gone.flatMap((agent) =>
-      isRunning(agent) || agent.unwatched.length === 0
-        ? []
-        : [{ ...about(agent.id), replicas: agent.unwatched }]
+      isRunning(agent) || agent.unwatched.length === 0 ? [] : [{ ...about(agent.id), replicas: agent.unwatched }]
     ),
   summary: ({ replicas }) =>
     `${listed(replicas)} ${replicas.length === 1 ? "has no live agent, so its" : "have no live agent, so their"} leaders are not moved`,
   remedy: ({ subject }) => `start agent ${subject}`,
   page: {
-    meaning:
-      "An engine node runs without its agent. Only that agent can transfer the groups that the node leads.",
+    meaning: "An engine node runs without its agent. Only that agent can transfer the groups that the node leads.",
     seen: "The agent is dead or has left, and the engine node still responds.",
     remedy: "Start the agent."
   }
@@ -149,8 +145,7 @@ export const cannotRead = rule({
 const otherCluster = rule({
   code: "agent.otherCluster",
   level: "problem",
-  detect: ({ atOtherCluster }: AgentFacts) =>
-    atOtherCluster.map((one) => Object.assign(about(one.agent), one)),
+  detect: ({ atOtherCluster }: AgentFacts) => atOtherCluster.map((one) => Object.assign(about(one.agent), one)),
   summary: ({ agent, replica }) =>
     `agent ${agent} watches ${replica}, which belongs to a different engine cluster than the other agents' replicas`,
   remedy: (_, { isHosted = false }) =>

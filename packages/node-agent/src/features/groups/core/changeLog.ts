@@ -11,7 +11,10 @@ const changesMax = 1000
 /** Agents see the same change at most this long after each other. */
 const sameMillis = 120_000
 
-/** Merges both lists, oldest first. A change that two agents saw appears once, with the earlier time and with its cause if either knows it. */
+/**
+ * Merges both lists, oldest first. A change that two agents saw appears once, with the earlier time and with its cause
+ * if either knows it.
+ */
 export const mergeChanges = (
   known: ReadonlyArray<DatedChange>,
   told: ReadonlyArray<DatedChange>
@@ -46,10 +49,12 @@ export const isSameChange = (a: ReadonlyArray<DatedChange>, b: ReadonlyArray<Dat
 
 const isSame = (a: DatedChange, b: DatedChange | undefined): boolean =>
   b !== undefined &&
-  JSON.stringify([a.group, a.from, a.to, a.term, a.cause]) ===
-    JSON.stringify([b.group, b.from, b.to, b.term, b.cause])
+  JSON.stringify([a.group, a.from, a.to, a.term, a.cause]) === JSON.stringify([b.group, b.from, b.to, b.term, b.cause])
 
-/** An agent that misses a short leadership names the leader before it. The leader of the term before is known where another agent saw it. */
+/**
+ * An agent that misses a short leadership names the leader before it. The leader of the term before is known where
+ * another agent saw it.
+ */
 const withFormerLeaders = (changes: ReadonlyArray<DatedChange>): ReadonlyArray<DatedChange> => {
   const latest = new Map<string | undefined, DatedChange>()
   return changes.map((change) => {

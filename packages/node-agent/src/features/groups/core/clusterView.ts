@@ -1,4 +1,7 @@
-/** Combines what all agents observe. The result is cheap to get, and supplies the engine's reading and the facts about the agents. */
+/**
+ * Combines what all agents observe. The result is cheap to get, and supplies the engine's reading and the facts about
+ * the agents.
+ */
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 

@@ -1,10 +1,9 @@
-/** Maps agents to the replicas beside them. If `backend.url` was copied, several agents watch one replica. Only one of them may transfer its groups, and all agents choose the same one. */
+/**
+ * Maps agents to the replicas beside them. If `backend.url` was copied, several agents watch one replica. Only one of
+ * them may transfer its groups, and all agents choose the same one.
+ */
 import { hostOf } from "../../../core/hostOf.ts"
-import {
-  ownReplica,
-  replicaKey,
-  type ReplicaName
-} from "../../../runtime/engines/groups/core/replicaHealth.ts"
+import { ownReplica, replicaKey, type ReplicaName } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
 /** An agent that places leaders. */
@@ -25,7 +24,10 @@ export interface Doubled {
 export const colocationsIn = (observations: ReadonlyArray<AgentObservation>): Colocations =>
   new Map([...colocatedReplicas(observations)].map(([key, { colocated }]) => [key, colocated]))
 
-/** The agent that decides about the replica, among those beside it: the one of its name, else one on its host, else the smallest id. */
+/**
+ * The agent that decides about the replica, among those beside it: the one of its name, else one on its host, else the
+ * smallest id.
+ */
 export const decidingAgent = (
   replica: ReplicaName,
   colocated: readonly [ColocatedReplica, ...ReadonlyArray<ColocatedReplica>]
@@ -35,8 +37,7 @@ export const decidingAgent = (
     if (agent.toLowerCase() === replica.id.toLowerCase()) return 0
     return host !== undefined && hostOf(address) === host ? 1 : 2
   }
-  const isBefore = (a: ColocatedReplica, b: ColocatedReplica) =>
-    (rank(a) - rank(b) || (a.agent < b.agent ? -1 : 1)) < 0
+  const isBefore = (a: ColocatedReplica, b: ColocatedReplica) => (rank(a) - rank(b) || (a.agent < b.agent ? -1 : 1)) < 0
   return colocated.reduce((best, next) => (isBefore(next, best) ? next : best)).agent
 }
 
@@ -52,10 +53,7 @@ export const doubledIn = (observations: ReadonlyArray<AgentObservation>): Readon
     .toSorted((a, b) => (a.replica < b.replica ? -1 : 1))
 
 const colocatedReplicas = (observations: ReadonlyArray<AgentObservation>) => {
-  const found = new Map<
-    string,
-    { readonly replica: ReplicaName; readonly colocated: Array<ColocatedReplica> }
-  >()
+  const found = new Map<string, { readonly replica: ReplicaName; readonly colocated: Array<ColocatedReplica> }>()
   for (const { address, agent, groups, placesLeaders } of observations) {
     if (!placesLeaders) continue
     // One agent may see many groups of one replica.

@@ -1,4 +1,7 @@
-/** This rule reports that some groups are not watched, because discovery has skipped a file or could not list all groups. */
+/**
+ * This rule reports that some groups are not watched, because discovery has skipped a file or could not list all
+ * groups.
+ */
 import type { SkippedRecord } from "@coterie/election"
 import { plural, rule } from "@coterie/election/rules"
 

@@ -1,4 +1,7 @@
-/** Detects leader changes, and finds the transfer that caused each. A change that no agent requested is missed if it is undone between two observations. */
+/**
+ * Detects leader changes, and finds the transfer that caused each. A change that no agent requested is missed if it is
+ * undone between two observations.
+ */
 import { fewOf } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
@@ -11,9 +14,7 @@ export type Leaders = ReadonlyMap<string, string>
 
 /** The current leaders. A group without a leader keeps its last one, so that its re-election is not a change. */
 export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = new Map()): Leaders =>
-  new Map(
-    groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]]))
-  )
+  new Map(groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]])))
 
 /** The last leader of each group in this history, which has the oldest change first. */
 export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
@@ -41,7 +42,10 @@ export const leaderChanges = (
     return changesSince(from, { group, to: leader, term }, handOvers)
   })
 
-/** The changes from the leader that was seen last to this one, oldest first. The transfers show who led between two observations. */
+/**
+ * The changes from the leader that was seen last to this one, oldest first. The transfers show who led between two
+ * observations.
+ */
 const changesSince = (
   seen: string,
   { group, term, to }: { readonly group: string; readonly to: string; readonly term: number | undefined },
@@ -90,15 +94,13 @@ const fitsTerms = (asked: HandOver, { fromTerm, term }: Terms): boolean => {
 
 /** One sentence for all groups that went the same way for the same cause. */
 export const leaderNews = (changes: ReadonlyArray<LeaderChange>): ReadonlyArray<string> =>
-  [...Map.groupBy(changes, ({ cause, from, to }) => JSON.stringify([from, to, cause])).values()].flatMap(
-    (same) => {
-      const [first] = same
-      if (first === undefined) return []
-      const names = same.flatMap(({ group }) => group ?? [])
-      const groups = same.length === 1 ? groupPhrase(fewOf(names)) : `groups ${fewOf(names)}`
-      return [`${first.to} leads ${groups}, which ${first.from} led before: ${explainCause(first)}`]
-    }
-  )
+  [...Map.groupBy(changes, ({ cause, from, to }) => JSON.stringify([from, to, cause])).values()].flatMap((same) => {
+    const [first] = same
+    if (first === undefined) return []
+    const names = same.flatMap(({ group }) => group ?? [])
+    const groups = same.length === 1 ? groupPhrase(fewOf(names)) : `groups ${fewOf(names)}`
+    return [`${first.to} leads ${groups}, which ${first.from} led before: ${explainCause(first)}`]
+  })
 
 /** The cause in part of a sentence. */
 export const explainCause = ({ cause, from = "the node" }: Pick<LeaderChange, "cause" | "from">): string => {

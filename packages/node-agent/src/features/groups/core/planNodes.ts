@@ -26,7 +26,10 @@ export const planNodes = (
     .filter((node) => node.replicas.length > 0)
 }
 
-/** The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its live agents or else the member beside it. */
+/**
+ * The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its live agents or
+ * else the member beside it.
+ */
 export const nodesOfReplica = (
   members: ReadonlyArray<Located>
 ): ((replica: Located & { readonly agents: ReadonlyArray<string> }) => ReadonlyArray<string>) => {

@@ -30,17 +30,13 @@ export const findTarget = (
   members: ReadonlyArray<Neighbour>
 ): Fit | Unfit => {
   const nodesOf = nodesOfReplica(members)
-  const found =
-    replicas.find(({ id }) => id === name) ?? replicas.find((replica) => nodesOf(replica).includes(name))
+  const found = replicas.find(({ id }) => id === name) ?? replicas.find((replica) => nodesOf(replica).includes(name))
   const drains = (replica: ReplicaView) =>
     members.find(({ id, isDraining }) => isDraining && nodesOf(replica).includes(id))
 
   const others = replicas.filter(
     (replica) =>
-      replica !== found &&
-      replica.role === "voter" &&
-      replica.answers !== false &&
-      drains(replica) === undefined
+      replica !== found && replica.role === "voter" && replica.answers !== false && drains(replica) === undefined
   )
   const unfit = (reason: Unfit["reason"], detail: string): Unfit => {
     const choice =

@@ -4,11 +4,7 @@ import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
 
 /** Whether the name is that of a live agent that has not yet said which replica is its own, as just after a start. */
-export const isUnheard = (
-  { groups, sights }: ClusterView,
-  name: string,
-  state: string | undefined
-): boolean =>
+export const isUnheard = ({ groups, sights }: ClusterView, name: string, state: string | undefined): boolean =>
   (state === "alive" || state === "suspect") &&
   !groups.some(({ replicas }) => replicas.some(({ id }) => id === name)) &&
   sights.every(({ agent }) => agent !== name)
@@ -16,24 +12,22 @@ export const isUnheard = (
 export interface TransferRoute {
   /** The replica beside this agent. */
   readonly from: string | undefined
-  /** Whether the agents see another replica lead. Its agent then takes the request if the local engine node does not answer. */
+  /**
+   * Whether the agents see another replica lead. Its agent then takes the request if the local engine node does not
+   * answer.
+   */
   readonly isLedElsewhere: boolean
   /** Whether to forward without asking the local engine node, because it hung a moment ago. */
   readonly skipsEngine: boolean
 }
 
 /** The local engine node is asked first if it can be: it knows of a new leader before the agents have told each other. */
-export const routeTransfer = (
-  { groups, sights }: ClusterView,
-  group: string,
-  self: string
-): TransferRoute => {
+export const routeTransfer = ({ groups, sights }: ClusterView, group: string, self: string): TransferRoute => {
   const view = groups.find((known) => known.group === group)
   const from = view?.replicas.find(({ agents }) => agents.includes(self))?.id
   const isLedElsewhere = view?.leader !== undefined && view.leader !== from
   const own = sights.find(({ agent }) => agent === self)
-  const hasFailed =
-    (own?.trouble ?? own?.groups.find((known) => known.group === group)?.trouble) !== undefined
+  const hasFailed = (own?.trouble ?? own?.groups.find((known) => known.group === group)?.trouble) !== undefined
   return { from, isLedElsewhere, skipsEngine: isLedElsewhere && hasFailed }
 }
 
@@ -61,14 +55,13 @@ export interface TransferResult {
   readonly term?: number | undefined
 }
 
-/** The entry for the history; undefined if no new leader was seen. Only a transfer that reached its target has the operator as its cause. */
+/**
+ * The entry for the history; undefined if no new leader was seen. Only a transfer that reached its target has the
+ * operator as its cause.
+ */
 export const changeAfter = (
   { leader, outcome, term }: TransferResult,
-  {
-    cause,
-    from,
-    group
-  }: { readonly cause: LeaderCause; readonly from: string | undefined; readonly group: string }
+  { cause, from, group }: { readonly cause: LeaderCause; readonly from: string | undefined; readonly group: string }
 ): LeaderChange | undefined =>
   outcome === "unchanged" || leader === undefined || leader === from
     ? undefined

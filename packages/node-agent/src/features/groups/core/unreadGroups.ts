@@ -3,33 +3,26 @@ import type { Workload } from "../../drain/responses.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { ClusterView } from "./clusterView.ts"
 
-/** Stands for the groups that the node may lead unseen; empty if there are none. An engine node that is down leads nothing. */
+/**
+ * Stands for the groups that the node may lead unseen; empty if there are none. An engine node that is down leads
+ * nothing.
+ */
 export const unreadGroups = (view: ClusterView, node: string, isAlive: boolean): ReadonlyArray<Workload> => {
   const unread = { kind: "groups", name: "unread" }
-  const beside = view.sights.filter(
-    ({ agent, groups }) => agent === node || groups.some(({ self }) => self === node)
-  )
+  const beside = view.sights.filter(({ agent, groups }) => agent === node || groups.some(({ self }) => self === node))
   // Without an agent beside the node, only the other agents' lists show what it leads.
   const isReplica = view.groups.some(({ replicas }) => replicas.some(({ id }) => id === node))
-  const cut = (beside.length === 0 && isReplica ? view.sights : beside).find(
-    ({ unlisted }) => unlisted !== undefined
-  )
-  if (cut !== undefined)
-    return [{ ...unread, stays: `${node} may lead further groups, because ${cut.unlisted}` }]
-  const failure =
-    beside.length === 0 && isAlive && view.groups.length > 0 ? view.unread?.get(node) : undefined
+  const cut = (beside.length === 0 && isReplica ? view.sights : beside).find(({ unlisted }) => unlisted !== undefined)
+  if (cut !== undefined) return [{ ...unread, stays: `${node} may lead further groups, because ${cut.unlisted}` }]
+  const failure = beside.length === 0 && isAlive && view.groups.length > 0 ? view.unread?.get(node) : undefined
   const led = new Set(view.groups.filter(({ leader }) => leader !== undefined).map(({ group }) => group))
   const [detail = failure] = beside.flatMap((observation) => troublesOf(observation, led))
   return detail === undefined ? [] : [{ ...unread, waitsFor: `what ${node} leads cannot be read; ${detail}` }]
 }
 
 /** A group that cannot be read here matters only if no other agent knows its leader. */
-const troublesOf = (
-  { groups, trouble }: AgentObservation,
-  led: ReadonlySet<string>
-): ReadonlyArray<string> => {
-  if (groups.length === 0)
-    return trouble === undefined || trouble.kind === "Unavailable" ? [] : [trouble.detail]
+const troublesOf = ({ groups, trouble }: AgentObservation, led: ReadonlySet<string>): ReadonlyArray<string> => {
+  if (groups.length === 0) return trouble === undefined || trouble.kind === "Unavailable" ? [] : [trouble.detail]
   return groups.flatMap(({ awake, group, self, trouble }) => {
     const isRunning = self === undefined ? trouble?.kind !== "Unavailable" : awake === true
     return trouble !== undefined && trouble.kind !== "UnknownGroup" && isRunning && !led.has(group)

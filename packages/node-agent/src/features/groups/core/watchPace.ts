@@ -1,4 +1,7 @@
-/** Decides how often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
+/**
+ * Decides how often an agent checks the engine in the background. A check may query each group and each agent, so large
+ * clusters check less often.
+ */
 import { confirmMillis } from "../../../runtime/engines/core/checkPace.ts"
 import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
@@ -44,7 +47,10 @@ export const backgroundAgeMillis = ({ groups, isReadSingly }: LocalSize): number
 export const readingRestMillis = (size: LocalSize, heartbeatMillis: number): number =>
   Math.max(3 * heartbeatMillis, backgroundAgeMillis(size))
 
-/** How long to cache which agent runs beside which replica. Every transfer needs to know, and finding out reads all groups. */
+/**
+ * How long to cache which agent runs beside which replica. Every transfer needs to know, and finding out reads all
+ * groups.
+ */
 export const placesKeptMillis = (groups: number): number => groups * restMillisPerGroup
 
 /** The pause after a check. An update ends it once `leastMillis` have passed. */
@@ -53,7 +59,10 @@ export interface Rest {
   readonly mostMillis: number
 }
 
-/** The pause after a check. `earlyChecks` counts the checks since the last full pause. A new problem needs a second check. */
+/**
+ * The pause after a check. `earlyChecks` counts the checks since the last full pause. A new problem needs a second
+ * check.
+ */
 export const restAfterCheck = (
   size: ClusterSize,
   { earlyChecks, hasNewProblem }: { readonly earlyChecks: number; readonly hasNewProblem: boolean }
@@ -70,32 +79,25 @@ export const countEarlyChecks = (size: ClusterSize, before: number, restedMillis
 const exactly = (millis: number): Rest => ({ leastMillis: millis, mostMillis: millis })
 
 /** Time between two checks while nothing changes. */
-const usualRestMillis = (size: ClusterSize): number =>
-  Math.max(confirmMillis(size), size.agents * restMillisPerAgent)
+const usualRestMillis = (size: ClusterSize): number => Math.max(confirmMillis(size), size.agents * restMillisPerAgent)
 
 /**
- * How long the observations of the other agents hold without news. They hold only if each of the `asked` agents answered and promised a hint.
- * `random` is in [0, 1) and keeps the agents from asking again all at once.
+ * How long the observations of the other agents hold without news. They hold only if each of the `asked` agents
+ * answered and promised a hint. `random` is in [0, 1) and keeps the agents from asking again all at once.
  */
-export const keptMillis = (
-  observations: ReadonlyArray<AgentObservation>,
-  asked: number,
-  random: number
-): number => {
+export const keptMillis = (observations: ReadonlyArray<AgentObservation>, asked: number, random: number): number => {
   if (observations.length !== asked || observations.some(({ hints }) => hints !== true)) return 0
   const groupsRead = observations.reduce((sum, { groups }) => sum + groups.length, 0)
   const millis = Math.max((asked + 1) * keptMillisPerAgent, groupsRead * keptMillisPerGroup)
   return Math.min(keptMillisMax, millis) * (1 - random / 2)
 }
 
-/** What problems and leaders depend on, as text to compare. Log positions and costs change all the time, and are no news. */
+/**
+ * What problems and leaders depend on, as text to compare. Log positions and costs change all the time, and are no
+ * news.
+ */
 export const gistOf = ({ groups, outsiders, trouble, unlisted }: AgentObservation): string =>
-  JSON.stringify([
-    trouble,
-    outsiders,
-    unlisted,
-    groups.map(({ applied: _applied, costs: _costs, ...group }) => group)
-  ])
+  JSON.stringify([trouble, outsiders, unlisted, groups.map(({ applied: _applied, costs: _costs, ...group }) => group)])
 
 /** Whether the agent has no engine and knows of no problem. Its observation then adds nothing to an answer. */
 export const isBlank = ({ groups, outsiders, placesLeaders, trouble }: AgentObservation): boolean =>

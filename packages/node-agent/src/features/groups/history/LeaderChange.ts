@@ -1,11 +1,14 @@
-/** Agents send each other leader changes and their causes in this format. A later version may only add fields, and they must be optional. */
+/**
+ * Agents send each other leader changes and their causes in this format. A later version may only add fields, and they
+ * must be optional.
+ */
 import { Schema } from "effect"
 
 /** Why leadership moved. */
 export const LeaderCause = Schema.Struct({
   /**
-   * `operator`: an operator requested it; `locality`: an agent found a better place; `drain`: the old leader's node is draining; `pin`: the
-   * group returned to its pinned replica. Later versions may add kinds.
+   * `operator`: an operator requested it; `locality`: an agent found a better place; `drain`: the old leader's node is
+   * draining; `pin`: the group returned to its pinned replica. Later versions may add kinds.
    */
   kind: Schema.String,
   /** Who asked, such as `alice@127.0.0.1`, and why, as far as they said so. */

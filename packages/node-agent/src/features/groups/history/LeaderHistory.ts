@@ -1,4 +1,7 @@
-/** Merges the history of leaders from all agents. Each agent keeps it on disk, so it survives a stop of the whole cluster. */
+/**
+ * Merges the history of leaders from all agents. Each agent keeps it on disk, so it survives a stop of the whole
+ * cluster.
+ */
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
@@ -45,13 +48,9 @@ export const makeLeaderHistory = Effect.fnUntraced(function* (
   })
   return {
     record: (changes) =>
-      Effect.flatMap(monotonicMillis, (atMillis) =>
-        learn(changes.map((change) => ({ ...change, atMillis })))
-      ),
+      Effect.flatMap(monotonicMillis, (atMillis) => learn(changes.map((change) => ({ ...change, atMillis })))),
     all: Effect.gen(function* () {
-      const others = (yield* membership.members).filter(
-        ({ id, state }) => id !== membership.self && state === "alive"
-      )
+      const others = (yield* membership.members).filter(({ id, state }) => id !== membership.self && state === "alive")
       // One of an earlier release knows no history.
       yield* gather(
         others.map(({ id }) => id),

@@ -29,26 +29,21 @@ export interface HistoryFile {
   save(changes: ReadonlyArray<DatedChange>): Effect.Effect<void>
 }
 
-/** Opens the file if it exists, and writes to it until the scope closes. An unreadable file is logged, and replaced at the next change. */
+/**
+ * Opens the file if it exists, and writes to it until the scope closes. An unreadable file is logged, and replaced at
+ * the next change.
+ */
 export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
   const content = yield* Effect.promise(() => readFile(path, "utf8").catch(nothingWhereMissing)).pipe(
     Effect.flatMap(decode),
     Effect.catchCause((cause) =>
       Effect.as(
-        Effect.logWarning(
-          "cannot read the leader history from disk; starting a new history",
-          { path },
-          cause
-        ),
+        Effect.logWarning("cannot read the leader history from disk; starting a new history", { path }, cause),
         nothing
       )
     )
   )
-  const clockOffset = Effect.zipWith(
-    Clock.currentTimeMillis,
-    monotonicMillis,
-    (wall, monotonic) => wall - monotonic
-  )
+  const clockOffset = Effect.zipWith(Clock.currentTimeMillis, monotonicMillis, (wall, monotonic) => wall - monotonic)
   const offset = yield* clockOffset
   const nowMillis = yield* monotonicMillis
 

@@ -1,6 +1,6 @@
 /**
- * Combines the agents' observations of the engine. Each agent reads the engine node beside it and answers the others' requests. Agents of
- * earlier releases that lack the call are left out.
+ * Combines the agents' observations of the engine. Each agent reads the engine node beside it and answers the others'
+ * requests. Agents of earlier releases that lack the call are left out.
  */
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
@@ -26,17 +26,23 @@ import { publishObservation } from "./publishObservation.ts"
 /** What the agents see of the engine. */
 export interface GroupObserver {
   /**
-   * The view of the whole cluster, the same at every node; this agent's observation comes first. At most 1 s old, plus the time to collect
-   * it. Agents without an engine are asked after a change, and every few minutes.
+   * The view of the whole cluster, the same at every node; this agent's observation comes first. At most 1 s old, plus
+   * the time to collect it. Agents without an engine are asked after a change, and every few minutes.
    */
   readonly situation: Effect.Effect<ClusterView>
   /** Like `situation`, but reads the local engine node again. For a caller that has just seen it fail. */
   readonly lookAgain: Effect.Effect<ClusterView>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
-  /** Publishes that this agent is requesting a transfer, so that all agents know the cause when they see the next leader. */
+  /**
+   * Publishes that this agent is requesting a transfer, so that all agents know the cause when they see the next
+   * leader.
+   */
   noteHandOver(handOver: HandOver): Effect.Effect<EndTransfer>
-  /** What agents have just asked for, oldest first. Asks them now: a kept observation may be older than the transfer that explains a new leader. */
+  /**
+   * What agents have just asked for, oldest first. Asks them now: a kept observation may be older than the transfer
+   * that explains a new leader.
+   */
   readonly handOvers: Effect.Effect<ReadonlyArray<AgentTransfer>>
   /** What this agent has just asked for, oldest first. */
   readonly ownHandOvers: Effect.Effect<ReadonlyArray<HandOver>>
@@ -44,11 +50,20 @@ export interface GroupObserver {
 
 /** For callers that say how old a reading may be, and for the agent's own background watch. */
 export interface ObserverUpdates {
-  /** This agent's observation of the groups beside it. It is read again if it is older than this; callers that come meanwhile share the reading. */
+  /**
+   * This agent's observation of the groups beside it. It is read again if it is older than this; callers that come
+   * meanwhile share the reading.
+   */
   own(maxAgeMillis: number): Effect.Effect<AgentObservation>
-  /** Like `situation`, for a caller that only needs to know where the replicas are. With many groups it may be older: 20 ms for each. */
+  /**
+   * Like `situation`, for a caller that only needs to know where the replicas are. With many groups it may be older: 20
+   * ms for each.
+   */
   readonly layout: Effect.Effect<ClusterView>
-  /** Outdates `own` and `situation`, because a user may have just changed something. It does so at most once a second, however many ask. */
+  /**
+   * Outdates `own` and `situation`, because a user may have just changed something. It does so at most once a second,
+   * however many ask.
+   */
   readonly noteUserRequest: Effect.Effect<void>
   /** Like `situation`, but from all agents, and never older than an earlier `known`. */
   readonly fresh: Effect.Effect<ClusterView>

@@ -1,6 +1,6 @@
 /**
- * An agent sends its observation of the engine to the others in this format. Field names are part of the protocol. A later version may only add fields,
- * and they must be optional.
+ * An agent sends its observation of the engine to the others in this format. Field names are part of the protocol. A
+ * later version may only add fields, and they must be optional.
  */
 import { Schema } from "effect"
 

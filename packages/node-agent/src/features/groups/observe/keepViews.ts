@@ -6,7 +6,10 @@ import { Effect } from "effect"
 import type { ClusterView } from "../core/clusterView.ts"
 import { freshMillis, placesKeptMillis } from "../core/watchPace.ts"
 
-/** `expireOwn` outdates this agent's observation. It expires with the view, so that one response never shows two different readings. */
+/**
+ * `expireOwn` outdates this agent's observation. It expires with the view, so that one response never shows two
+ * different readings.
+ */
 export const keepViews = Effect.fnUntraced(function* (
   read: Effect.Effect<ClusterView>,
   expireOwn: Effect.Effect<void>

@@ -1,4 +1,7 @@
-/** Caches the other agents' observations until one of them signals a change, the members change, or this agent sees a change itself. */
+/**
+ * Caches the other agents' observations until one of them signals a change, the members change, or this agent sees a
+ * change itself.
+ */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Latch, Random, Stream } from "effect"
@@ -67,9 +70,7 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     /** Asks only after news, or when the kept observations have expired. */
     known: Effect.flatMap(keptNow, (known) => (known === undefined ? lastPolls : Effect.succeed(known))),
     /** Like `fresh`, but blank observations are taken as they are kept. */
-    freshUnlessBlank: Effect.flatMap(keptNow, (known) =>
-      known === undefined ? fresh : askUnlessBlank(known)
-    ),
+    freshUnlessBlank: Effect.flatMap(keptNow, (known) => (known === undefined ? fresh : askUnlessBlank(known))),
     /** The replicas beside each agent when it was heard last. */
     places,
     /** Why agents refused this one when they were asked last. */

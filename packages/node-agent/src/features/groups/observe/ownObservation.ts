@@ -1,4 +1,7 @@
-/** Observes the engine node beside this agent. While that node does not respond, the agent repeats its last observation, marked as old. */
+/**
+ * Observes the engine node beside this agent. While that node does not respond, the agent repeats its last observation,
+ * marked as old.
+ */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { type Membership, monotonicMillis } from "@coterie/membership"

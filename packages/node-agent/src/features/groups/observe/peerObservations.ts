@@ -16,7 +16,10 @@ const doubtInterval = Duration.millis(250)
 /** Timeout for a call to the address of an agent that is gone. */
 const nonMemberTimeout = Duration.millis(500)
 
-/** How old an observation may be. Both requests ask for a hint at the next change. A release that lacks one gives a fresh observation, and no hint. */
+/**
+ * How old an observation may be. Both requests ask for a hint at the next change. A release that lacks one gives a
+ * fresh observation, and no hint.
+ */
 export const wishes = { fresh: "withHint", lastPoll: "lastPoll" } as const
 /** Asks an agent what it observes. */
 export const observationCall = PeerCall.make({
@@ -49,9 +52,8 @@ export const requestObservations = Effect.fnUntraced(function* (
   )
   return {
     asked: states.size,
-    observations: answers.map(
-      ({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
-        Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
+    observations: answers.map(({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
+      Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
     ),
     /** Why agents that serve the call gave no observation, by agent. */
     failures: new Map(
@@ -59,7 +61,10 @@ export const requestObservations = Effect.fnUntraced(function* (
         error === undefined || error.reason === "no_answer" ? [] : [[agent, error.message] as const]
       )
     ),
-    /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
+    /**
+     * Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats
+     * arrive.
+     */
     refusing: silent.flatMap(({ agent, error }) => {
       const refusal = error && refusalForName(error)
       return refusal === undefined ? [] : [{ id: agent, refusal }]
@@ -83,7 +88,10 @@ export const replicasBeside = ({ groups }: AgentObservation): ReadonlyArray<stri
 /** Maximum number of addresses to check. A cluster that has shrunk has many unused ones, and each costs a full timeout. */
 const nonMembersMax = 16
 
-/** Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat beside. */
+/**
+ * Members that are dead or have left, and who answers at their addresses. `places` are the replicas that each sat
+ * beside.
+ */
 export const goneAgents = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   members: ReadonlyArray<Member>,
@@ -98,23 +106,22 @@ export const goneAgents = Effect.fnUntraced(function* (
     gone.slice(0, nonMembersMax).map(({ id }) => id),
     (agent) => observationCall.call(calls, agent, null, { timeout: nonMemberTimeout })
   )
-  return gone.map((agent): GoneAgent =>
-    withFailure(agent, silent.find((one) => one.agent === agent.id)?.error)
-  )
+  return gone.map((agent): GoneAgent => withFailure(agent, silent.find((one) => one.agent === agent.id)?.error))
 })
 
 const withFailure = (gone: GoneAgent, failure: CallFailed | undefined): GoneAgent => {
   if (failure?.kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
-  return failure !== undefined && rejectionKinds.has(failure.kind)
-    ? { ...gone, instead: failure.detail }
-    : gone
+  return failure !== undefined && rejectionKinds.has(failure.kind) ? { ...gone, instead: failure.detail } : gone
 }
 
 /** Whether another agent now has that address. If so, the previous agent is not reported as missing. */
 const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): boolean =>
   address !== undefined && members.some((member) => member.state === "alive" && member.address === address)
 
-/** Suspected members that used to send observations and have stopped. They are treated as dead long before membership confirms it. */
+/**
+ * Suspected members that used to send observations and have stopped. They are treated as dead long before membership
+ * confirms it.
+ */
 export const silentAgents = (
   members: ReadonlyArray<Member>,
   observations: ReadonlyArray<AgentObservation>,

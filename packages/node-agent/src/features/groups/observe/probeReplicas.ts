@@ -4,11 +4,7 @@ import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
 import { type GroupView, unknownReplicas } from "../../../runtime/engines/groups/core/groupView.ts"
-import {
-  failedWith,
-  type ReplicaHealth,
-  replicaKey
-} from "../../../runtime/engines/groups/core/replicaHealth.ts"
+import { failedWith, type ReplicaHealth, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import { engineTimeout, unreachableReplicas } from "../../../runtime/engines/groups/readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
@@ -39,16 +35,17 @@ type Engine = ConsensusGroups["Service"] | undefined
 export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
   probeCall.serve(calls, (asked) => reachAll(engine, asked))
 
-/** Probes each replica that no agent reports on, through this agent's engine node (the first in `observations`) or another working one. */
+/**
+ * Probes each replica that no agent reports on, through this agent's engine node (the first in `observations`) or
+ * another working one.
+ */
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
   observations: ReadonlyArray<AgentObservation>,
   views: ReadonlyArray<GroupView>
 ) {
   const unknown = unknownReplicas(views)
-  const helper = observations.find(
-    ({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble)
-  )
+  const helper = observations.find(({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble))
   if (unknown.length === 0 || helper === undefined) return []
   const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))
   const found = yield* helper === observations[0]

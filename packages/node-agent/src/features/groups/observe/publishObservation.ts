@@ -1,4 +1,7 @@
-/** Polls the groups beside this agent, and holds the reading for all features. The other agents request it, and get a hint when it changes. */
+/**
+ * Polls the groups beside this agent, and holds the reading for all features. The other agents request it, and get a
+ * hint when it changes.
+ */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
@@ -43,12 +46,7 @@ export const publishObservation = Effect.fnUntraced(function* (parts: PublishOpt
       yield* Effect.uninterruptible(Effect.andThen(hints.send, parts.onChange))
     return observation
   })
-  const {
-    expire,
-    forget,
-    get: seen,
-    noOlderThan
-  } = yield* makeSteadyCache(Effect.tap(read, putOff), freshMillis)
+  const { expire, forget, get: seen, noOlderThan } = yield* makeSteadyCache(Effect.tap(read, putOff), freshMillis)
   const own = (maxAgeMillis: number) =>
     Effect.zipWith(noOlderThan(maxAgeMillis), parts.handOvers, (observation, handOvers): AgentObservation =>
       handOvers.length === 0 ? observation : { ...observation, handOvers }

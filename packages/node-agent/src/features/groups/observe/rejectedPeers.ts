@@ -22,12 +22,7 @@ const refusalMaxAgeMillis = 90_000
 const eventsScanned = 1000
 
 /** Each comes with its remedy. If this agent is refused itself, it knows of no other. */
-export const findRejectedPeers = Effect.fnUntraced(function* ({
-  config,
-  events,
-  membership,
-  swim
-}: Witnesses) {
+export const findRejectedPeers = Effect.fnUntraced(function* ({ config, events, membership, swim }: Witnesses) {
   // Heartbeats admit listed peers only, so only this node can be a member under a wrong name.
   if (swim === undefined) return misnamed(config.membership.peers, yield* livingIn(membership))
   const recent = yield* events.recent({ limit: eventsScanned, maxAgeMillis: refusalMaxAgeMillis })
@@ -51,8 +46,7 @@ const livingIn = ({ members }: Witnesses["membership"]) =>
   Effect.map(members, (all) => all.filter(({ state }) => state === "alive"))
 
 /** A rejected peer connects from a new port each time, which would make each attempt a new problem. */
-const withoutPort = (reason: string, address = ""): string =>
-  reason.replace(address, hostOf(address) ?? address)
+const withoutPort = (reason: string, address = ""): string => reason.replace(address, hostOf(address) ?? address)
 
 /** Listed peers at whose address an unlisted agent runs. Ids that differ only in case are different ids. */
 const misnamed = (
@@ -65,8 +59,7 @@ const misnamed = (
   return peers.flatMap(({ address, id }) => {
     if (alive.has(id)) return []
     const instead = unlisted.find(
-      (member) =>
-        member.id.toLowerCase() === id.toLowerCase() || (address !== undefined && member.address === address)
+      (member) => member.id.toLowerCase() === id.toLowerCase() || (address !== undefined && member.address === address)
     )
     return instead === undefined
       ? []

@@ -16,8 +16,8 @@ import type { GroupReport, GroupsReport } from "../responses.ts"
 import { asOfObservations } from "./storeReport.ts"
 
 /**
- * Who leads a group, according to the local engine node, or otherwise to the other agents. Fails with `NotThere` for an unknown group,
- * and with `EngineUnavailable` if no agent knows.
+ * Who leads a group, according to the local engine node, or otherwise to the other agents. Fails with `NotThere` for an
+ * unknown group, and with `EngineUnavailable` if no agent knows.
  */
 export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
   return yield* leaderBeside(group).pipe(
@@ -90,8 +90,7 @@ export const groupsReport = Effect.fnUntraced(function* (
 
 const groupReport = (observed: GroupObservation, latest: Decision | undefined): GroupReport => {
   const { electing, group, leader, nonVoters, self = "", term, trouble, voters } = observed
-  if (trouble !== undefined)
-    return { group, electing: false, voters: [], nonVoters: [], error: trouble.detail }
+  if (trouble !== undefined) return { group, electing: false, voters: [], nonVoters: [], error: trouble.detail }
   // The newest decision may be about an earlier leader.
   const decision = latest && asOfNow(latest, { electing, group, leader, nonVoters, self, term, voters })
   return {

@@ -8,10 +8,7 @@ import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
 
 /** Every group once, as reported by the agent beside its leader. */
-export const mergeGroups = (
-  own: GroupsReport,
-  { answers, missing }: OthersAnswers<GroupsReport>
-): GroupsReport => {
+export const mergeGroups = (own: GroupsReport, { answers, missing }: OthersAnswers<GroupsReport>): GroupsReport => {
   const rows = new Map<string, GroupReport>()
   for (const { groups, node } of [own, ...answers])
     for (const row of groups) {
@@ -22,11 +19,9 @@ export const mergeGroups = (
   const { error, ...head } = own
   // What others know makes up for an engine node that is silent here.
   const isAlone = answers.length === 0
-  const reasons = [
-    isAlone ? undefined : error,
-    ...[own, ...answers].map((one) => one.missing),
-    missing
-  ].filter((reason) => reason !== undefined)
+  const reasons = [isAlone ? undefined : error, ...[own, ...answers].map((one) => one.missing), missing].filter(
+    (reason) => reason !== undefined
+  )
   return {
     ...head,
     asOf: [own, ...answers].map(({ asOf }) => asOf).toSorted()[0] ?? own.asOf,
@@ -46,9 +41,7 @@ export const withDiagnosis = (
 ): GroupsReport => {
   const problems = judgeGroups(views, muted)
   const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))
-  const groups = report.groups.map((row) =>
-    lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row
-  )
+  const groups = report.groups.map((row) => (lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row))
   return { ...report, groups, ...(problems.length > 0 && { problems }) }
 }
 

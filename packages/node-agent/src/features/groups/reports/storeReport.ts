@@ -14,7 +14,10 @@ import { Groups } from "../Groups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 
-/** Every group, replica and member, with the fields of the engines. Fails with `NotThere` when this agent knows no engine. */
+/**
+ * Every group, replica and member, with the fields of the engines. Fails with `NotThere` when this agent knows no
+ * engine.
+ */
 export const storeReport = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const { observer, replicaAges, storeFields } = yield* Groups
@@ -26,11 +29,7 @@ export const storeReport = Effect.gen(function* () {
     ],
     { concurrency: "unbounded" }
   )
-  if (
-    reports.length === 0 &&
-    Object.keys(fields).length === 0 &&
-    sights.every(({ trouble }) => trouble === undefined)
-  )
+  if (reports.length === 0 && Object.keys(fields).length === 0 && sights.every(({ trouble }) => trouble === undefined))
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)

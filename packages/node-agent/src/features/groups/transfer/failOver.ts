@@ -27,9 +27,7 @@ const ownPrimaries = Groups.use(({ primaries }) => Ref.get(primaries))
 /** Whether this agent or another one has an engine with primaries. */
 const hasPrimaries = Effect.gen(function* () {
   if ((yield* ownPrimaries) !== undefined) return true
-  return (yield* (yield* Membership).members).some(
-    ({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer
-  )
+  return (yield* (yield* Membership).members).some(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
 })
 
 /** Whether the name can only mean a shard. */
@@ -45,8 +43,7 @@ const atLeader = Effect.fnUntraced(function* <E>(
 ) {
   const { self } = yield* Membership
   const { election } = yield* AgentElection
-  const leader =
-    election === undefined ? self : (yield* Effect.repeat(election.leadership, untilElected)).leader
+  const leader = election === undefined ? self : (yield* Effect.repeat(election.leadership, untilElected)).leader
   if (leader === undefined) return yield* leaderUnavailable({ detail: "the agents have no leader" })
   if (leader !== self) return yield* forwardTo(leader, handoverTimeout)
   const primaries = yield* ownPrimaries

@@ -8,10 +8,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 
 /** Fails with `MutationRefused` if the agents cannot store a pin. */
 export const mayPinLeader = Overrides.use(({ required }) =>
-  Effect.mapError(
-    required,
-    (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` })
-  )
+  Effect.mapError(required, (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` }))
 )
 
 /** Pins the group to this replica; without a replica, unpins it. */

@@ -11,9 +11,7 @@ const causeWindowMillis = 20_000
 const publishedMax = 256
 
 /** Which change a transfer explains now that it has ended; undefined when it failed and explains none. */
-export type Ending =
-  | { readonly term?: number | undefined; readonly fromTerm?: number | undefined }
-  | undefined
+export type Ending = { readonly term?: number | undefined; readonly fromTerm?: number | undefined } | undefined
 
 /** Says how a noted transfer ended. */
 export type EndTransfer = (ending: Ending) => Effect.Effect<void>

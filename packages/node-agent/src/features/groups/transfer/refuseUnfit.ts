@@ -1,4 +1,7 @@
-/** Refuses an operator's transfer if the target may not lead, or if a fact that the transfer depends on could not be read. */
+/**
+ * Refuses an operator's transfer if the target may not lead, or if a fact that the transfer depends on could not be
+ * read.
+ */
 import { driverIdOf, possibleSuccessors, whyMayNotLead } from "@coterie/election/rules"
 import { Effect } from "effect"
 
@@ -9,7 +12,10 @@ import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFac
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"
 
-/** Only the agent that the operator asked reads the engine. A target that is unknown, down or no voter is left to the transfer, which names others. */
+/**
+ * Only the agent that the operator asked reads the engine. A target that is unknown, down or no voter is left to the
+ * transfer, which names others.
+ */
 export const refuseUnfit = Effect.fnUntraced(function* (wanted: {
   readonly group: string
   readonly to: string
@@ -27,8 +33,7 @@ export const refuseUnfit = Effect.fnUntraced(function* (wanted: {
     )
     if (to === undefined || group === undefined || group.leader === to) continue
     const unread = wanted.acceptUnchecked === true ? [] : unreadFacts(reading, handoverOf(group, to))
-    if (unread.length > 0)
-      return yield* new TransferConflict({ detail: unread.join("; "), reason: "unchecked" })
+    if (unread.length > 0) return yield* new TransferConflict({ detail: unread.join("; "), reason: "unchecked" })
     // The feature `primaries` checks a failover itself, and waits for the servers to settle.
     if (group.rule === "promotion" || !possibleSuccessors(group).includes(to)) continue
     const detail = (yield* (yield* Turns).whyNotNow([to])) ?? whyMayNotLead(reading, group, to)

@@ -1,4 +1,7 @@
-/** Transfers the leadership of one of the engine's groups. Any agent accepts the request, and the agent beside the leader carries it out. */
+/**
+ * Transfers the leadership of one of the engine's groups. Any agent accepts the request, and the agent beside the
+ * leader carries it out.
+ */
 import type { ConsensusError, ConsensusGroups, TransferOutcome } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Data, Effect, Result, Schedule } from "effect"
@@ -79,17 +82,12 @@ const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   if (engine === undefined || skipsEngine) return yield* forward
   // Read first: a transfer that gets no answer cannot safely be repeated elsewhere.
   const status = yield* Effect.result(readStatus(engine, group))
-  if (Result.isFailure(status))
-    return yield* isLedElsewhere ? forward : whyNot(status.failure, cluster.groups, view)
+  if (Result.isFailure(status)) return yield* isLedElsewhere ? forward : whyNot(status.failure, cluster.groups, view)
   return yield* askEngine(engine, { ...wanted, from, fromTerm: status.success.term, to }, view)
 })
 
 /** What to say when the engine does not report the group, and no other agent can take the request. */
-const whyNot = (
-  problem: ReturnType<typeof refusal>,
-  groups: ReadonlyArray<GroupView>,
-  view: GroupView | undefined
-) => {
+const whyNot = (problem: ReturnType<typeof refusal>, groups: ReadonlyArray<GroupView>, view: GroupView | undefined) => {
   if (view !== undefined) return Effect.fail(new NoLeaderYet({ problem }))
   return Effect.fail(problem._tag === "NotThere" || groups.length === 0 ? problem : noSuchGroup(groups))
 }
@@ -113,7 +111,10 @@ const askEngine = Effect.fnUntraced(function* (
     : yield* refusal(outcome.failure)
 })
 
-/** The engine beside this agent is silent, and the others know of no leader elsewhere: they may be electing one. Nothing was done. */
+/**
+ * The engine beside this agent is silent, and the others know of no leader elsewhere: they may be electing one. Nothing
+ * was done.
+ */
 class NoLeaderYet extends Data.TaggedError("NoLeaderYet")<{ readonly problem: ReturnType<typeof refusal> }> {}
 
 const readStatus = (engine: ConsensusGroups["Service"], group: string) =>

@@ -65,10 +65,7 @@ const client = Command.make(
   "client",
   {
     name: name("Name of the files, and the common name, which etcd takes for a user"),
-    isAnonymous: onOff(
-      "no-common-name",
-      "Leave the common name out, as Patroni needs with etcd's authentication"
-    ),
+    isAnonymous: onOff("no-common-name", "Leave the common name out, as Patroni needs with etcd's authentication"),
     ...commonFlags(certificateDays)
   },
   (wanted) => Effect.flatMap(runCert, ({ createClient }) => createClient(wanted))
@@ -83,10 +80,7 @@ const client = Command.make(
 const renew = Command.make(
   "renew",
   {
-    paths: Argument.String("file").pipe(
-      Argument.withDescription("The certificates to replace"),
-      Argument.atLeast(1)
-    ),
+    paths: Argument.String("file").pipe(Argument.withDescription("The certificates to replace"), Argument.atLeast(1)),
     hosts,
     replacesKey: onOff("new-key", "Also replace the .key file beside each certificate"),
     ...commonFlags(certificateDays)

@@ -71,9 +71,7 @@ const checkHosts = (hosts: ReadonlyArray<string>) =>
   )
 
 export const createCa = ({ days, folder }: Wanted) =>
-  Effect.flatMap(newCa(folder, days), ({ files }) =>
-    create(files, "to replace a CA, move its files away first")
-  )
+  Effect.flatMap(newCa(folder, days), ({ files }) => create(files, "to replace a CA, move its files away first"))
 
 export const createNode = Effect.fnUntraced(function* ({
   days,
@@ -127,14 +125,9 @@ const replace = ({ isSecret = false, path, text }: NewFile) =>
 
 const textOf = (path: string) => Effect.mapError(readArmoured(path), (why) => usage(`${path} ${why}`))
 
-const renewed = Effect.fnUntraced(function* (
-  ca: Ca,
-  path: string,
-  { days, folder, hosts, replacesKey }: Renewal
-) {
+const renewed = Effect.fnUntraced(function* (ca: Ca, path: string, { days, folder, hosts, replacesKey }: Renewal) {
   const [old] = yield* Effect.mapError(readCertificates(path), usage)
-  if (old.ca)
-    return yield* usage(`${path} is a CA, which is never overwritten; coterie cert ca creates another`)
+  if (old.ca) return yield* usage(`${path} is a CA, which is never overwritten; coterie cert ca creates another`)
   if ((yield* textOf(path)).includes("PRIVATE KEY"))
     return yield* usage(`${path} also holds a key; move that to a file of its own`)
   const added = yield* checkHosts(hosts)

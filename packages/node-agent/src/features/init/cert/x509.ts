@@ -1,13 +1,7 @@
 /** Signs certificates. Only this file knows the library. */
 // oxlint-disable-next-line import/no-unassigned-import -- the library needs this polyfill
 import "reflect-metadata"
-import {
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  type X509Certificate
-} from "node:crypto"
+import { createPublicKey, generateKeyPairSync, type KeyObject, randomBytes, type X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 
 import * as x509 from "@peculiar/x509"
@@ -63,9 +57,7 @@ const signerOf = (key: KeyObject) => {
 }
 
 const publicPart = (key: KeyObject) =>
-  new x509.PublicKey(
-    (key.type === "public" ? key : createPublicKey(key)).export({ type: "spki", format: "der" })
-  )
+  new x509.PublicKey((key.type === "public" ? key : createPublicKey(key)).export({ type: "spki", format: "der" }))
 
 /** Each CA has a name of its own, so that two in one file can be told apart. */
 export const signCa = async (key: KeyObject, period: Period): Promise<string> => {
@@ -104,9 +96,7 @@ export const sign = async (ca: Ca, holder: Holder, key: KeyObject, period: Perio
         key.asymmetricKeyType === "rsa" ? digitalSignature | keyEncipherment : digitalSignature,
         true
       ),
-      new x509.ExtendedKeyUsageExtension(
-        hostsOf(holder).length === 0 ? [clientAuth] : [serverAuth, clientAuth]
-      ),
+      new x509.ExtendedKeyUsageExtension(hostsOf(holder).length === 0 ? [clientAuth] : [serverAuth, clientAuth]),
       await x509.SubjectKeyIdentifierExtension.create(publicKey),
       ...(issuerId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(issuerId)]),
       ...(holder.names.length === 0

@@ -21,7 +21,10 @@ export interface AgentPlace extends Member {
 /** Leaves room for an agent's other listeners. */
 const portStep = 10
 
-/** Ids stay distinct on file systems that ignore letter case. `isLocal` tells the hosts that mean one machine, however they are written. */
+/**
+ * Ids stay distinct on file systems that ignore letter case. `isLocal` tells the hosts that mean one machine, however
+ * they are written.
+ */
 export const agentPlaces = (
   members: ReadonlyArray<Member>,
   firstPort: number,

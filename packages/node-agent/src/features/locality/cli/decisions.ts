@@ -16,9 +16,7 @@ export const showDecisions = Effect.fnUntraced(function* (options: {
   readonly follow: boolean
 }) {
   if (options.follow) return yield* followDecisions(options.limit)
-  const report = yield* ask(DecisionsApi, (agent) =>
-    agent.state.decisions({ query: { limit: options.limit } })
-  )
+  const report = yield* ask(DecisionsApi, (agent) => agent.state.decisions({ query: { limit: options.limit } }))
   yield* printReport(DecisionsReport, report, (paint) => describeDecisions(report.decisions, paint))
   yield* noteMissing(report)
   if (report.decisions.length === 0)
@@ -49,10 +47,7 @@ const followDecisions = Effect.fnUntraced(function* (limit: number) {
 const none = "-"
 
 /** One line for each decision, oldest first. */
-export const describeDecisions = (
-  decisions: ReadonlyArray<ReportedDecision>,
-  paint: Paint
-): ReadonlyArray<string> =>
+export const describeDecisions = (decisions: ReadonlyArray<ReportedDecision>, paint: Paint): ReadonlyArray<string> =>
   tableLines(["AT", "AGENT", "GROUP", "LEADER", "ACTION"].map(paint.strong), decisions.map(decisionRow))
 
 export const describeDecision = (decision: ReportedDecision): string => decisionRow(decision).join("  ")

@@ -49,8 +49,7 @@ export const describeGroupExplanation = (
 }
 
 /** The word by which metrics, logs and decisions know it too. */
-const ruleOf = (action: LocalityAction): string =>
-  action._tag === "Stay" ? action.reason._tag : action.outcome._tag
+const ruleOf = (action: LocalityAction): string => (action._tag === "Stay" ? action.reason._tag : action.outcome._tag)
 
 const waitOf = (action: LocalityAction): string | undefined =>
   action._tag === "Stay" && "remainingMillis" in action.reason && action.reason.remainingMillis !== undefined

@@ -23,8 +23,9 @@ const labelsOf = ({ places }: RttReport): ReadonlyMap<string, string> =>
   )
 
 /**
- * The report with zones for places: the mean of the links between two zones, or within one, of those that count if any does. Undefined where no
- * zone is known, or where there are too many for a screen too. Places without a zone are left out.
+ * The report with zones for places: the mean of the links between two zones, or within one, of those that count if any
+ * does. Undefined where no zone is known, or where there are too many for a screen too. Places without a zone are left
+ * out.
  */
 export const zoneMeans = (report: RttReport): RttReport | undefined => {
   const zoneOf = new Map(report.places.map(({ place, zone }) => [place, zone]))
@@ -52,7 +53,10 @@ const meanOf = (from: string, to: string, between: ReadonlyArray<RttLink>): Read
   return [{ from, to, p50Ms, estimated, unusable: counting.length === 0, asymmetric: false }]
 }
 
-/** A row for each place that measured, a column for each that was measured; `~` marks what is estimated, `!` what does not count or is contradicted. */
+/**
+ * A row for each place that measured, a column for each that was measured; `~` marks what is estimated, `!` what does
+ * not count or is contradicted.
+ */
 export const describeMatrix = (report: RttReport, paint: Paint): ReadonlyArray<string> => {
   const { links, places } = report
   if (links.length === 0) return []

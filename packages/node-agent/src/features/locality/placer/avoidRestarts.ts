@@ -9,7 +9,10 @@ import { Turns } from "../../drain/Turns.ts"
 /** For how long placement leaves a target out after a refusal. */
 const passOverMillis = 120_000
 
-/** A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a target over. */
+/**
+ * A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a
+ * target over.
+ */
 const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
 /** Returns the engine with a check before each transfer, and the replicas that have failed it lately. */

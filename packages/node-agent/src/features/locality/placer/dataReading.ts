@@ -1,4 +1,7 @@
-/** The input `dataReading` of `LeaderLocality`. The agent's readings also cover the members that only other agents can reach. */
+/**
+ * The input `dataReading` of `LeaderLocality`. The agent's readings also cover the members that only other agents can
+ * reach.
+ */
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
@@ -25,14 +28,9 @@ export const makeDataReading = Effect.fnUntraced(function* (stopDeadline: Durati
     duration: Duration.divideUnsafe(stopDeadline, 5),
     orElse: () => health.latest
   })
-  const forDrain = yield* makeSteadyCache(inTime, (exit) =>
-    drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : [])
-  )
+  const forDrain = yield* makeSteadyCache(inTime, (exit) => drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : []))
   const forPlacement = yield* makeSteadyCache(thorough, placementKeepsMillis)
-  const readings = Effect.flatMap(
-    drainState,
-    ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get
-  )
+  const readings = Effect.flatMap(drainState, ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get)
   return (group: string) =>
     Effect.map(readings, (engines) => engines.find((engine) => hasGroup(engine, group))?.reading)
 })

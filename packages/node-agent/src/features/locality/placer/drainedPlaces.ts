@@ -1,4 +1,7 @@
-/** Where operators drained: no agent gives leadership to an engine node there, even if no agent runs beside it that could say so. */
+/**
+ * Where operators drained: no agent gives leadership to an engine node there, even if no agent runs beside it that
+ * could say so.
+ */
 import { placeOf } from "@coterie/locality/core/engineReading"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
@@ -17,9 +20,7 @@ export const drainedPlaces = Effect.fnUntraced(function* (passedOver: Effect.Eff
     if (drained.length === 0) return new Set<string>()
     const nodesOf = nodesOfReplica(yield* membership.members)
     const replicas = (yield* observer.layout).groups.flatMap((group) => group.replicas)
-    return new Set(
-      replicas.filter((replica) => nodesOf(replica).some((node) => drained.includes(node))).map(placeOf)
-    )
+    return new Set(replicas.filter((replica) => nodesOf(replica).some((node) => drained.includes(node))).map(placeOf))
   })
   return { draining }
 })

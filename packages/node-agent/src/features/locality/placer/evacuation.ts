@@ -9,10 +9,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 type Locality = LeaderLocality["Service"]
 
 /** Follows this node's drain and the cluster's pause until the scope closes. In mode `advise` no leader moves. */
-export const followDrainsAndPauses = Effect.fnUntraced(function* (
-  locality: Locality,
-  { drain }: RuntimeConfig
-) {
+export const followDrainsAndPauses = Effect.fnUntraced(function* (locality: Locality, { drain }: RuntimeConfig) {
   const wanted = { draining: false, paused: false }
   const stance = (): LocalityStance => {
     if (wanted.draining) return "draining"

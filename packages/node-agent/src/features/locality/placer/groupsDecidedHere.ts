@@ -1,4 +1,7 @@
-/** The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of its transfers. */
+/**
+ * The engine's groups as locality gets them: it decides only about those that are this agent's, and everybody hears of
+ * its transfers.
+ */
 import {
   type ConsensusError,
   ConsensusGroups,
@@ -25,8 +28,8 @@ export interface Decider {
 }
 
 /**
- * The groups as this agent may decide about them: where another agent decides, this one sits beside no replica. So it measures nothing, and never
- * takes itself for the agent beside the leader.
+ * The groups as this agent may decide about them: where another agent decides, this one sits beside no replica. So it
+ * measures nothing, and never takes itself for the agent beside the leader.
  */
 export const groupsDecidedHere = (
   groups: ConsensusGroups["Service"],
@@ -43,9 +46,7 @@ export const groupsDecidedHere = (
   const telling = (stepDown: StepDown | undefined): StepDown | undefined =>
     stepDown && ((group, options) => told({ group }, options?.term, stepDown(group, options)))
   const asDecided = (status: GroupStatus) =>
-    Effect.map(store.decidingAgent(status), (decides) =>
-      decides === self ? status : { ...status, self: nowhere }
-    )
+    Effect.map(store.decidingAgent(status), (decides) => (decides === self ? status : { ...status, self: nowhere }))
   const allAsDecided = Effect.fnUntraced(function* (statuses: ReadonlyMap<string, GroupStatus | undefined>) {
     const decided = new Map<string, GroupStatus | undefined>()
     for (const [group, status] of statuses) decided.set(group, status && (yield* asDecided(status)))

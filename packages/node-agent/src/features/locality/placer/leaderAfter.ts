@@ -1,11 +1,5 @@
 /** What the agents will do about a transfer by hand: they move leadership on when another place is better. */
-import {
-  type LeaderLocality,
-  matrixLimits,
-  quorumLatency,
-  staticPreference,
-  unguarded
-} from "@coterie/locality"
+import { type LeaderLocality, matrixLimits, quorumLatency, staticPreference, unguarded } from "@coterie/locality"
 import { Duration, Effect } from "effect"
 
 /** Nothing but the place itself is judged; the waits come on top. */
@@ -14,7 +8,10 @@ const impatience = { persistenceRounds: 1, persistenceMillis: 0, settleMillis: 0
 /** `nearestPeer` knows too little about the next leader. */
 const policies = { quorumLatency, staticPreference, nearestPeer: undefined } as const
 
-/** Who takes over from `leader` and after how many ms, at the earliest; undefined when it may stay, or when that is not known here. */
+/**
+ * Who takes over from `leader` and after how many ms, at the earliest; undefined when it may stay, or when that is not
+ * known here.
+ */
 export const leaderAfter = Effect.fnUntraced(function* (
   { options, views }: LeaderLocality["Service"],
   group: string,

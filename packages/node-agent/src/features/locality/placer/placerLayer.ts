@@ -28,11 +28,7 @@ import { makeTransferCause } from "./transferCause.ts"
 import { udpEcho } from "./udpEcho.ts"
 
 /** Places leaders until the scope closes. */
-export const placerLayer = (
-  config: LocalityConfig,
-  parts: LocalityParts,
-  engine: ConsensusGroups["Service"]
-) =>
+export const placerLayer = (config: LocalityConfig, parts: LocalityParts, engine: ConsensusGroups["Service"]) =>
   Layer.effectContext(
     Effect.gen(function* () {
       const groups = yield* Groups
@@ -64,10 +60,7 @@ const optionsOf = ({ locality }: LocalityConfig, { localityOptions }: LocalityPa
   ...localityOptions
 })
 
-const followReloads = Effect.fnUntraced(function* (
-  locality: LeaderLocality["Service"],
-  parts: LocalityParts
-) {
+const followReloads = Effect.fnUntraced(function* (locality: LeaderLocality["Service"], parts: LocalityParts) {
   const health = yield* Health
   yield* onReload((next: LocalityConfig, changed) =>
     Effect.succeed(
@@ -111,7 +104,10 @@ const buildLocality = Effect.fnUntraced(function* (
   return Context.get(yield* Layer.build(layer), LeaderLocality)
 })
 
-/** The groups whose last transfer the engine did not permit. The newest decision does not tell, because it only waits for the next attempt. */
+/**
+ * The groups whose last transfer the engine did not permit. The newest decision does not tell, because it only waits
+ * for the next attempt.
+ */
 const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   const denials = new Map<string, string>()
   yield* Stream.runForEach(locality.decisions, ({ action, group }) =>

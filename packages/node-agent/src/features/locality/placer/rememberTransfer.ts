@@ -13,9 +13,7 @@ export const rememberTransfer = Effect.fnUntraced(function* (
   const next = action._tag === "Transfer" ? newLeader(action) : undefined
   if (next === undefined) return
   const cause = causeOf({ group, ...next }, yield* observer.ownHandOvers)
-  yield* history.record([
-    { group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }
-  ])
+  yield* history.record([{ group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }])
 })
 
 const newLeader = ({ outcome, target }: Extract<LocalityAction, { readonly _tag: "Transfer" }>) => {

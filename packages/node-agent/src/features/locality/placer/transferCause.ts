@@ -10,8 +10,8 @@ import { Turns } from "../../drain/Turns.ts"
 import type { Decider } from "./groupsDecidedHere.ts"
 
 /**
- * The node is draining, the group returns to its pin, or the place is better. Only a drain goes on without the agents' leader: this node's
- * copy of the overrides is empty after a restart, and does not show whose turn it is.
+ * The node is draining, the group returns to its pin, or the place is better. Only a drain goes on without the agents'
+ * leader: this node's copy of the overrides is empty after a restart, and does not show whose turn it is.
  */
 export const makeTransferCause = Effect.gen(function* () {
   const [health, { current, decisions }, turns] = [yield* Health, yield* Overrides, yield* Turns]

@@ -9,7 +9,10 @@ import { AgentFailed } from "../../../AgentFailed.ts"
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import type { LocalityConfig } from "../config.ts"
 
-/** Measures and answers until its scope closes. Fails with `AgentFailed` when the port is taken, or a file with the key was not read. */
+/**
+ * Measures and answers until its scope closes. Fails with `AgentFailed` when the port is taken, or a file with the key
+ * was not read.
+ */
 export const udpEcho = ({
   locality: { probeKey },
   peer: { listen }

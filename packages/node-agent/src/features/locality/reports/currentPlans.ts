@@ -11,10 +11,7 @@ const silentName = "silent voters"
 /** Plans with silent voters taken as down. Leaves out groups that another replica leads by now. */
 export const currentPlans = Effect.fnUntraced(function* (
   locality: Pick<LeaderLocality["Service"], "plan">,
-  {
-    assumptions,
-    nodes
-  }: { readonly assumptions: ReadonlyArray<string>; readonly nodes: ReadonlyArray<PlanNode> },
+  { assumptions, nodes }: { readonly assumptions: ReadonlyArray<string>; readonly nodes: ReadonlyArray<PlanNode> },
   groups: ReadonlyArray<GroupView>
 ) {
   const plans = byGroup(yield* locality.plan(assumptions, nodes))

@@ -18,8 +18,7 @@ const askInterval = Duration.seconds(2)
 /** How many of its latest decisions an agent is asked for; all that it keeps where these are all new. */
 const askedFor = { usually: 100, atMost: 1000 } as const
 
-const askOthers = (limit: number) =>
-  othersAnswers({ schema: DecisionsReport, url: `/v1/decisions?limit=${limit}` })
+const askOthers = (limit: number) => othersAnswers({ schema: DecisionsReport, url: `/v1/decisions?limit=${limit}` })
 
 /** The latest decisions of all agents; of this one alone where another agent asks. */
 export const decisionsOfAll = Effect.fnUntraced(function* (limit: number) {
@@ -67,8 +66,7 @@ const ownDecisions = Effect.fnUntraced(function* (locality: LeaderLocality["Serv
 /** What the other agents decide from now on. */
 const newsOfOthers = Effect.fnUntraced(function* () {
   let known = new Set((yield* decisionsOfOthers(askedFor.atMost)).map(keyOf))
-  const unknown = (now: ReadonlyArray<ReportedDecision>) =>
-    now.filter((decision) => !known.has(keyOf(decision)))
+  const unknown = (now: ReadonlyArray<ReportedDecision>) => now.filter((decision) => !known.has(keyOf(decision)))
   const news = Effect.gen(function* () {
     const latest = yield* decisionsOfOthers(askedFor.usually)
     const now = unknown(latest).length < askedFor.usually ? latest : yield* decisionsOfOthers(askedFor.atMost)

@@ -9,9 +9,7 @@ export const mergeDecisions = (
   { answers, missing }: OthersAnswers<DecisionsReport>,
   limit: number
 ): DecisionsReport => {
-  const all = [own, ...answers].flatMap(({ decisions, node }) =>
-    decisions.map((decision) => ({ ...decision, node }))
-  )
+  const all = [own, ...answers].flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
   return {
     ...own,
     decisions: (answers.length === 0 ? all : all.filter((decision) => !leavesItToOthers(decision)))

@@ -49,9 +49,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
   return {
     schema: "explain-group/v1",
     ...(yield* head),
-    ...(stopped === undefined
-      ? { since, explanation }
-      : { explanation: withoutQuorum(explanation, stopped) }),
+    ...(stopped === undefined ? { since, explanation } : { explanation: withoutQuorum(explanation, stopped) }),
     problems: judgeGroups(seen, yield* (yield* Status).mutedCodes)
   } satisfies ExplainGroupReport
 })
@@ -107,8 +105,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
   const seen = (yield* (yield* Groups).observer.situation).groups
   const plan = yield* Effect.mapError(
     currentPlans(locality, { assumptions, nodes }, seen),
-    ({ at, expected, message, part, text }) =>
-      new AssumptionUnreadable({ detail: message, text, part, at, expected })
+    ({ at, expected, message, part, text }) => new AssumptionUnreadable({ detail: message, text, part, at, expected })
   )
   return {
     schema: "locality-plan/v1",
@@ -129,8 +126,7 @@ const knownMembers = Effect.gen(function* () {
   }))
 })
 
-const replicasIn = ({ groups }: GroupsReport) =>
-  groups.flatMap(({ nonVoters, voters }) => [...voters, ...nonVoters])
+const replicasIn = ({ groups }: GroupsReport) => groups.flatMap(({ nonVoters, voters }) => [...voters, ...nonVoters])
 
 const distinct = (replicas: ReadonlyArray<{ readonly id: string }>): ReadonlyArray<string> =>
   [...new Set(replicas.map(({ id }) => id))].toSorted()

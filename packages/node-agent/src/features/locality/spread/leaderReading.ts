@@ -16,8 +16,8 @@ interface Decided {
 }
 
 /**
- * The groups with their leaders, writes per second since `before`, and what a write costs by node. A replica that does not answer, or has no agent
- * beside it, keeps what it leads and gets nothing.
+ * The groups with their leaders, writes per second since `before`, and what a write costs by node. A replica that does
+ * not answer, or has no agent beside it, keeps what it leads and gets nothing.
  */
 export const leaderReading = (
   { groups, sights }: ClusterView,

@@ -1,6 +1,6 @@
 /**
- * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent asks it for the plan; the agents
- * beside the leaders hand over as locality allows.
+ * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent
+ * asks it for the plan; the agents beside the leaders hand over as locality allows.
  */
 import { askLeader, campaign, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
@@ -31,7 +31,10 @@ const interval = Duration.seconds(30)
 /** Without a plan, every waiting group begins its persistence anew. So a request that brings no plan is repeated soon. */
 const soon = { schedule: Schedule.exponential("1 second"), times: 4 }
 
-/** The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields, and they must be optional. */
+/**
+ * The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields,
+ * and they must be optional.
+ */
 const Plan = Schema.NullOr(
   Schema.Struct({
     wanted: Schema.Record(Schema.String, Schema.String),
@@ -48,15 +51,13 @@ const planCall = PeerCall.make({
 })
 
 /**
- * Keeps pinned leaders in place until the scope closes. With `locality.maxDetour` it also plans while this agent is elected, and applies
- * the elected agent's plan.
+ * Keeps pinned leaders in place until the scope closes. With `locality.maxDetour` it also plans while this agent is
+ * elected, and applies the elected agent's plan.
  */
 export const spreadLeaders = Effect.fnUntraced(function* (surroundings: Surroundings) {
   const { config, decisions, locality } = surroundings
   const wantedLeaders = yield* makeWantedLeaders(locality, decisions)
-  const spreading = yield* ScopedRef.fromAcquire(
-    followPlans(surroundings, wantedLeaders, config.locality.maxDetour)
-  )
+  const spreading = yield* ScopedRef.fromAcquire(followPlans(surroundings, wantedLeaders, config.locality.maxDetour))
   const startAgain = Effect.fnUntraced(function* (maxDetour: Duration.Duration | undefined) {
     // First the old one ends, since only one may answer `leaders.plan`.
     yield* ScopedRef.set(spreading, Effect.void)
@@ -86,7 +87,10 @@ const followPlans = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Effect.provideService(campaign(loop), Election, election))
 
   let hasPlan = false
-  /** Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they are. */
+  /**
+   * Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they
+   * are.
+   */
   const suspendPlan = Effect.gen(function* () {
     if (!hasPlan) return
     const places = [...(yield* locality.latest)].flatMap(([group, { self }]) =>
@@ -109,13 +113,10 @@ const followPlans = Effect.fnUntraced(function* (
     Stream.map(({ leader }) => leader),
     Stream.changes
   )
-  const versions =
-    decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
+  const versions = decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
   yield* Stream.zipLatest(leaders, versions).pipe(
     Stream.switchMap(([, version]) =>
-      Stream.fromEffect(
-        Effect.andThen(suspendPlan, Effect.repeat(followPlan(version), Schedule.spaced(interval)))
-      )
+      Stream.fromEffect(Effect.andThen(suspendPlan, Effect.repeat(followPlan(version), Schedule.spaced(interval))))
     ),
     Stream.runDrain,
     Effect.forkScoped
@@ -123,11 +124,7 @@ const followPlans = Effect.fnUntraced(function* (
 })
 
 /** Plans again and again, but not while operators pause, or while their decisions cannot be read. */
-const makePlans = (
-  { decisions, store }: Surroundings,
-  maxDetour: number,
-  publish: (plan: typeof Plan.Type) => void
-) =>
+const makePlans = ({ decisions, store }: Surroundings, maxDetour: number, publish: (plan: typeof Plan.Type) => void) =>
   Effect.suspend(() => {
     const plan = makeLeaderPlanner({ maxDetour })
     let before: LogEnds = new Map()

@@ -10,7 +10,10 @@ type Wanted = ReadonlyMap<string, string>
 
 /** Tells locality where leaders are wanted. */
 export interface WantedLeaders {
-  /** What the balancer wants, in place of what it wanted before; a write may cost `maxDetour` more there than at the group's best place. */
+  /**
+   * What the balancer wants, in place of what it wanted before; a write may cost `maxDetour` more there than at the
+   * group's best place.
+   */
   plan(wanted: Wanted, maxDetour: Duration.Input): Effect.Effect<void>
 }
 

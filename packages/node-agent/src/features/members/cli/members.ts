@@ -10,9 +10,7 @@ import { type MemberReport, MembersReport } from "../responses.ts"
 
 export const showMembers = Effect.fnUntraced(function* (wide: boolean) {
   const members = yield* ask(MemberListApi, (agent) => agent.state.members())
-  yield* printReport(MembersReport, members, (paint) =>
-    (wide ? describeMembersWide : describeMembers)(members, paint)
-  )
+  yield* printReport(MembersReport, members, (paint) => (wide ? describeMembersWide : describeMembers)(members, paint))
 })
 
 const none = "-"
@@ -26,10 +24,7 @@ export const describeMembers = ({ members }: MembersReport, paint: Paint): Reado
     members.map((member) => memberRow(member, paint))
   )
 
-const memberRow = (
-  { address, draining, id, leader, self, sinceMs, state, zone }: MemberReport,
-  paint: Paint
-) => [
+const memberRow = ({ address, draining, id, leader, self, sinceMs, state, zone }: MemberReport, paint: Paint) => [
   self ? `${id} *` : id,
   state === "alive" ? paint.good(state) : paint.bad(state),
   shortDuration(sinceMs),

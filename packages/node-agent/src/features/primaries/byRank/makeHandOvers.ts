@@ -12,10 +12,7 @@ import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
 const notPromoted = ({ detail, kind }: HandOverFailed) =>
   new NotPromoted({ kind: kind === "refused" ? "denied" : kind, detail })
 
-export const makeHandOvers = Effect.fnUntraced(function* (
-  session: PrimariesHost["session"],
-  watch: LeaderWatch
-) {
+export const makeHandOvers = Effect.fnUntraced(function* (session: PrimariesHost["session"], watch: LeaderWatch) {
   const membership = yield* Membership
   /** A local copy of the label, because the agent's tags may leave no room for it. */
   let failed: string | undefined
@@ -23,8 +20,7 @@ export const makeHandOvers = Effect.fnUntraced(function* (
   const run = Effect.fnUntraced(function* (move: Move) {
     const { group } = move
     const warnings: Array<string> = []
-    const warn = (sentence: string) =>
-      Effect.map(Effect.logWarning(sentence), () => void warnings.push(sentence))
+    const warn = (sentence: string) => Effect.map(Effect.logWarning(sentence), () => void warnings.push(sentence))
     const handOver = session().handOver?.run({ ...move, warn }) ?? Effect.die("the session has no handOver")
     const leader = yield* Effect.tapError(Effect.mapError(handOver, notPromoted), ({ detail, kind }) => {
       if (kind !== "unknown") return Effect.void
@@ -38,14 +34,11 @@ export const makeHandOvers = Effect.fnUntraced(function* (
 
   return {
     run,
-    check: (move: Move) =>
-      Effect.mapError(session().handOver?.check?.(move) ?? Effect.succeed([]), notPromoted),
+    check: (move: Move) => Effect.mapError(session().handOver?.check?.(move) ?? Effect.succeed([]), notPromoted),
     /** Whether any agent has paused the group's current primary for a handover that failed. */
     hasFailed: (group: ReplicaGroup) =>
       Effect.map(membership.members, (members) =>
-        [failed, ...members.map(({ metadata }) => metadata[failedLabel])].some((label) =>
-          hasFailure(label, group)
-        )
+        [failed, ...members.map(({ metadata }) => metadata[failedLabel])].some((label) => hasFailure(label, group))
       )
   }
 })

@@ -1,4 +1,7 @@
-/** The primaries of an engine that chooses their successors by rank, as Sentinel does. The engine needs only `inspect` and `handOver`. */
+/**
+ * The primaries of an engine that chooses their successors by rank, as Sentinel does. The engine needs only `inspect`
+ * and `handOver`.
+ */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf, shellLine, shellWord } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
@@ -58,9 +61,9 @@ export const primariesByRank = Effect.fnUntraced(function* (engine: OpenEngine, 
     return {
       groups,
       groupNamed: (name) => groupNamed(groups, name),
-      wanted: Effect.suspend(() =>
-        Effect.forEach(primariesIn(reading), (group) => wantedIn(reading, group))
-      ).pipe(Effect.map((all) => all.flat())),
+      wanted: Effect.suspend(() => Effect.forEach(primariesIn(reading), (group) => wantedIn(reading, group))).pipe(
+        Effect.map((all) => all.flat())
+      ),
       explain: (pending) =>
         Effect.succeed(new Map(groups.map((group) => [group.name, [explainPrimary(group, pending)]])))
     }

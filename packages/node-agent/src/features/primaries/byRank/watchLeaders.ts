@@ -15,7 +15,10 @@ export type LeaderWatch = Effect.Success<ReturnType<typeof watchLeaders>>
 export const primariesIn = ({ groups }: EngineReading): ReadonlyArray<ReplicaGroup> =>
   groups.filter(({ rule }) => rule === "promotion")
 
-/** Runs until the scope closes. At rest it sends no requests: it uses the readings that `EngineHealth` has of the engine `name`. */
+/**
+ * Runs until the scope closes. At rest it sends no requests: it uses the readings that `EngineHealth` has of the engine
+ * `name`.
+ */
 export const watchLeaders = Effect.fnUntraced(function* (name: string, { record, session }: PrimariesHost) {
   const [health, { members }] = [yield* EngineHealth, yield* Membership]
   const known = new Map<string, ReplicaGroup>()
@@ -28,9 +31,7 @@ export const watchLeaders = Effect.fnUntraced(function* (name: string, { record,
     const [now, groups] = [yield* monotonicMillis, primariesIn(reading)]
     // A reading that waited for a hung member may be older than the last one.
     if (
-      groups.some(
-        ({ name, term = Infinity }) => term < (known.get(name)?.term ?? 0) && now - changedAtMillis < 30_000
-      )
+      groups.some(({ name, term = Infinity }) => term < (known.get(name)?.term ?? 0) && now - changedAtMillis < 30_000)
     )
       return
     latest = reading
@@ -42,8 +43,7 @@ export const watchLeaders = Effect.fnUntraced(function* (name: string, { record,
       if (before === undefined || before.leader === group.leader) continue
       changedAtMillis = now
       const { leader: to, term } = group
-      if (to !== undefined)
-        yield* record([{ group: group.name, from: before.leader, to, term, fromTerm: before.term }])
+      if (to !== undefined) yield* record([{ group: group.name, from: before.leader, to, term, fromTerm: before.term }])
     }
   })
   const follow = Effect.flatMap(health.latest, (reports) =>

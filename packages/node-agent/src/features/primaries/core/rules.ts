@@ -38,8 +38,7 @@ const misplaced = rule({
     mode === "act"
       ? (first?.veto ?? `coterie why group ${shellWord(first?.group.name ?? "")} says when`)
       : "primaries.mode is advise, so set it to act, or run",
-  command: ({ steps }, { mode }) =>
-    mode === "act" ? undefined : steps.map(({ command }) => command).join(" && ")
+  command: ({ steps }, { mode }) => (mode === "act" ? undefined : steps.map(({ command }) => command).join(" && "))
 })
 
 const failoverFailed = rule({
@@ -56,9 +55,7 @@ const failoverFailed = rule({
   detect: (facts: PlacementFacts) =>
     facts.failure === undefined
       ? []
-      : plansIn(facts).map((plan) =>
-          Object.assign(plan, { level: facts.isPreference ? "note" : "problem" } as const)
-        ),
+      : plansIn(facts).map((plan) => Object.assign(plan, { level: facts.isPreference ? "note" : "problem" } as const)),
   summary: ({ advice }, { failure }) => `${advice}; but the last attempt failed: ${failure}`,
   remedy: ({ steps: [first] }) => first?.veto
 })

@@ -1,4 +1,7 @@
-/** Records which backups this node has written. A name proves nothing: an operator may have copied the file back for a restore. */
+/**
+ * Records which backups this node has written. A name proves nothing: an operator may have copied the file back for a
+ * restore.
+ */
 import { readdir, stat } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
@@ -34,18 +37,14 @@ export type BackupIndex = Effect.Success<ReturnType<typeof openBackupIndex>>
 export type BackupFile = Effect.Success<BackupIndex["files"]>[number]
 
 /** `directories` returns those of the profiles as of the last reload. */
-export const openBackupIndex = Effect.fnUntraced(function* (
-  file: string,
-  directories: () => ReadonlyArray<string>
-) {
+export const openBackupIndex = Effect.fnUntraced(function* (file: string, directories: () => ReadonlyArray<string>) {
   const stored = yield* readJson(file, Content).pipe(
     Effect.tapError(warnOf("earlier backups will be neither copied nor deleted")),
     Effect.orElseSucceed(() => undefined)
   )
   const entries = new Map(Object.entries(stored?.files ?? {}))
   const lock = yield* Semaphore.make(1)
-  const allDirectories = () =>
-    new Set([...directories(), ...[...entries.keys()].map((path) => dirname(path))])
+  const allDirectories = () => new Set([...directories(), ...[...entries.keys()].map((path) => dirname(path))])
   return {
     /** By absolute path. */
     entries,

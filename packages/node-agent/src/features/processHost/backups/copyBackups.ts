@@ -68,9 +68,7 @@ export const copyBackups = Effect.fnUntraced(function* (
 const runCommand = ([program = "", ...words]: ReadonlyArray<string>, { group, id, name, path }: BackupFile) =>
   Effect.callback<void, { readonly why: string; readonly output: string }>((resume) => {
     const values = new Map(Object.entries({ file: path, name, group, id }))
-    const args = words.map((word) =>
-      word.replaceAll(/\{(\w+)\}/g, (all, key: string) => values.get(key) ?? all)
-    )
+    const args = words.map((word) => word.replaceAll(/\{(\w+)\}/g, (all, key: string) => values.get(key) ?? all))
     let output = ""
     const child = spawn(program, args, {
       cwd: dirname(path),
@@ -86,6 +84,4 @@ const runCommand = ([program = "", ...words]: ReadonlyArray<string>, { group, id
     child.stderr.on("data", (chunk: Buffer) => (output = (output + chunk.toString()).slice(-1000)))
     // Its whole group gets the signal, because the program may be a script.
     return Effect.ignore(Effect.try(() => child.pid !== undefined && process.kill(-child.pid, "SIGKILL")))
-  }).pipe(
-    Effect.catchDefect((cause) => Effect.fail({ why: `cannot run ${program}: ${codeOf(cause)}`, output: "" }))
-  )
+  }).pipe(Effect.catchDefect((cause) => Effect.fail({ why: `cannot run ${program}: ${codeOf(cause)}`, output: "" })))

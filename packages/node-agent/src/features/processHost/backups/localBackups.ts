@@ -59,9 +59,10 @@ export const localBackups = Effect.fnUntraced(function* (
   const index = yield* openBackupIndex(join(stateDirectory, "backups.json"), () => directoriesOf(parts))
   const copier = yield* copyBackups(index, (profile) => keysOf(parts, profile))
   const turn = yield* Semaphore.make(1)
-  yield* Effect.forEach(index.directories(), (directory) =>
-    removeDraft(draftIn(directory, parts.owner))
-  ).pipe(turn.withPermits(1), Effect.forkScoped)
+  yield* Effect.forEach(index.directories(), (directory) => removeDraft(draftIn(directory, parts.owner))).pipe(
+    turn.withPermits(1),
+    Effect.forkScoped
+  )
   const listed = ({ isCopied, profile, takenAt, ...file }: BackupFile) => ({
     ...Struct.omit(file, ["endedAt", "mountPoint", "path"]),
     takenAt,
@@ -154,9 +155,7 @@ const take = Effect.fnUntraced(function* (
   const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
-  yield* tryTo(`write a backup to ${keys.directory}`, () =>
-    rename(draft, path).then(() => syncFolder(keys.directory))
-  )
+  yield* tryTo(`write a backup to ${keys.directory}`, () => rename(draft, path).then(() => syncFolder(keys.directory)))
   return { ...about, ...entry, name, path }
 }, Effect.scoped)
 
@@ -174,26 +173,18 @@ const prune = Effect.fnUntraced(function* (
   const suspended = new Set(
     parts.replicas
       .all()
-      .flatMap(({ home }) =>
-        home.record().tenancy?.isSuspended === true ? (home.record().spec?.id ?? []) : []
-      )
+      .flatMap(({ home }) => (home.record().tenancy?.isSuspended === true ? (home.record().spec?.id ?? []) : []))
   )
   const own = (yield* index.files)
     .filter(({ profile }) => profile !== undefined)
     .map((file) =>
       Object.assign(file, {
         keepMillis:
-          suspended.has(file.id) && !endedIds.includes(file.id)
-            ? Infinity
-            : keepMillisOf(parts, file.profile),
+          suspended.has(file.id) && !endedIds.includes(file.id) ? Infinity : keepMillisOf(parts, file.profile),
         isSuspect: suspect.includes(file.name)
       })
     )
-  const [now, trustedNow, ended] = [
-    yield* Clock.currentTimeMillis,
-    yield* parts.expiryTime,
-    new Set(endedIds)
-  ]
+  const [now, trustedNow, ended] = [yield* Clock.currentTimeMillis, yield* parts.expiryTime, new Set(endedIds)]
   const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
   for (const { path } of justEnded) index.update(path, { endedAt: now })
   const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)

@@ -1,11 +1,12 @@
 /**
  * Keeps backups off the disk below a share that is not mounted.
  *
- * Say `backup.directory` is `/mnt/nas/coterie`, and the share fails to mount at a boot. The path still works, so backups would go to the
- * machine's own disk and be lost with it. Once the share is back, it would hide them, and nothing would ever delete them.
+ * Say `backup.directory` is `/mnt/nas/coterie`, and the share fails to mount at a boot. The path still works, so
+ * backups would go to the machine's own disk and be lost with it. Once the share is back, it would hide them, and
+ * nothing would ever delete them.
  *
- * So each backup records its mount point. The next one is refused if that is no longer a mount point, unless the earlier file is still
- * there, as after an operator has moved the files to the local disk.
+ * So each backup records its mount point. The next one is refused if that is no longer a mount point, unless the
+ * earlier file is still there, as after an operator has moved the files to the local disk.
  */
 import { realpath, stat } from "node:fs/promises"
 import { dirname, resolve } from "node:path"

@@ -15,5 +15,4 @@ export const flagProblem = (flag: string, ownFlags: RegExp): string | undefined 
 export const flagsFor = (
   flags: ReadonlyArray<string>,
   { group, id }: { readonly group: string; readonly id: string }
-): ReadonlyArray<string> =>
-  flags.map((flag) => flag.replaceAll(placeholder, (_, word) => (word === "id" ? id : group)))
+): ReadonlyArray<string> => flags.map((flag) => flag.replaceAll(placeholder, (_, word) => (word === "id" ? id : group)))

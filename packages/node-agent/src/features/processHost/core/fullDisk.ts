@@ -1,14 +1,16 @@
 /**
  * Keeps a full disk from costing a row.
  *
- * rqlite skips a write that SQLite cannot store, and carries on. Say the disk of the follower n2 is full for five seconds. The leader acknowledges
- * ten rows, because n2 has them in its log, but they are missing from its database. A restart repairs that, since rqlite restores its last snapshot
- * and applies the log again. Once n2 has taken a snapshot with the gap, nothing does. It cannot take one while the disk is full.
+ * rqlite skips a write that SQLite cannot store, and carries on. Say the disk of the follower n2 is full for five
+ * seconds. The leader acknowledges ten rows, because n2 has them in its log, but they are missing from its database. A
+ * restart repairs that, since rqlite restores its last snapshot and applies the log again. Once n2 has taken a snapshot
+ * with the gap, nothing does. It cannot take one while the disk is full.
  *
- * So the host kills its rqlite replicas as soon as a poll finds the disk full; etcd exits by itself. A replica that has completed a snapshot since
- * the last poll with room is reported as damaged. The stopped replicas then wait here. They start one at a time, the smallest first, because a replay
- * that fills the disk stops them all again. If that happens anyway, the pause before the first start doubles. An rqlite replica waits until twice its
- * data is free; after five minutes, a tenth of the disk is enough.
+ * So the host kills its rqlite replicas as soon as a poll finds the disk full; etcd exits by itself. A replica that has
+ * completed a snapshot since the last poll with room is reported as damaged. The stopped replicas then wait here. They
+ * start one at a time, the smallest first, because a replay that fills the disk stops them all again. If that happens
+ * anyway, the pause before the first start doubles. An rqlite replica waits until twice its data is free; after five
+ * minutes, a tenth of the disk is enough.
  *
  * Times are in ms of a monotonic clock. `directory/watchSpace.ts` measures the disk, and does the killing.
  */
@@ -51,25 +53,21 @@ export const afterFullPoll = (before: FullDisk, stopped: FullDisk["waiting"], no
   // Free space that only wavers around the limit has let no replica start, and so has cost nothing.
   const factor = before.started === undefined ? 1 : 2
   const pauseMillis =
-    now - before.lastFullAt > calmMillis
-      ? pauseMillisMin
-      : Math.min(pauseMillisMax, factor * before.pauseMillis)
+    now - before.lastFullAt > calmMillis ? pauseMillisMin : Math.min(pauseMillisMax, factor * before.pauseMillis)
   return { isFull: true, lastFullAt: now, pauseMillis, waiting: stopped }
 }
 
 /** The next replica does not wait any longer for one that is slow to open its data. */
 const turnMillisMax = 30_000
 
-/** A replica that takes a third of its disk never has twice its size free. After this long, a tenth of the disk is enough. */
+/**
+ * A replica that takes a third of its disk never has twice its size free. After this long, a tenth of the disk is
+ * enough.
+ */
 const patienceMillis = 300_000
 
 /** Lets at most one replica start. `isStarting` is true while the one before it is still opening its data. */
-export const afterPollWithRoom = (
-  before: FullDisk,
-  space: Space,
-  isStarting: boolean,
-  now: number
-): FullDisk => {
+export const afterPollWithRoom = (before: FullDisk, space: Space, isStarting: boolean, now: number): FullDisk => {
   const { lastFullAt, pauseMillis, started, waiting } = before
   const state = before.isFull ? { ...before, isFull: false } : before
   const [next] = [...waiting].toSorted(([, one], [, other]) => one - other)
@@ -90,7 +88,5 @@ export const whyWaiting = ({ isFull: isStillFull, waiting }: FullDisk, key: stri
   const bytes = waiting.get(key) ?? 0
   if (bytes > 0)
     return `its disk has been full, and it starts again once ${formatBytes(bytes)} are free beyond the host's reserve`
-  return isStillFull || waiting.has(key)
-    ? "its disk has been full, and it starts again once there is room"
-    : undefined
+  return isStillFull || waiting.has(key) ? "its disk has been full, and it starts again once there is room" : undefined
 }

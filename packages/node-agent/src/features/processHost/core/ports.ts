@@ -13,8 +13,9 @@ export const portPairs = (range: string): ReadonlyArray<number> => {
 }
 
 /**
- * The pairs to try, best first. Clients keep old addresses, so unused pairs come first, and then the others in the order of `used`, which is
- * oldest first. `random`, from 0 to 1, keeps a reinstalled node from handing out its former ports again. `reserved` are the groups' ports.
+ * The pairs to try, best first. Clients keep old addresses, so unused pairs come first, and then the others in the
+ * order of `used`, which is oldest first. `random`, from 0 to 1, keeps a reinstalled node from handing out its former
+ * ports again. `reserved` are the groups' ports.
  */
 export const candidatePairs = (
   range: string,

@@ -23,8 +23,7 @@ export interface HostFacts {
 const unreadableRecord = rule({
   code: "replicas.unreadableRecord",
   level: "problem",
-  detect: ({ node, unreadable }: HostFacts) =>
-    unreadable.length === 0 ? [] : [{ members: [node], unreadable }],
+  detect: ({ node, unreadable }: HostFacts) => (unreadable.length === 0 ? [] : [{ members: [node], unreadable }]),
   summary: ({ unreadable }) => `the host ignores a replica's directory: ${unreadable.join("; ")}`,
   remedy: ({ unreadable }) =>
     unreadable.some((why) => why.startsWith("cannot read"))
@@ -60,8 +59,7 @@ const cannotConfine = rule({
   detect: ({ cannotConfine: why, node }: HostFacts) => (why === undefined ? [] : [{ members: [node], why }]),
   summary: ({ members, why }) => `${members[0]} starts no confined replica: ${why}`,
   page: {
-    meaning:
-      "The node gets no replica of a profile with `confine: true`, and cannot restart those that it has.",
+    meaning: "The node gets no replica of a profile with `confine: true`, and cannot restart those that it has.",
     seen: "The program `bwrap` is missing, or fails to create its namespaces.",
     remedy:
       "Install bubblewrap. Use the unit that `coterie init --confine` writes. Some distributions, such as Ubuntu 24.04, also need an AppArmor profile that lets `bwrap` create user namespaces."

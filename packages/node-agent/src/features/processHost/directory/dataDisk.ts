@@ -1,4 +1,7 @@
-/** Says whether `replicas.host.directory` is still the directory that the host has opened. A disk can come and go under that path at any time. */
+/**
+ * Says whether `replicas.host.directory` is still the directory that the host has opened. A disk can come and go under
+ * that path at any time.
+ */
 import { readFile, stat } from "node:fs/promises"
 import { join } from "node:path"
 

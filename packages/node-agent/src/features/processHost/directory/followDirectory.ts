@@ -1,4 +1,7 @@
-/** Opens the data directory whenever it appears. While it is missing, the host goes by the replicas that the state directory remembers. */
+/**
+ * Opens the data directory whenever it appears. While it is missing, the host goes by the replicas that the state
+ * directory remembers.
+ */
 import { randomUUID } from "node:crypto"
 import { readdir } from "node:fs/promises"
 import { join } from "node:path"
@@ -18,7 +21,10 @@ import { openHostDirectory, type Owner } from "./hostDirectory.ts"
 import { type LastDirectory, openLastDirectory } from "./lastDirectory.ts"
 import { markStaleCopies } from "./staleCopies.ts"
 
-/** Follows it until the scope closes. A faulty disk fails only an agent's very first start, at which the configuration is the likelier cause. */
+/**
+ * Follows it until the scope closes. A faulty disk fails only an agent's very first start, at which the configuration
+ * is the likelier cause.
+ */
 export const followDirectory = Effect.fnUntraced(function* (
   parts: HostParts,
   replicas: HostedReplicas,
@@ -39,8 +45,7 @@ export const followDirectory = Effect.fnUntraced(function* (
     function* (last: LastDirectory) {
       const { directory, found, pids } = yield* openOwn(parts, owner, last)
       originals = pids
-      if (pids.length > 0)
-        return yield* new DataDamaged({ message: copiedWhileRunning(keys.directory, pids) })
+      if (pids.length > 0) return yield* new DataDamaged({ message: copiedWhileRunning(keys.directory, pids) })
       yield* replicas.load(directory.records, directory)
       disk.setOpen(found)
       place = { id: found.id, path: keys.directory }
@@ -52,9 +57,7 @@ export const followDirectory = Effect.fnUntraced(function* (
   const first = yield* Effect.result(open(atStart ?? current()))
   // With a copy of running replicas the group still looks whole, and the operator might do the same on the next node.
   if (Result.isFailure(first))
-    yield* atStart === undefined || originals.length > 0
-      ? Effect.fail(first.failure)
-      : replicas.load(atStart.replicas)
+    yield* atStart === undefined || originals.length > 0 ? Effect.fail(first.failure) : replicas.load(atStart.replicas)
 
   // The state directory may be full. The next poll tries again.
   const remember = Effect.ignore(Effect.suspend(() => store(current())))
@@ -94,8 +97,7 @@ const openOwn = Effect.fnUntraced(function* ({ disk, keys }: HostParts, owner: O
   const before = yield* disk.read
   const names = yield* tryTo(`read ${path}`, () => readdir(path).catch(ifMissing<Array<string>>([])))
   const isOwn =
-    (last.id !== undefined && before.id === last.id) ||
-    last.replicas.some((one) => names.includes(keyOf(one)))
+    (last.id !== undefined && before.id === last.id) || last.replicas.some((one) => names.includes(keyOf(one)))
   if (!isOwn && last.replicas.length > 0)
     return yield* new DiskUnavailable({
       message: `the replicas' data is missing from ${path}; ${last.path === path ? "mount its disk" : `it was in ${last.path}, so move it`}, or run coterie accept-disk ${owner.node} if the disk is new`
@@ -104,9 +106,7 @@ const openOwn = Effect.fnUntraced(function* ({ disk, keys }: HostParts, owner: O
   const pids = yield* markStaleCopies(path, directory.records, last)
   // On a full disk, the names of the replicas identify the directory.
   if (before.id === undefined)
-    yield* Effect.ignore(
-      tryTo(`write to ${path}`, () => replaceFile(join(path, idFile), `${randomUUID()}\n`))
-    )
+    yield* Effect.ignore(tryTo(`write to ${path}`, () => replaceFile(join(path, idFile), `${randomUUID()}\n`)))
   const found = yield* disk.read
   if (before.inode !== undefined && found.inode !== before.inode)
     return yield* new DiskUnavailable({ message: `${path} was replaced while the host was reading it` })

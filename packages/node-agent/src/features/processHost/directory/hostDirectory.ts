@@ -20,8 +20,7 @@ const HostRecord = Schema.Struct({
   usedPorts: Schema.Array(Schema.Int)
 })
 
-const describe = ({ cluster, engine, node }: Owner) =>
-  `the ${engine} replicas of ${node} in cluster ${cluster}`
+const describe = ({ cluster, engine, node }: Owner) => `the ${engine} replicas of ${node} in cluster ${cluster}`
 
 export type HostDirectory = Effect.Success<ReturnType<typeof openHostDirectory>>
 

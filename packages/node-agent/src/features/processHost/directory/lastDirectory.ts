@@ -1,4 +1,7 @@
-/** What the state directory remembers of the data directory. Without it, a disk that is not mounted would look like an empty one. */
+/**
+ * What the state directory remembers of the data directory. Without it, a disk that is not mounted would look like an
+ * empty one.
+ */
 import { join } from "node:path"
 
 import { Effect, Schema } from "effect"

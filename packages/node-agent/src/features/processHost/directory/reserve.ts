@@ -1,6 +1,6 @@
 /**
- * A file in the state directory that the host deletes when the disk is full. The agents' votes and the registry may share the replicas' disk, and
- * without a few free blocks, no operator could delete a group to make room.
+ * A file in the state directory that the host deletes when the disk is full. The agents' votes and the registry may
+ * share the replicas' disk, and without a few free blocks, no operator could delete a group to make room.
  */
 import { randomBytes } from "node:crypto"
 import { rm, stat, writeFile } from "node:fs/promises"

@@ -1,4 +1,7 @@
-/** Recognizes a copy of a replica that lacks later writes. A voter that started on it would forget what it has acknowledged. */
+/**
+ * Recognizes a copy of a replica that lacks later writes. A voter that started on it would forget what it has
+ * acknowledged.
+ */
 import { readdir, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 

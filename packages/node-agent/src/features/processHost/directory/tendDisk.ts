@@ -37,11 +37,7 @@ const endFailed = Effect.fnUntraced(function* (parts: HostParts, replicas: Hoste
   }
 })
 
-const cannotStore = (
-  { disk, engine }: HostParts,
-  home: ReplicaHome,
-  isWritable: boolean
-): Effect.Effect<boolean> => {
+const cannotStore = ({ disk, engine }: HostParts, home: ReplicaHome, isWritable: boolean): Effect.Effect<boolean> => {
   const { hasHeldData, isFounding, process } = home.record()
   if (disk.hangs()) return Effect.orElseSucceed(isAlive(process), () => false)
   if (!isWritable) return runsOnFailedDisk(process)

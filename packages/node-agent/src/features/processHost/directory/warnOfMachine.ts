@@ -16,12 +16,9 @@ export const warnOfMachine = Effect.fnUntraced(
     yield* warnOfRoot(keys.directory)
     for (const directory of [keys.directory, stateDirectory])
       if (inMemory.has((yield* Effect.tryPromise(() => statfs(directory))).type))
-        yield* Effect.logWarning(
-          `${directory} is in memory, so a reboot deletes it; choose a directory on a disk`,
-          {
-            event: "replicas.memory_disk"
-          }
-        )
+        yield* Effect.logWarning(`${directory} is in memory, so a reboot deletes it; choose a directory on a disk`, {
+          event: "replicas.memory_disk"
+        })
   },
   (warn) => Effect.ignore(warn)
 )

@@ -16,7 +16,10 @@ interface Damaged {
   readonly reason: string
 }
 
-/** Runs until the scope closes. Returns a function that says how many polls have found the disk full, and which replicas that has damaged. */
+/**
+ * Runs until the scope closes. Returns a function that says how many polls have found the disk full, and which replicas
+ * that has damaged.
+ */
 export const watchSpace = Effect.fnUntraced(function* (
   parts: HostParts,
   replicas: HostedReplicas,
@@ -63,14 +66,16 @@ export const watchSpace = Effect.fnUntraced(function* (
   return () => ({ timesFull, damaged: [...damaged.values()] })
 })
 
-/** Returns nothing for a replica that keeps running. The kill takes no turn: a founding or a stop could hold that for minutes. */
+/**
+ * Returns nothing for a replica that keeps running. The kill takes no turn: a founding or a stop could hold that for
+ * minutes.
+ */
 const stop = Effect.fnUntraced(
   function* ({ engine, fullDisk }: HostParts, { home, sizeBytes }: Hosted, roomAt: number) {
     const { group, isFounding, name, process } = home.record()
     const [key, isRunning] = [keyOf({ group, name }), yield* isAlive(process)]
     // Only a replay needs more room than the replica has had.
-    if (engine.snapshotSince === undefined)
-      return isRunning ? [] : [{ key, neededBytes: 0, damage: undefined }]
+    if (engine.snapshotSince === undefined) return isRunning ? [] : [{ key, neededBytes: 0, damage: undefined }]
     const known = fullDisk.current.waiting.get(key)
     if (known !== undefined && !isRunning) return [{ key, neededBytes: known, damage: undefined }]
     if (isRunning) {
@@ -81,10 +86,7 @@ const stop = Effect.fnUntraced(
         replica: name
       })
     }
-    const snapshot = yield* Effect.orElseSucceed(
-      engine.snapshotSince(home.pathOf("data"), roomAt),
-      () => undefined
-    )
+    const snapshot = yield* Effect.orElseSucceed(engine.snapshotSince(home.pathOf("data"), roomAt), () => undefined)
     const reason = `its snapshot ${snapshot} may lack writes, because its disk was filling up`
     const damage = snapshot === undefined || isFounding ? undefined : { group, name, reason }
     return [{ key, neededBytes: 2 * (yield* Effect.orElseSucceed(sizeBytes, () => 0)), damage }]
@@ -92,17 +94,15 @@ const stop = Effect.fnUntraced(
   Effect.orElseSucceed(() => [])
 )
 
-/** A replica shows its log once it has restored its snapshot. It need not have a leader, since the other disks may still be full. */
+/**
+ * A replica shows its log once it has restored its snapshot. It need not have a leader, since the other disks may still
+ * be full.
+ */
 const hasOpened = Effect.fnUntraced(
   function* ({ engine, fullDisk }: HostParts, replicas: HostedReplicas) {
-    const home = replicas
-      .all()
-      .find((one) => keyOf(one.home.record()) === fullDisk.current.started?.key)?.home
+    const home = replicas.all().find((one) => keyOf(one.home.record()) === fullDisk.current.started?.key)?.home
     if (home === undefined || engine.snapshotSince === undefined || !(yield* home.isEnabled)) return true
-    return yield* Effect.as(
-      Effect.timeout(engine.lastEntry(home.record(), home.pathOf("data")), "5 seconds"),
-      true
-    )
+    return yield* Effect.as(Effect.timeout(engine.lastEntry(home.record(), home.pathOf("data")), "5 seconds"), true)
   },
   Effect.orElseSucceed(() => false)
 )

@@ -33,14 +33,20 @@ const writeElsewhere = (directory: string) =>
     })
   )
 
-/** Another disk may be holding all of Node's threads for files, so a late probe proves nothing until another process hangs too. */
+/**
+ * Another disk may be holding all of Node's threads for files, so a late probe proves nothing until another process
+ * hangs too.
+ */
 const untilHung = (directory: string) =>
-  Effect.raceFirst(
-    Effect.as(writeElsewhere(directory), false),
-    Effect.as(seconds(hangSeconds - 2), true)
-  ).pipe(Effect.delay("2 seconds"), Effect.repeat({ until: (hangs) => hangs }))
+  Effect.raceFirst(Effect.as(writeElsewhere(directory), false), Effect.as(seconds(hangSeconds - 2), true)).pipe(
+    Effect.delay("2 seconds"),
+    Effect.repeat({ until: (hangs) => hangs })
+  )
 
-/** Each write to a disk that hangs blocks one of Node's few threads for files. So one probe runs at a time, and others must not write meanwhile. */
+/**
+ * Each write to a disk that hangs blocks one of Node's few threads for files. So one probe runs at a time, and others
+ * must not write meanwhile.
+ */
 export const writeProbe = Effect.fnUntraced(function* (directory: string) {
   const [turn, hung, scope] = [yield* Semaphore.make(1), yield* Latch.make(), yield* Effect.scope]
   const failure = Effect.fail(
@@ -50,8 +56,7 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
   )
   const write = tryTo(`write to ${directory}`, async () => {
     await access(directory, constants.W_OK)
-    if (await refusesWrites(directory))
-      throw new DiskUnavailable({ message: "its disk has failed, or is read-only" })
+    if (await refusesWrites(directory)) throw new DiskUnavailable({ message: "its disk has failed, or is read-only" })
   })
   const watched = (work: Effect.Effect<void, ReplicaFailure>) =>
     work.pipe(
@@ -67,9 +72,7 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
     probeAfter: (first: Effect.Effect<void, ReplicaFailure>) =>
       requireResponsive.pipe(
         Effect.andThen(Effect.forkIn(watched(Effect.andThen(first, write)), scope)),
-        Effect.flatMap((writing) =>
-          Effect.raceFirst(Fiber.join(writing), Effect.andThen(hung.await, failure))
-        )
+        Effect.flatMap((writing) => Effect.raceFirst(Fiber.join(writing), Effect.andThen(hung.await, failure)))
       )
   }
 })

@@ -79,8 +79,7 @@ export class Listener {
     for (let step = 1; step <= drainSteps && this.#clients.size > 0; step++) {
       const before = [...this.#clients].map((client) => [client, trafficOf(client)] as const)
       await sleep(drainStepMillis)
-      for (const [client, bytes] of before)
-        if (step === drainSteps || trafficOf(client) === bytes) client.destroy()
+      for (const [client, bytes] of before) if (step === drainSteps || trafficOf(client) === bytes) client.destroy()
     }
   }
 

@@ -1,4 +1,7 @@
-/** The agent's connection to the forwarder. It starts that process when it is needed, and replaces one that has ended or hangs. */
+/**
+ * The agent's connection to the forwarder. It starts that process when it is needed, and replaces one that has ended or
+ * hangs.
+ */
 import { once } from "node:events"
 import { existsSync } from "node:fs"
 import { mkdir, open } from "node:fs/promises"
@@ -49,10 +52,7 @@ export const controlForwarder = Effect.fnUntraced(function* (directory: string) 
         Effect.as(patience, undefined)
       )
       if (line === undefined)
-        return yield* Effect.andThen(
-          kill,
-          Effect.fail(new Failed({ message: "the forwarder did not respond" }))
-        )
+        return yield* Effect.andThen(kill, Effect.fail(new Failed({ message: "the forwarder did not respond" })))
       return yield* Effect.mapError(
         Schema.decodeUnknownEffect(States)(line.value),
         () => new Failed({ message: "the forwarder has exited" })
@@ -103,8 +103,7 @@ const forwarderIn = Effect.fnUntraced(function* (directory: string) {
   })
   const start = Effect.gen(function* () {
     const now = yield* monotonicMillis
-    if (restarts.cause !== undefined && now < restarts.notBefore)
-      return yield* new Failed({ message: restarts.cause })
+    if (restarts.cause !== undefined && now < restarts.notBefore) return yield* new Failed({ message: restarts.cause })
     const result = yield* Effect.result(launch)
     restarts = result._tag === "Success" ? noFailures : afterFailure(restarts, now, result.failure.message)
     return yield* Effect.fromResult(result)

@@ -1,6 +1,6 @@
 /**
- * The forwarder serves the ports of all groups on one node, and outlives its agent. It stores nothing, so after a boot no port is open until
- * the agent says so. It imports only Node's own modules, to stay small.
+ * The forwarder serves the ports of all groups on one node, and outlives its agent. It stores nothing, so after a boot
+ * no port is open until the agent says so. It imports only Node's own modules, to stay small.
  */
 import { readFileSync, rmSync, statSync } from "node:fs"
 import { stat } from "node:fs/promises"
@@ -31,8 +31,7 @@ const listeners = new Map<string, Listener>()
 const agents = new Set<Socket>()
 let hasMetAgent = false
 
-const keyOf = ({ listen, pid, target }: Route): string =>
-  `${listen.host} ${listen.port} ${target.port} ${pid}`
+const keyOf = ({ listen, pid, target }: Route): string => `${listen.host} ${listen.port} ${target.port} ${pid}`
 
 const add = (route: Route): Listener => {
   const listener = new Listener(route, budget)

@@ -1,4 +1,7 @@
-/** Turns the ports that the feature `replicas` wants into the forwarder's routes, each to the current process of its replica. */
+/**
+ * Turns the ports that the feature `replicas` wants into the forwarder's routes, each to the current process of its
+ * replica.
+ */
 import { join } from "node:path"
 
 import { monotonicMillisOf } from "@coterie/membership"
@@ -52,9 +55,7 @@ export const groupPorts = Effect.fnUntraced(function* (
     const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
     const replies = yield* forwarder
       .send(living.map(({ route }) => route))
-      .pipe(
-        Effect.catch(({ message: problem }) => Effect.succeed(living.map(() => ({ isOpen: false, problem }))))
-      )
+      .pipe(Effect.catch(({ message: problem }) => Effect.succeed(living.map(() => ({ isOpen: false, problem })))))
     states = living.map(({ group, route }, index) =>
       Object.assign({ group, port: route.listen.port, isOpen: false }, replies[index])
     )

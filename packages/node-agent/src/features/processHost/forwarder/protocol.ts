@@ -1,6 +1,6 @@
 /**
- * The agent sends the forwarder all routes as one line of JSON, and gets their states back in the same order. A forwarder outlives an upgrade
- * of its agent, so add only optional fields.
+ * The agent sends the forwarder all routes as one line of JSON, and gets their states back in the same order. A
+ * forwarder outlives an upgrade of its agent, so add only optional fields.
  */
 
 /** The Unix socket, in the forwarder's working directory. */

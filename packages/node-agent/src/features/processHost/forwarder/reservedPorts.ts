@@ -1,4 +1,7 @@
-/** Every node remembers the ports of all groups. Its new replicas avoid them, and any coordinator knows which port was freed longest ago. */
+/**
+ * Every node remembers the ports of all groups. Its new replicas avoid them, and any coordinator knows which port was
+ * freed longest ago.
+ */
 import { join } from "node:path"
 
 import { Effect, Schema, Semaphore } from "effect"

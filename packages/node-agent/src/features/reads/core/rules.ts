@@ -34,8 +34,7 @@ const stale = rule({
   page: {
     meaning: "The replica beside this agent cannot serve bounded reads, so they go elsewhere.",
     seen: "For 10 s and two `reads.interval`, the agent has not confirmed that the replica is current.",
-    remedy:
-      "Fix the error that the finding quotes. If there is none, check the replica's network and its disk."
+    remedy: "Fix the error that the finding quotes. If there is none, check the replica's network and its disk."
   }
 })
 

@@ -12,10 +12,7 @@ interface Modes<E, R> {
   /** Succeeds when the advice is out of date before the interval is over. */
   readonly outdated?: Effect.Effect<unknown>
   /** Sweeps until `reloaded` succeeds, and then waits for the moves that are under way. */
-  readonly act: (
-    interval: Duration.Duration,
-    reloaded: Effect.Effect<unknown>
-  ) => Effect.Effect<unknown, never, R>
+  readonly act: (interval: Duration.Duration, reloaded: Effect.Effect<unknown>) => Effect.Effect<unknown, never, R>
 }
 
 /** Runs until it is interrupted, and starts again with the new settings after each reload. */

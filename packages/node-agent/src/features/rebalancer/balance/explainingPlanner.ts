@@ -13,7 +13,10 @@ import { Context, Effect, Layer } from "effect"
 import { AssumptionUnreadable } from "../../../api/problems.ts"
 import { readEdits } from "../core/clusterEdit.ts"
 
-/** The built-in planner, until the scope closes. It plans large snapshots in its worker thread: on this one they would hold up the lease's renewals. */
+/**
+ * The built-in planner, until the scope closes. It plans large snapshots in its worker thread: on this one they would
+ * hold up the lease's renewals.
+ */
 export const makeExplainingPlanner = Effect.fnUntraced(function* (options: PlannerOptionsInput = {}) {
   const planner = Context.get(yield* Layer.build(Planner.layer(options)), Planner)
   return (snapshot: ClusterSnapshot): Effect.Effect<ExplainedPlan, PlacementUnavailable> =>
@@ -25,7 +28,10 @@ export const makeExplainingPlanner = Effect.fnUntraced(function* (options: Plann
 
 const isExplained = (plan: Plan): plan is ExplainedPlan => "balance" in plan
 
-/** Plans for the cluster that assumptions such as `add 2 nodes` describe. It takes a new planner, because a planner remembers its snapshots. */
+/**
+ * Plans for the cluster that assumptions such as `add 2 nodes` describe. It takes a new planner, because a planner
+ * remembers its snapshots.
+ */
 export const planIf = Effect.fnUntraced(function* (
   real: ClusterSnapshot,
   assumptions: ReadonlyArray<string>,

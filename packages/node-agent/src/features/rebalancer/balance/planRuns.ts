@@ -28,9 +28,7 @@ type Dispatch = (moves: Moves) => Effect.Effect<Failures>
 export type PlanRuns = Effect.Success<ReturnType<typeof makePlanRuns>>
 
 /** One run at a time; it ends with the scope. `describe` words the failures that have the same cause. */
-export const makePlanRuns = Effect.fnUntraced(function* (
-  describe: (alike: Failures) => ReadonlyArray<string>
-) {
+export const makePlanRuns = Effect.fnUntraced(function* (describe: (alike: Failures) => ReadonlyArray<string>) {
   const fiber = yield* FiberHandle.make()
   let run: PlanRun | undefined
   let pace: Pace | undefined
@@ -44,9 +42,7 @@ export const makePlanRuns = Effect.fnUntraced(function* (
       const before = run.moved
       const failed = yield* dispatch(moves)
       yield* countOutcomes(moves, failed)
-      const failures = [...Map.groupBy(failed, ({ detail }) => detail).values()].flatMap((alike) =>
-        describe(alike)
-      )
+      const failures = [...Map.groupBy(failed, ({ detail }) => detail).values()].flatMap((alike) => describe(alike))
       run = { ...run, moved: before + moves.length - failed.length, failures }
     }
     yield* end("done")
@@ -95,9 +91,7 @@ export const makePlanRuns = Effect.fnUntraced(function* (
 
 const countOutcomes = (moves: Moves, failures: Failures) => {
   const outcomes = new Map(
-    failures.map(
-      ({ isWithdrawn, move }) => [move.shard, isWithdrawn === true ? "withdrawn" : "failed"] as const
-    )
+    failures.map(({ isWithdrawn, move }) => [move.shard, isWithdrawn === true ? "withdrawn" : "failed"] as const)
   )
   return Effect.forEach(
     Map.groupBy(moves, ({ shard }) => outcomes.get(shard) ?? ("completed" as const)),

@@ -36,9 +36,7 @@ export const describeBalance = (
       : `${node} is drained: ${slots} slots are still there${toGo(etaMs)}`
   ),
   ...hot.map((sentence) => `${paint.bad("!")} ${sentence}`),
-  ...(obstacle === undefined
-    ? []
-    : [`${paint.bad("!")} ${unit ?? "slot"}s cannot be moved now: ${obstacle}`]),
+  ...(obstacle === undefined ? [] : [`${paint.bad("!")} ${unit ?? "slot"}s cannot be moved now: ${obstacle}`]),
   ...noteLines(notes, paint)
 ]
 

@@ -58,23 +58,18 @@ const whatNext = ({ mode, obstacle, unit }: BalanceReport): string => {
     return mode === "act"
       ? `the agents move the shards automatically${obstacle === undefined ? "" : " after the pause"}`
       : "coterie rebalance apply moves the shards now; rebalancer.mode: act moves them automatically"
-  if (obstacle !== undefined)
-    return "coterie rebalance --commands prints the commands for moving the slots manually"
+  if (obstacle !== undefined) return "coterie rebalance --commands prints the commands for moving the slots manually"
   return mode === "act"
     ? "the agents move the slots automatically; coterie rebalance apply moves them now"
     : "coterie rebalance apply moves the slots now; rebalancer.mode: act moves them automatically"
 }
 
 /** `coterie why shard` and `coterie why node`. */
-export const whyPlaced = Effect.fnUntraced(function* (
-  subject: { readonly slot: number } | { readonly node: string }
-) {
+export const whyPlaced = Effect.fnUntraced(function* (subject: { readonly slot: number } | { readonly node: string }) {
   const report = yield* ask(
     BalanceGroup,
     (agent) =>
-      "slot" in subject
-        ? agent.balance.explainSlot({ query: subject })
-        : agent.balance.explainNode({ query: subject }),
+      "slot" in subject ? agent.balance.explainSlot({ query: subject }) : agent.balance.explainNode({ query: subject }),
     measuring
   )
   yield* printReport(ExplainBalanceReport, report, () => report.sentences)
@@ -82,7 +77,10 @@ export const whyPlaced = Effect.fnUntraced(function* (
 
 const pollInterval = Duration.millis(500)
 
-/** `coterie rebalance apply`: carries the plan out and shows how far it is. Interrupted, it stops the run; the next one goes on from there. */
+/**
+ * `coterie rebalance apply`: carries the plan out and shows how far it is. Interrupted, it stops the run; the next one
+ * goes on from there.
+ */
 export const applyBalance = Effect.fnUntraced(function* (allowsNoReplica: boolean) {
   const planNow = plan({ assumptions: [], allowsNoReplica })
   const report = yield* planNow
@@ -95,10 +93,8 @@ export const applyBalance = Effect.fnUntraced(function* (allowsNoReplica: boolea
   const stopped = yield* (yield* StopSignal).claim
   const isSlots = report.unit === undefined
   yield* ask(BalanceGroup, (agent) =>
-    Effect.catchTag(
-      agent.balance.applyBalance({ payload: { plan: report.plan } }),
-      "BalanceRefused",
-      (refusal) => Effect.fail(isSlots && report.mode === "act" ? besideAgents(refusal) : refusal)
+    Effect.catchTag(agent.balance.applyBalance({ payload: { plan: report.plan } }), "BalanceRefused", (refusal) =>
+      Effect.fail(isSlots && report.mode === "act" ? besideAgents(refusal) : refusal)
     )
   )
   const run = yield* Effect.raceFirst(

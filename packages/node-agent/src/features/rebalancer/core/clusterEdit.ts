@@ -16,10 +16,7 @@ export interface UnreadableEdit {
 }
 
 /** All assumptions together, or the first that cannot be read. `known` are the nodes that there are. */
-export const readEdits = (
-  texts: ReadonlyArray<string>,
-  known: ReadonlyArray<string>
-): AssumedEdit | UnreadableEdit => {
+export const readEdits = (texts: ReadonlyArray<string>, known: ReadonlyArray<string>): AssumedEdit | UnreadableEdit => {
   let add = 0
   const drain: Array<string> = []
   const lose: Array<string> = []
@@ -27,8 +24,7 @@ export const readEdits = (
     const added = Number(/^\s*add\s+(\d{1,4})(\s+nodes?)?\s*$/i.exec(text)?.[1] ?? 0)
     const [, verb = "", node = ""] = /^\s*(drain|lose)\s+(\S+)\s*$/i.exec(text) ?? []
     if (added > 0 && added <= addedMax) add += added
-    else if (node === "")
-      return { text, expected: `"add 2 nodes" (up to ${addedMax}), "drain NODE" or "lose NODE"` }
+    else if (node === "") return { text, expected: `"add 2 nodes" (up to ${addedMax}), "drain NODE" or "lose NODE"` }
     else if (!known.includes(node)) return { text, expected: `a node: ${known.join(", ")}` }
     else (verb.toLowerCase() === "drain" ? drain : lose).push(node)
   }

@@ -15,7 +15,10 @@ interface Stranded {
   readonly node: string | undefined
 }
 
-/** The node's shards of which every other node that stays has a copy already. Cheaper than a plan, which also knows limits and pins. */
+/**
+ * The node's shards of which every other node that stays has a copy already. Cheaper than a plan, which also knows
+ * limits and pins.
+ */
 export const strandedOn = ({ nodes, shards }: ClusterSnapshot, node: string): ReadonlyArray<Stranded> => {
   const index = nodes.findIndex(({ id }) => id === node)
   const others = nodes.flatMap(({ condition }, at) => (at === index || mustBeEmptied(condition) ? [] : [at]))

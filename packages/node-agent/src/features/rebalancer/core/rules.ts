@@ -13,9 +13,7 @@ interface FailedMove {
 
 /** What the agents' leader knows from its last plan and its last moves. */
 export interface ShardFacts {
-  readonly failure?:
-    | { readonly step: "read the placement" | "plan" | "plan yet"; readonly detail: string }
-    | undefined
+  readonly failure?: { readonly step: "read the placement" | "plan" | "plan yet"; readonly detail: string } | undefined
   readonly last: DecidedPlan | undefined
   /** What has held back the last sweep, and how many sweeps in a row were held back. */
   readonly hold:
@@ -31,8 +29,7 @@ export const holdIn = (action: SweepAction, before: ShardFacts["hold"]): ShardFa
     ? { reason: action.reason, sweeps: (before?.sweeps ?? 0) + 1 }
     : undefined
 
-const explained = ({ last }: ShardFacts) =>
-  last !== undefined && "balance" in last.plan ? last.plan : undefined
+const explained = ({ last }: ShardFacts) => (last !== undefined && "balance" in last.plan ? last.plan : undefined)
 
 /** One sentence that names the first shard and its nodes, or none. */
 export const describeFailures = ([first, ...others]: ReadonlyArray<FailedMove>): ReadonlyArray<string> => {
@@ -81,8 +78,7 @@ const moveFailed = rule({
     remedy:
       "Fix the error that the finding names. With `rebalancer.mode: act`, the leader tries again within 32 sweeps."
   },
-  detect: ({ failedMoves }: ShardFacts) =>
-    describeFailures(failedMoves).map((text) => ({ members: [], text })),
+  detect: ({ failedMoves }: ShardFacts) => describeFailures(failedMoves).map((text) => ({ members: [], text })),
   summary: ({ text }) => text
 })
 
@@ -145,8 +141,7 @@ const frozen = rule({
     const members = explained(facts)?.unreadable ?? []
     return members.length === 0 ? [] : [{ members }]
   },
-  summary: ({ members }) =>
-    `no shard moves to or from ${fewOf(members)}: the load of a shard there is not a number`
+  summary: ({ members }) => `no shard moves to or from ${fewOf(members)}: the load of a shard there is not a number`
 })
 
 const notAMove = rule({

@@ -1,9 +1,10 @@
 /**
  * A dispatcher that is built anew for each term of this agent, because it needs `LeaderLease`.
  *
- * A feature's layer is built once, when the agent starts and does not lead yet. A fenced dispatcher needs the token of the current term, and
- * must show it to its database before the first move: otherwise the deposed n1 could still finish a move while its successor n2 plans. So
- * the feature hands over the dispatcher's layer, and the balance builds it at the start of each term.
+ * A feature's layer is built once, when the agent starts and does not lead yet. A fenced dispatcher needs the token of
+ * the current term, and must show it to its database before the first move: otherwise the deposed n1 could still finish
+ * a move while its successor n2 plans. So the feature hands over the dispatcher's layer, and the balance builds it at
+ * the start of each term.
  */
 import type { LeaderLease } from "@coterie/election"
 import { DispatchFailed, MigrationDispatcher } from "@coterie/rebalancer"
@@ -31,19 +32,20 @@ export const keepForTerms = <E, R>(
   )
 
 /** The dispatcher that earlier features provide, fenced or not. */
-export const givenDispatcher: Effect.Effect<FencedDispatcher["Service"] | undefined> = Effect.gen(
-  function* () {
-    const fenced = yield* Effect.serviceOption(FencedDispatcher)
-    if (Option.isSome(fenced)) return fenced.value
-    const plain = yield* Effect.serviceOption(MigrationDispatcher)
-    return Option.isSome(plain) ? Layer.succeed(MigrationDispatcher, plain.value) : undefined
-  }
-)
+export const givenDispatcher: Effect.Effect<FencedDispatcher["Service"] | undefined> = Effect.gen(function* () {
+  const fenced = yield* Effect.serviceOption(FencedDispatcher)
+  if (Option.isSome(fenced)) return fenced.value
+  const plain = yield* Effect.serviceOption(MigrationDispatcher)
+  return Option.isSome(plain) ? Layer.succeed(MigrationDispatcher, plain.value) : undefined
+})
 
 /** How long moves fail before a dispatcher that could not start is built again. */
 const retryAfter = "10 seconds"
 
-/** Runs the work of one term with its dispatcher. If the layer fails, each move fails with its error, so that `status` shows the cause. */
+/**
+ * Runs the work of one term with its dispatcher. If the layer fails, each move fails with its error, so that `status`
+ * shows the cause.
+ */
 export const withDispatcher = <R>(
   layer: FencedDispatcher["Service"],
   work: (dispatcher: Dispatcher) => Effect.Effect<never, never, R>

@@ -1,4 +1,7 @@
-/** The port to the shards that a user's feature reads and moves: where they are, where they should be, and how far their moves have come. */
+/**
+ * The port to the shards that a user's feature reads and moves: where they are, where they should be, and how far their
+ * moves have come.
+ */
 import type { Finding } from "@coterie/election"
 import type { ClusterSnapshot, DecidedPlan, PlacementUnavailable } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"

@@ -85,9 +85,7 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
   )
   yield* onReload(({ rebalancer }: RebalancerConfig, changed) =>
     Effect.succeed(
-      changed.some((key) => key.startsWith("rebalancer."))
-        ? SubscriptionRef.set(settings, rebalancer)
-        : Effect.void
+      changed.some((key) => key.startsWith("rebalancer.")) ? SubscriptionRef.set(settings, rebalancer) : Effect.void
     )
   )
   return {
@@ -135,9 +133,7 @@ const makeManualBalance = Effect.fnUntraced(function* (
   let plans = 0
 
   const pause = Effect.zipWith(SubscriptionRef.get(settings), overrides.current, ({ mode }, { paused }) =>
-    mode === "act" && paused !== null
-      ? "automatic moves are paused; coterie resume ends the pause"
-      : undefined
+    mode === "act" && paused !== null ? "automatic moves are paused; coterie resume ends the pause" : undefined
   )
   const refusal = Effect.fnUntraced(function* (planned: Decided) {
     if ((yield* SubscriptionRef.get(settings)).mode === "act")

@@ -1,12 +1,6 @@
 /** The sweeps that move a user's shards in mode `act`. */
 import type { Finding } from "@coterie/election"
-import {
-  layerKickOnMembershipChange,
-  MigrationDispatcher,
-  Placement,
-  Planner,
-  Rebalancer
-} from "@coterie/rebalancer"
+import { layerKickOnMembershipChange, MigrationDispatcher, Placement, Planner, Rebalancer } from "@coterie/rebalancer"
 import { hasNodeToEmpty } from "@coterie/rebalancer/backlog"
 import { Context, Effect, Layer, Ref, Stream, SubscriptionRef } from "effect"
 
@@ -61,8 +55,8 @@ export const moveShards = Effect.fnUntraced(function* (
 })
 
 /**
- * Sweeps before the interval is over while a node is being emptied, because a sweep starts only one wave of moves. It does so after a sweep
- * that was held back too: the death of a node starts a sweep and elections at the same moment.
+ * Sweeps before the interval is over while a node is being emptied, because a sweep starts only one wave of moves. It
+ * does so after a sweep that was held back too: the death of a node starts a sweep and elections at the same moment.
  */
 const hurry = Effect.fnUntraced(
   function* ({ findings, hold, moves, planning }: ShardParts, kick: Effect.Effect<void>) {

@@ -11,10 +11,7 @@ import { loadsOf, movesByWay } from "../core/planMoves.ts"
 import type { ShardBalance } from "./ShardBalance.ts"
 
 export const shardBalancer = (balance: ShardBalance["Service"]): Balancer => {
-  const explain = (
-    subject: string,
-    find: (made: DecidedPlan) => { sentences: ReadonlyArray<string> } | undefined
-  ) =>
+  const explain = (subject: string, find: (made: DecidedPlan) => { sentences: ReadonlyArray<string> } | undefined) =>
     Effect.flatMap(balance.plan, (made) => {
       const found = find(made)
       return found === undefined

@@ -51,8 +51,7 @@ export const registerShardWorkloads = Effect.gen(function* () {
 })
 
 const hindranceIn = (progress: BalanceProgress | undefined): Pick<Workload, "stays" | "waitsFor"> => {
-  if (progress === undefined)
-    return { waitsFor: "the agents have no leader that answers; see coterie status" }
+  if (progress === undefined) return { waitsFor: "the agents have no leader that answers; see coterie status" }
   const { problems } = sentencesOf(progress.findings)
   return progress.mode === "act"
     ? { waitsFor: problems[0] }

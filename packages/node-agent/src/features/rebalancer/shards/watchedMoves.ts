@@ -1,11 +1,6 @@
 /** The user's dispatcher, with the moves under way counted and the failed ones remembered. */
 import { monotonicMillis } from "@coterie/membership"
-import {
-  DispatchFailed,
-  type MigrationDispatcher,
-  type DecidedPlan,
-  type PlannedMove
-} from "@coterie/rebalancer"
+import { DispatchFailed, type MigrationDispatcher, type DecidedPlan, type PlannedMove } from "@coterie/rebalancer"
 import { Effect, Latch } from "effect"
 
 type Dispatcher = MigrationDispatcher["Service"]
@@ -17,9 +12,7 @@ interface Batch {
 }
 
 const agesOf = (batches: Iterable<Batch>, nowMillis: number) =>
-  [...batches].flatMap(({ moves, sinceMillis }) =>
-    moves.map((move) => ({ move, ageMillis: nowMillis - sinceMillis }))
-  )
+  [...batches].flatMap(({ moves, sinceMillis }) => moves.map((move) => ({ move, ageMillis: nowMillis - sinceMillis })))
 
 const failEach = (moves: ReadonlyArray<PlannedMove>, why: Pick<DispatchFailed, "detail" | "isWithdrawn">) =>
   Effect.succeed(moves.map((move) => new DispatchFailed({ move, ...why })))
@@ -31,10 +24,7 @@ export const watchedMoves = Effect.gen(function* () {
   const batches = new Set<Batch>()
 
   /** Returns the moves that failed. */
-  const track = (
-    moves: ReadonlyArray<PlannedMove>,
-    work: () => Effect.Effect<ReadonlyArray<DispatchFailed>>
-  ) =>
+  const track = (moves: ReadonlyArray<PlannedMove>, work: () => Effect.Effect<ReadonlyArray<DispatchFailed>>) =>
     Effect.acquireUseRelease(
       Effect.map(monotonicMillis, (sinceMillis) => {
         const batch = { moves, sinceMillis }

@@ -1,11 +1,5 @@
 /** The user's placement and the planner, with operators' drains applied and the outcome of the last attempt remembered. */
-import {
-  type ClusterSnapshot,
-  type DecidedPlan,
-  Placement,
-  PlacementUnavailable,
-  Planner
-} from "@coterie/rebalancer"
+import { type ClusterSnapshot, type DecidedPlan, Placement, PlacementUnavailable, Planner } from "@coterie/rebalancer"
 import { withDrains } from "@coterie/rebalancer/backlog"
 import { Duration, Effect } from "effect"
 
@@ -15,7 +9,10 @@ import type { ShardFacts } from "../core/rules.ts"
 /** Shorter than a sweep and a command wait, so that they get this failure and not their own timeout. */
 const readTimeout = Duration.seconds(8)
 
-/** A new leader needs a moment to load the drains and pauses. With `readTimeout`, this stays below the 10 s that a sweep waits. */
+/**
+ * A new leader needs a moment to load the drains and pauses. With `readTimeout`, this stays below the 10 s that a sweep
+ * waits.
+ */
 const overridesTimeout = Duration.millis(1500)
 
 /** Wraps the ports of the context. A throw or a hang of the user's `read` becomes `PlacementUnavailable`. */
@@ -47,9 +44,7 @@ export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (decided: De
   const noted = Effect.tapError(readGiven, ({ detail }) => fail({ step: "read the placement", detail }))
   return {
     /** Reads without taking note, for reports. */
-    read: Effect.zipWith(readGiven, overrides.current, (snapshot, { drained }) =>
-      withDrains(snapshot, drained)
-    ),
+    read: Effect.zipWith(readGiven, overrides.current, (snapshot, { drained }) => withDrains(snapshot, drained)),
     placement: {
       read: Effect.zipWith(noted, stored, (snapshot, { drained }) => withDrains(snapshot, drained)),
       isCpuRelative: placement.isCpuRelative === true

@@ -40,11 +40,7 @@ const makeMachines = Effect.fnUntraced(function* ({ lastOf, reportOf }: LastRepo
 })
 
 export const makeAddress = Effect.fnUntraced(function* ({ ends }: NodeCalls, reports: LastReports) {
-  const [{ self }, isReplaced, machines] = [
-    yield* Membership,
-    yield* makeIsReplaced,
-    yield* makeMachines(reports)
-  ]
+  const [{ self }, isReplaced, machines] = [yield* Membership, yield* makeIsReplaced, yield* makeMachines(reports)]
   return Effect.fnUntraced(function* (group: string) {
     if (isReplaced())
       return yield* new EngineUnavailable({
@@ -75,9 +71,7 @@ type Machines = Effect.Success<Effect.Success<ReturnType<typeof makeMachines>>>
 
 const addressesOf = (all: Machines, scheme: string, port: number) => {
   // A machine that is down belongs in the list too. If it has never reported here, the others show whether its agent's address will do.
-  const usesAgentHosts = all.every(
-    ({ agentHost, forwarder }) => (forwarder?.address ?? agentHost) === agentHost
-  )
+  const usesAgentHosts = all.every(({ agentHost, forwarder }) => (forwarder?.address ?? agentHost) === agentHost)
   const addresses = all.flatMap(({ agentHost, forwarder, id, isDown, responds }) => {
     const host = forwarder?.address ?? (isDown && usesAgentHosts ? agentHost : undefined)
     if (host === undefined) return []

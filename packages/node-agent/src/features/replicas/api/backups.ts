@@ -8,7 +8,10 @@ import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { EndpointsReport } from "../model/responses.ts"
 import { BackupFailed } from "./routes.ts"
 
-/** Tries one voter after the other. The leader comes late, because every write waits for it. The nodes that could not list their backups come last. */
+/**
+ * Tries one voter after the other. The leader comes late, because every write waits for it. The nodes that could not
+ * list their backups come last.
+ */
 export const backUpNow = Effect.fnUntraced(function* (
   { takeAt }: BackupTaker,
   { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">,
@@ -16,9 +19,7 @@ export const backUpNow = Effect.fnUntraced(function* (
 ) {
   const order = endpoints
     .toReversed()
-    .toSorted(
-      (one, other) => Number(unreachable.includes(one.node)) - Number(unreachable.includes(other.node))
-    )
+    .toSorted((one, other) => Number(unreachable.includes(one.node)) - Number(unreachable.includes(other.node)))
   const failures = new Map<string, ReadonlyArray<string>>()
   for (const { name, node } of order) {
     const result = yield* Effect.result(takeAt(node, { group, name }))
@@ -26,8 +27,7 @@ export const backUpNow = Effect.fnUntraced(function* (
     const why = messageOf(result.failure)
     failures.set(why, [...(failures.get(why) ?? []), node])
   }
-  if (failures.size === 0)
-    return yield* new EngineUnavailable({ detail: `no voter of group ${group} is running` })
+  if (failures.size === 0) return yield* new EngineUnavailable({ detail: `no voter of group ${group} is running` })
   const reasons = [...failures].map(([why, nodes]) => `on ${listed(nodes.toSorted())}, ${why}`)
   return yield* new BackupFailed({ detail: `group ${group} was not backed up: ${reasons.join("; ")}` })
 })

@@ -15,7 +15,10 @@ import type { LastReports } from "../state/lastReports.ts"
 /** However many clients ask, a node is asked at most this often. */
 const maxAgeMillis = 250
 
-/** Returns whether the other agents have taken this one off their list. It then hears of no move, so it gives out no address. */
+/**
+ * Returns whether the other agents have taken this one off their list. It then hears of no move, so it gives out no
+ * address.
+ */
 export const makeIsReplaced = Effect.map(
   Effect.service(PeerNetwork),
   ({ agents }) =>
@@ -33,8 +36,7 @@ export const makeEndpoints = Effect.fnUntraced(function* (
       ? Effect.undefined
       : reportOf(member.id, (last) => ({ maxAgeMillis: (last.responds ? 1 : 4) * maxAgeMillis }))
   return Effect.fnUntraced(function* (group: string) {
-    if (isReplaced())
-      return yield* unavailable(`${self} is not one of the platform's agents now; ask another agent`)
+    if (isReplaced()) return yield* unavailable(`${self} is not one of the platform's agents now; ask another agent`)
     const reports = yield* Effect.forEach(yield* members, currentReport, { concurrency: "unbounded" })
     const current = reports.flatMap((report) => (report?.responds === true ? [report] : []))
     const all = replicasOf(group).filter((one) => endOf(one, ends) !== "deleted")

@@ -26,11 +26,7 @@ interface RequestedGroup {
   readonly profile?: string | undefined
 }
 
-export const createRequest = (
-  group: string,
-  { profile = "default", replicas = 3 }: RequestedGroup,
-  by: string
-) => ({
+export const createRequest = (group: string, { profile = "default", replicas = 3 }: RequestedGroup, by: string) => ({
   group,
   replicas,
   profile,
@@ -65,9 +61,7 @@ export const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator
         coordinator.settle({ action: "discard", ...params, ...payload, by })
       ),
     clearMark: ({ params, payload, request }) =>
-      changing(request, { body: ["node", "dryRun"] }, (by) =>
-        coordinator.clearMark({ ...params, ...payload, by })
-      ),
+      changing(request, { body: ["node", "dryRun"] }, (by) => coordinator.clearMark({ ...params, ...payload, by })),
     replicas: () =>
       Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
         schema: "replicas/v1" as const,
@@ -100,10 +94,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
   const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
-  const [restores, creating] = [
-    yield* makeRestores(coordinator, nodes),
-    creatingWith(checkPort, nodes.tenants)
-  ]
+  const [restores, creating] = [yield* makeRestores(coordinator, nodes), creatingWith(checkPort, nodes.tenants)]
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
@@ -111,10 +102,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
       ),
     set: ({ params, payload, request }) =>
       changing(request, { body: ["replicas", "port", "clientCa", "maxBytes"] }, (by) =>
-        Effect.andThen(
-          checkPort(payload.port),
-          setGroup({ ...params, ...payload, by }, coordinator, nodes.tenants)
-        )
+        Effect.andThen(checkPort(payload.port), setGroup({ ...params, ...payload, by }, coordinator, nodes.tenants))
       ),
     restore: ({ params, payload: { backup, ...payload }, request }) =>
       changing(request, strictly("backup", "again", "votersGone"), (by) =>
@@ -170,11 +158,7 @@ const creatingWith =
         : { ...change, sentences: [...change.sentences, ...sentences] }
     })
 
-const setGroup = Effect.fnUntraced(function* (
-  wanted: SetRequest,
-  coordinator: Coordinator,
-  tenants: Tenants
-) {
+const setGroup = Effect.fnUntraced(function* (wanted: SetRequest, coordinator: Coordinator, tenants: Tenants) {
   if (wanted.clientCa === undefined && wanted.maxBytes === undefined) return yield* coordinator.resize(wanted)
   const { profile = "default" } = yield* coordinator.show(wanted.group)
   const { settings } = yield* tenants.admit(wanted.group, profile, wanted)
@@ -194,9 +178,8 @@ const serveUploads = (
     restore: ({ params, query, request }) =>
       changing(request, { query: creationFields }, (by) =>
         withBackup(request, (backup) =>
-          creating(
-            { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
-            (wanted) => restores.create(wanted, backup)
+          creating({ ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" }, (wanted) =>
+            restores.create(wanted, backup)
           )
         )
       ),

@@ -1,4 +1,7 @@
-/** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
+/**
+ * Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a
+ * coordinator.
+ */
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect } from "effect"
@@ -24,7 +27,10 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
   const serves = (replica: ReportedReplica) =>
     !isReplaced() &&
     isAdvertised(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends), nodes.marks.current())
-  /** For a leader that no report shows, a local voter that may serve must list it. A group outside the platform has no such voter. */
+  /**
+   * For a leader that no report shows, a local voter that may serve must list it. A group outside the platform has no
+   * such voter.
+   */
   const isVouchedFor = Effect.fnUntraced(function* (group: string, leader: string, node: string) {
     const { groupReports } = yield* reports.reportOf(self, () => ({ maxAgeMillis: missMillis }))
     const own = groupReports.get(group)?.replicas ?? []
@@ -74,7 +80,10 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
 
 const leads = ({ follows, name }: ReportedReplica): boolean => follows === name
 
-/** Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied, so its node reads it again. */
+/**
+ * Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied,
+ * so its node reads it again.
+ */
 const makeReplicaFinder =
   ({ reportOf }: LastReports, settings: Settings) =>
   (node: string, group: string, name: string) => {

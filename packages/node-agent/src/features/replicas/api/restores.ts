@@ -1,4 +1,7 @@
-/** Creates or restores a group from a backup. The node that has the file takes the first replica, so that the file travels at most once. */
+/**
+ * Creates or restores a group from a backup. The node that has the file takes the first replica, so that the file
+ * travels at most once.
+ */
 import { formatBytes } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Effect, Fiber } from "effect"
@@ -18,17 +21,14 @@ type Wanted = Omit<RestoreRequest, "from" | "node">
 
 /** Runs `use` on the backup that is the request's body. */
 export const withBackup = <A, E>(http: HttpServerRequest, use: (backup: Backup) => Effect.Effect<A, E>) =>
-  withUpload(http, (bytes) =>
-    Effect.flatMap(backupLogin(http), (login) => use({ _tag: "backup", bytes, login }))
-  )
+  withUpload(http, (bytes) => Effect.flatMap(backupLogin(http), (login) => use({ _tag: "backup", bytes, login })))
 
 export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinator, nodes: NodeCalls) {
   const [{ self }, scope] = [yield* Membership, yield* Effect.scope]
   const create = Effect.fnUntraced(function* (request: Parameters<Coordinator["create"]>[0], backup: Backup) {
     const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
     if (order === undefined) return change
-    const tell = (hasFailed: boolean) =>
-      coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
+    const tell = (hasFailed: boolean) => coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
     const restoring = nodes.restore(order, backup).pipe(
       Effect.mapError(({ message }) => refuse(`nothing was restored: ${message}`)),
       Effect.onError(() => Effect.ignore(tell(true))),
@@ -44,9 +44,7 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
     const change = yield* coordinator.restore({ ...request, node: self, from: { _tag: "Upload", key } })
     if (change.isDone) return change
     // The upload may outlast the coordinator's response.
-    const warnings = yield* Effect.mapError(built, ({ message }) =>
-      refuse(`nothing was restored: ${message}`)
-    )
+    const warnings = yield* Effect.mapError(built, ({ message }) => refuse(`nothing was restored: ${message}`))
     return { ...change, sentences: [...change.sentences, ...warnings] }
   }, Effect.scoped)
   const fromListed = Effect.fnUntraced(function* (request: Wanted, name: string, http: HttpServerRequest) {

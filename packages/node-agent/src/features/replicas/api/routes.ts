@@ -41,8 +41,7 @@ const node = Schema.NonEmptyString.check(Schema.isMaxLength(160)).annotate({
 
 const changeFields = {
   id: Schema.optional(Schema.String).annotate({
-    description:
-      "The group's id, as a dry run returns it. The request is refused if the group has another one."
+    description: "The group's id, as a dry run returns it. The request is refused if the group has another one."
   }),
   dryRun: Schema.optional(Schema.Boolean)
 }
@@ -133,9 +132,7 @@ export const GroupListApi = HttpApiGroup.make("groupList")
         maxBytes: Schema.optional(maxBytes),
         dryRun: changeFields.dryRun
       })
-    }).annotateMerge(
-      describe("Create an empty group, by default with 3 replicas. A repeat changes nothing.")
-    ),
+    }).annotateMerge(describe("Create an empty group, by default with 3 replicas. A repeat changes nothing.")),
     HttpApiEndpoint.get("show", "/v1/groups/:group", {
       params,
       query: { details: Schema.optional(Schema.Literal("true")) },
@@ -161,9 +158,7 @@ export const GroupListApi = HttpApiGroup.make("groupList")
         )
       )
     }).annotateMerge(
-      describe(
-        "Change a group's number of replicas, its port, its CA or its limit. `null` removes a CA or a limit."
-      )
+      describe("Change a group's number of replicas, its port, its CA or its limit. `null` removes a CA or a limit.")
     ),
     HttpApiEndpoint.post("restore", "/v1/groups/:group/restore", {
       ...change,
@@ -191,9 +186,7 @@ export const GroupListApi = HttpApiGroup.make("groupList")
       params,
       success: BackupListReport,
       error: NotThere
-    }).annotateMerge(
-      describe("A group's backups with their nodes, also after its deletion. It needs no coordinator.")
-    ),
+    }).annotateMerge(describe("A group's backups with their nodes, also after its deletion. It needs no coordinator.")),
     HttpApiEndpoint.get("address", "/v1/groups/:group/address", {
       params,
       success: AddressReport,
@@ -225,9 +218,7 @@ export const GroupBackupApi = HttpApiGroup.make("groupBackups")
         dryRun: Schema.optional(Schema.Literal("true"))
       }
     }).annotateMerge(
-      describe(
-        "Create a group from the engine's backup, which is the body. This node takes the first replica."
-      )
+      describe("Create a group from the engine's backup, which is the body. This node takes the first replica.")
     ),
     HttpApiEndpoint.put("replace", "/v1/groups/:group/data", {
       ...change,

@@ -1,4 +1,7 @@
-/** Lists and restarts this node's replicas for `coterie restart`. Any agent passes a request on to the node that it names. */
+/**
+ * Lists and restarts this node's replicas for `coterie restart`. Any agent passes a request on to the node that it
+ * names.
+ */
 import { fewOf } from "@coterie/election/rules"
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
@@ -60,8 +63,7 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
   const outdated = toSentence(outdatedOn(host))
-  const restart = (names: ReadonlyArray<string>) =>
-    Effect.provideContext(restartHere(host, self, names), services)
+  const restart = (names: ReadonlyArray<string>) => Effect.provideContext(restartHere(host, self, names), services)
   yield* outdatedCall.serve(calls, () => outdated)
   yield* restartCall.serve(calls, restart)
   yield* serve(ProfilesApi, {
@@ -80,9 +82,7 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
             if (typeof error === "string") return [{ node, reason: error }]
             return error.reason === "no_answer" ? [] : [{ node, reason: error.message }]
           }),
-          ...all.flatMap(({ id, state }) =>
-            state === "dead" ? [{ node: id, reason: "its agent is down" }] : []
-          )
+          ...all.flatMap(({ id, state }) => (state === "dead" ? [{ node: id, reason: "its agent is down" }] : []))
         ]
       }
     }),
@@ -90,9 +90,7 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
       (id === self
         ? restart(names)
         : Effect.catchTag(restartCall.call(calls, id, names), "CallFailed", ({ message }) =>
-            Effect.fail(
-              new ReplicaRestartFailed({ detail: `${message}; the replicas on ${id} may have restarted` })
-            )
+            Effect.fail(new ReplicaRestartFailed({ detail: `${message}; the replicas on ${id} may have restarted` }))
           )
       ).pipe(Effect.map((replicas) => ({ schema: "restarted-replicas/v1" as const, replicas })))
   })
@@ -105,11 +103,7 @@ const exitTime = "2 seconds"
 
 const restartsAtOnce = 8
 
-const restartHere = Effect.fnUntraced(function* (
-  host: CheckedHost,
-  self: string,
-  names: ReadonlyArray<string>
-) {
+const restartHere = Effect.fnUntraced(function* (host: CheckedHost, self: string, names: ReadonlyArray<string>) {
   const orFail = Effect.mapError(
     ({ message }: ReplicaFailure) => new ReplicaRestartFailed({ detail: `${self}: ${message}` })
   )

@@ -1,4 +1,7 @@
-/** Decides whether a backup that has just been written may appear. The inspection comes after it, so it covers all that the file holds. */
+/**
+ * Decides whether a backup that has just been written may appear. The inspection comes after it, so it covers all that
+ * the file holds.
+ */
 import type { EngineReading } from "@coterie/election"
 import { Effect, Result } from "effect"
 
@@ -11,7 +14,10 @@ import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
 
-/** Replicas copy each other's pages, and an inspection checks only small files. So another node must have a backup without the fault. */
+/**
+ * Replicas copy each other's pages, and an inspection checks only small files. So another node must have a backup
+ * without the fault.
+ */
 const isOwnFault = Effect.fnUntraced(function* (
   { group, node, spec }: ReportedReplica,
   reading: EngineReading | undefined,
@@ -24,12 +30,14 @@ const isOwnFault = Effect.fnUntraced(function* (
 
 const votersOf = ({ record }: ReportedReplica) => record?.identity?.voters ?? []
 
-const faultsOf = ({ host }: LocalNode) =>
-  Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
+const faultsOf = ({ host }: LocalNode) => Effect.orElseSucceed(host.diskFaults ?? Effect.undefined, () => undefined)
 
 export const timesFullOf = (node: LocalNode) => Effect.map(faultsOf(node), (disk) => disk?.timesFull)
 
-/** Fails if the file must go. A check that cannot run never stops all backups of a group. `timesFull` is from before the backup. */
+/**
+ * Fails if the file must go. A check that cannot run never stops all backups of a group. `timesFull` is from before the
+ * backup.
+ */
 export const approveBackup = Effect.fnUntraced(function* (
   node: InspectingNode,
   replica: ReportedReplica,

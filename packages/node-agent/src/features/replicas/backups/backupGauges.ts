@@ -14,8 +14,7 @@ const overdue = Metric.gauge("replicas_backup_overdue", {
 })
 
 const failing = Metric.gauge("replicas_backup_failing", {
-  description:
-    "1 for each member that keeps failing to take or copy backups, by step; reported by the agents' leader"
+  description: "1 for each member that keeps failing to take or copy backups, by step; reported by the agents' leader"
 })
 
 /** Yields each gauge with its value. */
@@ -30,7 +29,6 @@ export function* backupGauges(
   }
   for (const [member, node] of cluster.nodes) {
     if (failingBackups(node).length > 0) yield [Metric.withAttributes(failing, { member, step: "take" }), 1]
-    if (node.backups?.copyProblem !== undefined)
-      yield [Metric.withAttributes(failing, { member, step: "copy" }), 1]
+    if (node.backups?.copyProblem !== undefined) yield [Metric.withAttributes(failing, { member, step: "copy" }), 1]
   }
 }

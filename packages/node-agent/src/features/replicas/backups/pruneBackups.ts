@@ -31,12 +31,9 @@ export const pruneBackups = Effect.fnUntraced(function* (
     const byId = Map.groupBy(all, ({ id }) => id)
     yield* backups.prune({
       suspect: files.flatMap(({ isSuspect, name }) => (isSuspect === true ? name : [])),
-      endedIds: union(files.map(({ id }) => id)).filter(
-        (id) => (ends.get(id) ?? "abandoned") !== "abandoned"
-      ),
+      endedIds: union(files.map(({ id }) => id)).filter((id) => (ends.get(id) ?? "abandoned") !== "abandoned"),
       superseded: expired.flatMap(({ id, name, takenAt }) =>
-        byId.get(id)?.some((other) => other.name !== name && other.ageMs < now - takenAt - marginMillis) ===
-        true
+        byId.get(id)?.some((other) => other.name !== name && other.ageMs < now - takenAt - marginMillis) === true
           ? name
           : []
       )

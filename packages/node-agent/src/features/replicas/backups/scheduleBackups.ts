@@ -1,22 +1,28 @@
 /**
  * Takes the scheduled backups of this node's voters.
  *
- * Backups matter most when the cluster is in trouble, so the schedule depends on no coordinator and on no stored timer. Each node backs up its own
- * voters, one at a time, and its own files say when: a backup is due once the newest file of the group's id is as old as the profile's interval.
+ * Backups matter most when the cluster is in trouble, so the schedule depends on no coordinator and on no stored timer.
+ * Each node backs up its own voters, one at a time, and its own files say when: a backup is due once the newest file of
+ * the group's id is as old as the profile's interval.
  *
- * Say `orders` has voters on n1, n2 and n3, and is backed up hourly. Each node writes its own file every hour, so the loss of n1 leaves two. If n2's
- * agent restarts 40 minutes after a backup, it finds the file and waits 20 more. If the voter on n3 moves to n4, n4 has no file and takes one at
- * once. So does every voter after a restore, which gives the group a new id.
+ * Say `orders` has voters on n1, n2 and n3, and is backed up hourly. Each node writes its own file every hour, so the
+ * loss of n1 leaves two. If n2's agent restarts 40 minutes after a backup, it finds the file and waits 20 more. If the
+ * voter on n3 moves to n4, n4 has no file and takes one at once. So does every voter after a restore, which gives the
+ * group a new id.
  *
  * What must hold:
  *
- * - A file that is suspect or dated in the future does not count (`latestById`). Otherwise a clock that was once a year ahead would stop the backups.
- * - A replica that is down, hung, damaged or without a leader is skipped, and that is no failure: its health shows the cause.
- * - A failed backup is retried after 2 s, doubling up to a minute. Only the third failure in a row is reported, because an election or a restart
- *   causes fewer.
- * - The node's report stays current while a backup takes long. The coordinator tells from it whether a group is overdue (`core/backupState.ts`).
+ * - A file that is suspect or dated in the future does not count (`latestById`). Otherwise a clock that was once a year
+ *   ahead would stop the backups.
+ * - A replica that is down, hung, damaged or without a leader is skipped, and that is no failure: its health shows the
+ *   cause.
+ * - A failed backup is retried after 2 s, doubling up to a minute. Only the third failure in a row is reported, because
+ *   an election or a restart causes fewer.
+ * - The node's report stays current while a backup takes long. The coordinator tells from it whether a group is overdue
+ *   (`core/backupState.ts`).
  *
- * `takeBackup.ts` waits for the replica to catch up, `approveBackup.ts` decides whether the file is kept, and `pruneBackups.ts` has old ones deleted.
+ * `takeBackup.ts` waits for the replica to catch up, `approveBackup.ts` decides whether the file is kept, and
+ * `pruneBackups.ts` has old ones deleted.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"
@@ -85,8 +91,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   })
   const takeIfDue = Effect.fnUntraced(function* ([id, { replica }]: readonly [string, Scheduled]) {
     const { count = 0, retryAt = -Infinity } = failures.get(id) ?? {}
-    if (!isDue(scheduled.get(id), yield* Clock.currentTimeMillis) || (yield* monotonicMillis) < retryAt)
-      return false
+    if (!isDue(scheduled.get(id), yield* Clock.currentTimeMillis) || (yield* monotonicMillis) < retryAt) return false
     const result = yield* Effect.result(takeHere(replica))
     if (result._tag === "Success") failures.delete(id)
     else {
@@ -112,9 +117,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
 })
 
 const isDue = (one: Scheduled | undefined, now: number): boolean =>
-  one?.replica.follows !== undefined &&
-  isUsable(one.health) &&
-  now - (one.takenAt ?? -Infinity) >= one.everyMs
+  one?.replica.follows !== undefined && isUsable(one.health) && now - (one.takenAt ?? -Infinity) >= one.everyMs
 
 const lastingProblem = (failures: Failures | undefined) =>
   (failures?.count ?? 0) < failuresReported ? undefined : failures?.problem

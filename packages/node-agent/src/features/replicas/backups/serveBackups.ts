@@ -9,11 +9,7 @@ import { scheduleBackups } from "./scheduleBackups.ts"
 import { serveBackupTaker } from "./takeBackup.ts"
 
 /** Runs until the scope closes. An agent whose host takes no backups still passes requests on. */
-export const serveBackups = Effect.fnUntraced(function* (
-  node: InspectingNode,
-  calls: NodeCalls,
-  reports: LastReports
-) {
+export const serveBackups = Effect.fnUntraced(function* (node: InspectingNode, calls: NodeCalls, reports: LastReports) {
   const taker = yield* serveBackupTaker(node, calls, reports)
   const { backups } = node.host
   if (backups !== undefined) {

@@ -33,9 +33,7 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
     reportOf(self, () => ({ maxAgeMillis: 500 })),
     ({ groupReports }) =>
       [...groupReports.values()].flatMap(({ replicas }) =>
-        replicas.filter((one) =>
-          mayServe({ ...one, isRunning: true }, knowledgeOf(replicas, node.ended.ends))
-        )
+        replicas.filter((one) => mayServe({ ...one, isRunning: true }, knowledgeOf(replicas, node.ended.ends)))
       )
   )
   const { runningOf, track } = yield* serveProgress
@@ -129,9 +127,7 @@ const catchUp = Effect.fnUntraced(
       schedule: Schedule.spaced("20 millis")
     })
   },
-  Effect.mapError(
-    (why) => new Failed({ message: `cannot confirm that the replica has caught up: ${why.message}` })
-  ),
+  Effect.mapError((why) => new Failed({ message: `cannot confirm that the replica has caught up: ${why.message}` })),
   Effect.timeoutOrElse({
     duration: "15 seconds",
     orElse: () => Effect.fail(new Failed({ message: "the replica has not caught up" }))

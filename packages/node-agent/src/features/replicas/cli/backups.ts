@@ -50,8 +50,7 @@ export const listBackups = Effect.fnUntraced(function* (group: string) {
   const report = yield* ask(GroupListApi, ({ groupList }) => groupList.backups({ params: { group } }))
   const { backups, unreachable } = report
   if (backups.length === 0) yield* note(`found no backup of group ${group}`)
-  if (unreachable.length > 0)
-    yield* note(`${listed(unreachable)} did not respond, and may have other backups`)
+  if (unreachable.length > 0) yield* note(`${listed(unreachable)} did not respond, and may have other backups`)
   const rows = backups.map(({ ageMs, isCopied, name, node, sizeBytes, ...rest }) => [
     name,
     node,

@@ -29,9 +29,7 @@ export const replicasCommand = Command.make("replicas", {}, () =>
   })
 )
 
-const rebalanceCommand = Command.make("rebalance", {}, () =>
-  asking(queries, ({ showMoves }) => showMoves)
-).pipe(
+const rebalanceCommand = Command.make("rebalance", {}, () => asking(queries, ({ showMoves }) => showMoves)).pipe(
   withHelp({
     description: "Show which replicas are moving, and which should move",
     uses: readFlags,
@@ -41,9 +39,7 @@ const rebalanceCommand = Command.make("rebalance", {}, () =>
 
 /** `coterie rebalance`, unless a feature that balances slots or shards has it. */
 export const rebalanceCommands = (features: ReadonlyArray<Feature>) =>
-  features.some(({ commands = [] }) => commands.some(({ name }) => name === "rebalance"))
-    ? []
-    : [rebalanceCommand]
+  features.some(({ commands = [] }) => commands.some(({ name }) => name === "rebalance")) ? [] : [rebalanceCommand]
 
 /** `coterie why replicas` */
 export const whyReplicasCommand = Command.make("replicas", { group }, ({ group }) =>
@@ -88,9 +84,7 @@ const recoverCommand = Command.make(
   })
 )
 
-const node = Argument.String("node").pipe(
-  Argument.withDescription("The id of a node, or the name of a replica")
-)
+const node = Argument.String("node").pipe(Argument.withDescription("The id of a node, or the name of a replica"))
 
 const clearMarkCommand = Command.make("clear-mark", { group, node }, (wanted) =>
   asking(managing, ({ clearMark }) => clearMark(wanted))
@@ -161,10 +155,7 @@ const createCommand = Command.make(
   "create",
   {
     group,
-    replicas: replicas.pipe(
-      Flag.withDescription("How many replicas, 3 to 15 (default 3)"),
-      Flag.withDefault(3)
-    ),
+    replicas: replicas.pipe(Flag.withDescription("How many replicas, 3 to 15 (default 3)"), Flag.withDefault(3)),
     profile: Flag.String("profile").pipe(
       Flag.withMetavar("NAME"),
       Flag.withDescription("The key of replicas.profiles with its program and flags (default: default)"),
@@ -200,10 +191,7 @@ const restoreCommand = Command.make(
     from: text("from", "FILE", "Take this file instead: a snapshot, a database or an SQL dump"),
     ...backupLogin,
     again: onOff("again", "Use the backup of the latest restore again, and give up all writes since then"),
-    votersGone: onOff(
-      "voters-gone",
-      "Declare that the old voters that the agents cannot stop are switched off"
-    ),
+    votersGone: onOff("voters-gone", "Declare that the old voters that the agents cannot stop are switched off"),
     ...consent
   },
   (wanted) => asking(givingUp, ({ restore }) => restore(wanted))
@@ -237,9 +225,7 @@ const setCommand = Command.make(
   })
 )
 
-const showCommand = Command.make("show", { group }, ({ group }) =>
-  asking(managing, ({ show }) => show(group))
-).pipe(
+const showCommand = Command.make("show", { group }, ({ group }) => asking(managing, ({ show }) => show(group))).pipe(
   withHelp({
     description: "Show a group's settings and findings, and each voter's health and usage",
     uses: readFlags,

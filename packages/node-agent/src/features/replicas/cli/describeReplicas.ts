@@ -33,9 +33,7 @@ export const describeReplicas = (overview: Overview, paint: Paint): ReadonlyArra
     ])
   return [
     ...tableLines(
-      ["NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "CPU", ...(hasDisks ? ["DISK"] : [])].map(
-        paint.strong
-      ),
+      ["NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "CPU", ...(hasDisks ? ["DISK"] : [])].map(paint.strong),
       nodes
     ),
     "",
@@ -45,8 +43,7 @@ export const describeReplicas = (overview: Overview, paint: Paint): ReadonlyArra
   ]
 }
 
-const percent = (share: number | undefined): string =>
-  share === undefined ? none : `${Math.round(share * 100)}%`
+const percent = (share: number | undefined): string => (share === undefined ? none : `${Math.round(share * 100)}%`)
 
 const describeReplica = ({
   health,
@@ -65,10 +62,7 @@ const describeReplica = ({
   return marks.length === 0 ? node : `${node} (${marks.join(", ")})`
 }
 
-export const describeMoves = (
-  { drops, holds, moves, planned }: Overview,
-  paint: Paint
-): ReadonlyArray<string> => {
+export const describeMoves = ({ drops, holds, moves, planned }: Overview, paint: Paint): ReadonlyArray<string> => {
   const rows = [
     ...moves.map(({ ageMs, cause, from = none, group, step, to }) => [
       group,

@@ -1,4 +1,7 @@
-/** Runs `coterie group delete`, `recover`, `restore` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
+/**
+ * Runs `coterie group delete`, `recover`, `restore` and `discard`. Each prints the result of a dry run first, and then
+ * asks for confirmation.
+ */
 import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -89,19 +92,13 @@ interface RestoreFlags extends Consent, LoginFlags {
 export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   const { again, backup, from, group, votersGone } = flags
   if ((backup === undefined) === (from === undefined))
-    return yield* usageError(
-      `give either a file with --from, or a name that coterie group backups ${group} lists`
-    )
+    return yield* usageError(`give either a file with --from, or a name that coterie group backups ${group} lists`)
   const [params, { sentences, withBackup }] = [{ group }, yield* prepareUpload(from, group, flags)]
   const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
     const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
     return backup === undefined
       ? ask(GroupBackupApi, ({ groupBackups }) => groupBackups.replace({ params, query }), patience)
-      : ask(
-          GroupListApi,
-          ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }),
-          patience
-        )
+      : ask(GroupListApi, ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }), patience)
   }
   const preview = Effect.map(send({ dryRun: true }, changePatience), (report) => ({
     ...report,
@@ -116,11 +113,7 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
 }, Effect.scoped)
 
 const sendDiscard = (group: string, node: string, how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) =>
-  ask(
-    ReplicasApi,
-    ({ replicas }) => replicas.discard({ params: { group }, payload: { ...how, node } }),
-    changePatience
-  )
+  ask(ReplicasApi, ({ replicas }) => replicas.discard({ params: { group }, payload: { ...how, node } }), changePatience)
 
 export const discard = Effect.fnUntraced(function* ({
   node,
@@ -135,9 +128,7 @@ export const discard = Effect.fnUntraced(function* ({
   const { groups } = yield* ask(ReplicasApi, ({ replicas }) => replicas.replicas())
   const all = groups.find((one) => one.group === group)?.replicas.filter(({ isOld }) => isOld === true) ?? []
   const send = Effect.fnUntraced(function* (how: Pick<ReplicaRequest, "dryRun" | "id">) {
-    const reports = yield* Effect.forEach(all, ({ name }) =>
-      sendDiscard(group, name, { ...how, replica: name })
-    )
+    const reports = yield* Effect.forEach(all, ({ name }) => sendDiscard(group, name, { ...how, replica: name }))
     const none = `no responding node has an old replica of group ${group}`
     const sentences = all.length === 0 ? [none] : reports.flatMap((one) => one.sentences)
     const isDone = reports.every((one) => one.isDone)

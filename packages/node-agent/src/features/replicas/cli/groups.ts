@@ -46,9 +46,7 @@ export const create = Effect.fnUntraced(function* ({
     ...(typeof tenancy.maxBytes === "number" && { maxBytes: tenancy.maxBytes })
   }
   if (from === undefined && (username ?? passwordFile) !== undefined)
-    return yield* usageError(
-      "--username and --password-file name an account in a backup, so they need --from"
-    )
+    return yield* usageError("--username and --password-file name an account in a backup, so they need --from")
   const params = { group }
   const report = yield* from === undefined
     ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
@@ -102,8 +100,7 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
   const watch = Effect.gen(function* () {
     for (let last = ""; ; yield* Effect.sleep(pollMillis)) {
       const record = yield* pollRecord(group)
-      if (record.id !== id)
-        return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
+      if (record.id !== id) return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
       if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
       if (record.isWhole) return record
       const line = describeProgress(record)
@@ -119,11 +116,9 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
   yield* printReport(GroupRecordReport, record, () => lines)
 })
 
-const addressOf = (group: string) =>
-  ask(GroupListApi, ({ groupList }) => groupList.address({ params: { group } }))
+const addressOf = (group: string) => ask(GroupListApi, ({ groupList }) => groupList.address({ params: { group } }))
 
-const endpointsOf = (group: string) =>
-  ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))
+const endpointsOf = (group: string) => ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))
 
 const urlsOf = ({ addresses }: typeof AddressReport.Type): string => addresses.map(({ url }) => url).join(",")
 
@@ -154,9 +149,7 @@ export const untilServing = Effect.fnUntraced(
   function* (group: string) {
     if ((yield* pollRecord(group)).port === undefined) return
     const isOpen = Effect.zipWith(endpointsOf(group), addressOf(group), (serving, { addresses }) =>
-      addresses.some(
-        ({ isListening, node }) => isListening && serving.endpoints.some((one) => one.node === node)
-      )
+      addresses.some(({ isListening, node }) => isListening && serving.endpoints.some((one) => one.node === node))
     )
     yield* Effect.repeat(
       Effect.orElseSucceed(isOpen, () => false),
@@ -192,9 +185,7 @@ export const set = Effect.fnUntraced(function* ({
   if (detach) return yield* printChange(report, report.sentences)
   if ((flags.clientCa ?? flags.maxSize) !== undefined) yield* note(report.sentences.join("\n"))
   // A suspended group would never be whole.
-  yield* (yield* pollRecord(group)).isSuspended === true
-    ? printChange(report, [])
-    : untilWhole(group, report.id)
+  yield* (yield* pollRecord(group)).isSuspended === true ? printChange(report, []) : untilWhole(group, report.id)
 })
 
 /** The record's `ready` says only that the creation has ended. A coordinator of an earlier release omits `hasQuorum`. */
@@ -232,9 +223,7 @@ export const show = (group: string) =>
       ...(record.port === undefined ? [] : [`port: ${record.port}`]),
       ...(record.sizeBytes === undefined ? [] : [`size: ${describeSize(record)}`]),
       ...(record.details?.access ?? []),
-      ...(record.health ?? []).flatMap((one) =>
-        [describeHealth(one.name, one)].concat(usageLines(one.name, record))
-      ),
+      ...(record.health ?? []).flatMap((one) => [describeHealth(one.name, one)].concat(usageLines(one.name, record))),
       ...(record.details?.findings ?? []).map(({ code, level, summary }) =>
         printable(`${level === "note" ? "note:" : "!"} ${summary} [${code}]`)
       )
@@ -273,16 +262,9 @@ export const list = Effect.gen(function* () {
     rows.length === 0
       ? []
       : tableLines(
-          [
-            "GROUP",
-            "PORT",
-            "VOTERS",
-            "PROFILE",
-            "STATE",
-            "BACKUP",
-            ...(hasUsage ? ["SIZE", "MEMORY"] : []),
-            ""
-          ].map(paint.strong),
+          ["GROUP", "PORT", "VOTERS", "PROFILE", "STATE", "BACKUP", ...(hasUsage ? ["SIZE", "MEMORY"] : []), ""].map(
+            paint.strong
+          ),
           rows
         )
   )

@@ -1,4 +1,7 @@
-/** Any agent can query the coordinator through these calls. The coordinator responds from its last round, without reading an engine. */
+/**
+ * Any agent can query the coordinator through these calls. The coordinator responds from its last round, without
+ * reading an engine.
+ */
 import { askLeader, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, type PeerCall, PeerCalls } from "@coterie/membership"
@@ -61,15 +64,11 @@ export const askCoordinator = Effect.fnUntraced(function* (
   })
   const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
     call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
-    respond: (
-      round: ActiveRound,
-      request: Request
-    ) => Effect.Effect<Reply, NoInfer<Failure> | LeaderUnavailable>
+    respond: (round: ActiveRound, request: Request) => Effect.Effect<Reply, NoInfer<Failure> | LeaderUnavailable>
   ) {
     const here = (request: Request) => Effect.flatMap(round, (last) => respond(last, request))
     yield* call.serve(calls, here)
-    const ask =
-      election && (changes.has(call) ? askAcrossFailover : askBriefly)(call, { election, calls, here })
+    const ask = election && (changes.has(call) ? askAcrossFailover : askBriefly)(call, { election, calls, here })
     return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
       ask === undefined
         ? here(request)
@@ -84,12 +83,8 @@ export const askCoordinator = Effect.fnUntraced(function* (
       const group = last.cluster.groups.get(name)
       return group === undefined ? Effect.fail(noSuchGroup(name)) : Effect.succeed(explainGroup(group, last))
     }),
-    drain: yield* serve(drainCall, (last, { drained, node }) =>
-      Effect.succeed(replicasOn(node, drained, last))
-    ),
-    place: yield* serve(placeCall, (last, { group, replicas }) =>
-      last.tools.placer.place(group, replicas, last)
-    ),
+    drain: yield* serve(drainCall, (last, { drained, node }) => Effect.succeed(replicasOn(node, drained, last))),
+    place: yield* serve(placeCall, (last, { group, replicas }) => last.tools.placer.place(group, replicas, last)),
     settle: yield* serve(settleCall, (last, request) =>
       Effect.andThen(maySettle, changing(operations[request.action](request, last)))
     ),
@@ -123,7 +118,10 @@ const withAdvice = ({ detail }: NoLeader, call: object) =>
   new LeaderUnavailable({ detail: call === statusCall ? detail : `${detail}; ${advice}` })
 
 const isNoLeader = Schema.is(NoLeader)
-/** A change that could not be stored is not repeated, because the second error would hide that the first attempt may still take effect. */
+/**
+ * A change that could not be stored is not repeated, because the second error would hide that the first attempt may
+ * still take effect.
+ */
 const isTransient = (error: unknown): boolean =>
   Schema.is(LeaderUnavailable)(error) && error.mayTakeEffect === undefined
 
@@ -132,7 +130,10 @@ const askBriefly = <Request, Reply, Failure>(
   options: Parameters<typeof askLeader<Request, Reply, Failure | LeaderUnavailable>>[1]
 ) => askLeader(call, { ...options, patience: "1 second", isTransient })
 
-/** A lost coordinator never responds, so a change goes to the next one at once. A change also waits up to 15 s for a coordinator that is starting. */
+/**
+ * A lost coordinator never responds, so a change goes to the next one at once. A change also waits up to 15 s for a
+ * coordinator that is starting.
+ */
 const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
   const replaced = new LeaderUnavailable({ detail: "the coordinator has changed" })
   const successorOf = (peer: string) =>
@@ -141,10 +142,7 @@ const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
       schedule: Schedule.spaced("500 millis")
     })
   const call: typeof peerCall.call = (calls, peer, ...rest) =>
-    Effect.raceFirst(
-      peerCall.call(calls, peer, ...rest),
-      Effect.andThen(successorOf(peer), Effect.fail(replaced))
-    )
+    Effect.raceFirst(peerCall.call(calls, peer, ...rest), Effect.andThen(successorOf(peer), Effect.fail(replaced)))
   const first = askLeader(
     { ...peerCall, call },
     { ...options, patience: "1 second", isTransient: (error) => error !== replaced && isTransient(error) }

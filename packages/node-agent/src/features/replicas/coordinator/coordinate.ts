@@ -1,23 +1,26 @@
 /**
  * The coordinator's round. The agents' leader runs this loop to give every group its wanted voters.
  *
- * A move takes minutes, and its coordinator may die at any point. So no procedure runs from start to end. Each round builds the status of all groups
- * from the nodes' reports, plans, and starts at most one step for each group. A round follows each change of a report or a decision, and the end
- * of each step. At rest, no group takes a step.
+ * A move takes minutes, and its coordinator may die at any point. So no procedure runs from start to end. Each round
+ * builds the status of all groups from the nodes' reports, plans, and starts at most one step for each group. A round
+ * follows each change of a report or a decision, and the end of each step. At rest, no group takes a step.
  *
- * Say n1 coordinates, and n3 dies with a voter of `orders`. The reports no longer show the group as settled, so its steps begin to read it. When
- * those readings have missed the voter for `replaceAfter`, the plan names n4, which stores the intent of the move. If n1 dies now, its successor n2
- * finds that intent in n4's report, and continues the same move.
+ * Say n1 coordinates, and n3 dies with a voter of `orders`. The reports no longer show the group as settled, so its
+ * steps begin to read it. When those readings have missed the voter for `replaceAfter`, the plan names n4, which stores
+ * the intent of the move. If n1 dies now, its successor n2 finds that intent in n4's report, and continues the same
+ * move.
  *
  * What must hold:
  *
- * - A new coordinator does nothing until it has asked every living member for its report, and has read the drains and pauses. Otherwise n2 would
- *   overlook the move to n4, or move replicas during a pause.
- * - A group has one step at a time (`busy`). A move counts against `movesPerNode` from its first step on, before any report shows it (`beginning`).
+ * - A new coordinator does nothing until it has asked every living member for its report, and has read the drains and
+ *   pauses. Otherwise n2 would overlook the move to n4, or move replicas during a pause.
+ * - A group has one step at a time (`busy`). A move counts against `movesPerNode` from its first step on, before any
+ *   report shows it (`beginning`).
  * - Steps run beside the loop, so a group that hangs does not hold up the round.
- * - Each term starts with an empty memory (`core/TermMemory.ts`), so timers and backoffs start again. Only the times for which voters have been
- *   unreachable survive a new term of the same coordinator. If n3 was also a voter of the agents, they move its vote to a spare, which begins a new
- *   term just when the repairs are due. If those clocks started again then, every repair would wait for `replaceAfter` a second time.
+ * - Each term starts with an empty memory (`core/TermMemory.ts`), so timers and backoffs start again. Only the times for
+ *   which voters have been unreachable survive a new term of the same coordinator. If n3 was also a voter of the
+ *   agents, they move its vote to a spare, which begins a new term just when the repairs are due. If those clocks
+ *   started again then, every repair would wait for `replaceAfter` a second time.
  */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
@@ -119,8 +122,7 @@ const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(nodes.marks.nextChange, wake)))
   const memory = newMemory(options.silences)
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
-  const forget = (group: string) =>
-    Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
+  const forget = (group: string) => Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
     stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
   const [plan, placer, setGauges] = [makePlanner(), makePlacer(), yield* makeGauges]
@@ -160,10 +162,7 @@ const planRound = Effect.fnUntraced(function* (term: Term) {
   if (!memory.hasAskedAll) return yield* Effect.fail("the nodes' reports")
   const wanted = term.wanted()
   if (wanted === undefined) return yield* Effect.fail("its host's wanted()")
-  const decisions = yield* Effect.mapError(
-    readDecisions,
-    ({ message }) => `the drains and pauses (${message})`
-  )
+  const decisions = yield* Effect.mapError(readDecisions, ({ message }) => `the drains and pauses (${message})`)
   const retired = yield* (yield* Status).retiredMembers
   const readCluster = clusterStateOf(term, wanted.groups, decisions, retired)
   const [now, state] = [yield* monotonicMillis, yield* readCluster]
@@ -231,11 +230,7 @@ const startWork = Effect.fnUntraced(function* (
   return hasForgotten ? 0 : untilDue(memory, round.now)
 })
 
-const runTask = Effect.fnUntraced(function* (
-  task: Task,
-  { cluster, tools }: ActiveRound,
-  { memory, settings }: Term
-) {
+const runTask = Effect.fnUntraced(function* (task: Task, { cluster, tools }: ActiveRound, { memory, settings }: Term) {
   const { backoffs, beginning, busy } = memory
   const limits = Effect.map(monotonicMillis, (now) => limitsOf(settings(), now))
   const avoid = (node: string, problem: string) =>
@@ -257,10 +252,7 @@ const runTask = Effect.fnUntraced(function* (
 })
 
 /** A voter's silence is measured by readings, so they come several times within `replaceAfter`. */
-const limitsOf = (
-  { giveUpAfter, interval, replaceAfter }: ReturnType<Settings>,
-  now: number
-): ProgressLimits => ({
+const limitsOf = ({ giveUpAfter, interval, replaceAfter }: ReturnType<Settings>, now: number): ProgressLimits => ({
   now,
   pollMillis: Math.min(Duration.toMillis(interval), Duration.toMillis(replaceAfter) / 2, 20_000),
   giveUpMillis: Duration.toMillis(giveUpAfter)

@@ -13,7 +13,10 @@ interface WantedGroups {
   readonly problem: string | undefined
 }
 
-/** Asks the host in each interval, until the scope closes. Returns a function that gives the latest result, or undefined before the first. */
+/**
+ * Asks the host in each interval, until the scope closes. Returns a function that gives the latest result, or undefined
+ * before the first.
+ */
 export const followWanted = Effect.fnUntraced(function* (
   host: CheckedHost,
   settings: Settings,

@@ -91,6 +91,5 @@ const isServed = (voter: string, { registered, identity, replicas }: Coordinated
   registered === undefined ||
   (identity?.voters.includes(voter) === true &&
     replicas.some(
-      ({ name, record }) =>
-        name === voter && record?.identity?.epoch === identity.epoch && record.wanted !== undefined
+      ({ name, record }) => name === voter && record?.identity?.epoch === identity.epoch && record.wanted !== undefined
     ))

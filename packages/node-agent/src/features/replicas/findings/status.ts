@@ -15,9 +15,7 @@ export const replicasStatus = statusField({
   line: ({ groups, holds, mode, moves, nodes, planned }) =>
     [
       `${mode}, ${plural(groups, "group")} on ${plural(nodes, "node")}`,
-      ...moves
-        .slice(0, movesShown)
-        .map((move) => `${describeMove(move)} (${move.step}, ${shortDuration(move.ageMs)})`),
+      ...moves.slice(0, movesShown).map((move) => `${describeMove(move)} (${move.step}, ${shortDuration(move.ageMs)})`),
       ...(moves.length > movesShown ? [`${moves.length - movesShown} more are moving`] : []),
       ...(planned > 0 ? [`${plural(planned, "move")} planned`] : []),
       ...(planned + moves.length + holds.length === 0 ? ["nothing is moving"] : []),

@@ -1,4 +1,7 @@
-/** Compares the data of a local group's replicas, and stores the marks and findings of `core/judgeData.ts`. It needs no coordinator. */
+/**
+ * Compares the data of a local group's replicas, and stores the marks and findings of `core/judgeData.ts`. It needs no
+ * coordinator.
+ */
 import type { EngineReading } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -43,8 +46,7 @@ export const makeInspector = Effect.fnUntraced(function* (
     suspectsIn(reading, group).length > 0 ||
     (reading.findings.some(({ evidence }) => evidence?.kind === "failedWrites") &&
       findingChanges(reading, group, marks.current()).some(
-        ({ isSet, ...one }) =>
-          isSet && one.kind === "differs" && !isOverruled(marks.current(), one, reading, one.kind)
+        ({ isSet, ...one }) => isSet && one.kind === "differs" && !isOverruled(marks.current(), one, reading, one.kind)
       ))
   const fetchReports = Effect.fnUntraced(function* (reading: EngineReading) {
     const living = new Set(livingAgents(yield* members))
@@ -64,8 +66,7 @@ export const makeInspector = Effect.fnUntraced(function* (
       yield* fetchReports(first)
       const last = needsSecondLook(first, group) ? yield* Effect.delay(read(group), "3 seconds") : first
       for (const name of suspectsIn(last, group))
-        if (corruptIn(first).includes(name))
-          yield* mark({ group, name, reason: "its database file is corrupt" }, last)
+        if (corruptIn(first).includes(name)) yield* mark({ group, name, reason: "its database file is corrupt" }, last)
       yield* storeFindings(node, last, group)
       return last
     }),
@@ -79,11 +80,7 @@ export const makeInspector = Effect.fnUntraced(function* (
   }
 })
 
-const storeFindings = Effect.fnUntraced(function* (
-  { marks }: LocalNode,
-  reading: EngineReading,
-  group: string
-) {
+const storeFindings = Effect.fnUntraced(function* ({ marks }: LocalNode, reading: EngineReading, group: string) {
   const changes = findingChanges(reading, group, marks.current()).filter(
     (one) => !one.isSet || !isOverruled(marks.current(), one, reading, one.kind)
   )
@@ -97,12 +94,7 @@ const storeFindings = Effect.fnUntraced(function* (
 })
 
 /** An operator who clears a mark or a finding overrules what the replica's present process has shown. */
-const isOverruled = (
-  marks: Marks,
-  replica: Named,
-  reading: EngineReading | undefined,
-  kind: MarkKind
-): boolean => {
+const isOverruled = (marks: Marks, replica: Named, reading: EngineReading | undefined, kind: MarkKind): boolean => {
   const known = marks.get(markKey(replica, kind))
   return (
     known?.isSet === false &&

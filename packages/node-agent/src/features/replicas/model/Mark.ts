@@ -1,4 +1,7 @@
-/** A mark or a lasting finding about a replica's data. Every agent stores all of them, in a file that earlier releases leave alone. */
+/**
+ * A mark or a lasting finding about a replica's data. Every agent stores all of them, in a file that earlier releases
+ * leave alone.
+ */
 import { Schema } from "effect"
 
 import { named, Text } from "./records.ts"

@@ -1,4 +1,7 @@
-/** The registry has one entry for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
+/**
+ * The registry has one entry for each name. It holds the group that has the name now, and the deletions that some nodes
+ * have not carried out yet.
+ */
 import { Schema } from "effect"
 
 import { Names, Tenancy, Text } from "./records.ts"
@@ -13,16 +16,20 @@ const GroupSpec = Schema.Struct({
   port: Schema.optional(Schema.Natural),
   tenancy: Schema.optional(Tenancy),
   /** Its source and first node, until a majority of the wanted voters is first confirmed. */
-  founding: Schema.optional(
-    Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })
-  ),
+  founding: Schema.optional(Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })),
   /** Its former ids, and the nodes that had replicas then. A deletion must reach those too. */
   earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names })),
   /** Written only by earlier releases: see `settleEarlierRecovery`. */
   isRecovering: Schema.optional(Schema.Boolean),
-  /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
+  /**
+   * The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be
+   * down.
+   */
   voided: Schema.optional(Names),
-  /** The replica whose data the latest recovery took. After a restore, the name and the hashes of its backup, one a line. */
+  /**
+   * The replica whose data the latest recovery took. After a restore, the name and the hashes of its backup, one a
+   * line.
+   */
   source: Text
 })
 export type GroupSpec = typeof GroupSpec.Type
@@ -35,7 +42,10 @@ const Tombstone = Schema.Struct({
   voters: Names,
   /** The port at which those nodes may still serve it. */
   port: Schema.optional(Schema.Natural),
-  /** No operator has asked for it: a founding was given up. The registry may be out of date, so this spares a replica that has been ready. */
+  /**
+   * No operator has asked for it: a founding was given up. The registry may be out of date, so this spares a replica
+   * that has been ready.
+   */
   isAbandoned: Schema.optional(Schema.Boolean)
 })
 export type Tombstone = typeof Tombstone.Type

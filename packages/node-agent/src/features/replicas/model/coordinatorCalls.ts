@@ -1,4 +1,7 @@
-/** Any agent makes these calls to the coordinator. Agents of different releases exchange them, so add only optional fields. */
+/**
+ * Any agent makes these calls to the coordinator. Agents of different releases exchange them, so add only optional
+ * fields.
+ */
 import { Finding } from "@coterie/election"
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"

@@ -1,4 +1,7 @@
-/** The coordinator makes these calls to the nodes. Agents of different releases exchange them, so add only optional fields. */
+/**
+ * The coordinator makes these calls to the nodes. Agents of different releases exchange them, so add only optional
+ * fields.
+ */
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
@@ -132,9 +135,7 @@ const ReportReply = Schema.Struct({
       open: Schema.Array(Schema.Natural),
       /** The agent's own ports. The forwarder would take one of them while the agent restarts. */
       agentPorts: Schema.optional(Schema.Array(Schema.Natural)),
-      problems: Schema.Array(
-        Schema.Struct({ group: Schema.String, port: Schema.Natural, problem: Schema.String })
-      )
+      problems: Schema.Array(Schema.Struct({ group: Schema.String, port: Schema.Natural, problem: Schema.String }))
     })
   ),
   /** Absent if the caller knows this version. */
@@ -245,9 +246,7 @@ const GroupFacts = Schema.Struct({
   admitted: Schema.Array(Schema.Struct({ name: Schema.String, peerAddress: Schema.String })),
   dead: Names,
   givenUp: Names,
-  planned: Schema.optional(
-    Schema.Struct({ from: Text, to: Schema.String, name: Schema.String, cause: MoveCause })
-  ),
+  planned: Schema.optional(Schema.Struct({ from: Text, to: Schema.String, name: Schema.String, cause: MoveCause })),
   drop: Text,
   confirmedVoters: Schema.optional(Names),
   distrusted: Schema.optional(Names)
@@ -299,13 +298,13 @@ const StepReply = Schema.Struct({
 })
 export type StepReply = typeof StepReply.Type
 
-const StepFailure = Schema.Union([
-  Schema.String,
-  Schema.TaggedStruct("Unauthorized", { message: Schema.String })
-])
+const StepFailure = Schema.Union([Schema.String, Schema.TaggedStruct("Unauthorized", { message: Schema.String })])
 export type StepFailure = typeof StepFailure.Type
 
-/** The timeout covers a reading with unreachable members and one change. It is also how long a lost message holds a group up. */
+/**
+ * The timeout covers a reading with unreachable members and one change. It is also how long a lost message holds a
+ * group up.
+ */
 export const stepCall = PeerCall.make({
   name: "replicas.step",
   request: StepRequest,
@@ -325,7 +324,10 @@ export const BootstrapCommand = Schema.Struct({
   survivor: Text,
   /** A recovered group serves at once, so it gets all of them. A new group gets only its tenancy. */
   ...settingsFields,
-  /** The ids that the commit of the recovery ends. A coordinator of an earlier release sends none, and has committed already. */
+  /**
+   * The ids that the commit of the recovery ends. A coordinator of an earlier release sends none, and has committed
+   * already.
+   */
   voids: Schema.optional(Names)
 })
 export type BootstrapCommand = typeof BootstrapCommand.Type

@@ -42,7 +42,10 @@ export const GroupIdentity = Schema.Struct({
 })
 export type GroupIdentity = typeof GroupIdentity.Type
 
-/** The settings that a group's hosts enforce. The registry and the records keep them whole, so a new one needs only a field here. */
+/**
+ * The settings that a group's hosts enforce. The registry and the records keep them whole, so a new one needs only a
+ * field here.
+ */
 export const Tenancy = Schema.Struct({
   /** The hash of the CA file that its client ports trust beside the platform's. */
   clientCa: Text,
@@ -77,7 +80,10 @@ export type Assignment = typeof Assignment.Type
 
 const MembershipRecord = Schema.Struct({
   ...assignedFields,
-  /** What the replica itself last said: its voters, its members' peer addresses, and the last term in which it had a leader. */
+  /**
+   * What the replica itself last said: its voters, its members' peer addresses, and the last term in which it had a
+   * leader.
+   */
   voters: Schema.optional(Names),
   addresses: Schema.optional(Names),
   term: Schema.optional(Schema.Finite),
@@ -88,7 +94,10 @@ const MembershipRecord = Schema.Struct({
 })
 export type MembershipRecord = typeof MembershipRecord.Type
 
-/** The first replica of a recovery or restore, until its node learns whether the registry has committed its id. It is then stored as a record, or removed. */
+/**
+ * The first replica of a recovery or restore, until its node learns whether the registry has committed its id. It is
+ * then stored as a record, or removed.
+ */
 const PendingCopy = Schema.Struct({
   ...assignedFields,
   id: Schema.String,
@@ -101,17 +110,26 @@ export type PendingCopy = typeof PendingCopy.Type
 /** What a node keeps on disk about its replicas, and reports. */
 export const Records = Schema.Struct({
   intents: Schema.Array(Schema.Struct({ group: Schema.String, ...intentFields })),
-  /** Replicas that were stopped or cancelled, and may be destroyed. `mayRun`: its move was cancelled, and its host has not been told to stop it. */
+  /**
+   * Replicas that were stopped or cancelled, and may be destroyed. `mayRun`: its move was cancelled, and its host has
+   * not been told to stop it.
+   */
   retired: Schema.Array(Schema.Struct({ ...named, mayRun: Flag })),
   /** For each group, the last learner that this agent added. */
   admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String })),
-  /** The nodes of the members of its groups. Membership forgets a dead node, and its members would then count as foreign. */
+  /**
+   * The nodes of the members of its groups. Membership forgets a dead node, and its members would then count as
+   * foreign.
+   */
   knownNodes: Schema.optional(Names),
   /** One for each replica. Absent in the report of an agent that keeps none: one of an earlier release, or without keys. */
   records: Schema.optional(Schema.Array(MembershipRecord)),
   /** Absent in the report of an earlier release, whose copies wait for no commit. */
   copies: Schema.optional(Schema.Array(PendingCopy)),
-  /** The replicas that are stopped until the restore with this id has ended. Absent in the report of a node that cannot do that. */
+  /**
+   * The replicas that are stopped until the restore with this id has ended. Absent in the report of a node that cannot
+   * do that.
+   */
   held: Schema.optional(Schema.Array(Schema.Struct({ ...named, id: Schema.String })))
 })
 export type Records = typeof Records.Type

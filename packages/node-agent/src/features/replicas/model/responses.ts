@@ -14,9 +14,7 @@ const usageFields = { sizeBytes: Bytes, memoryBytes: Bytes, maxBytes: Bytes }
 const GroupState = Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"])
 
 /** Absent if the group has neither a backup nor a schedule. `ageMs` is that of the latest backup of its current id. */
-const backup = Schema.optional(
-  Schema.Struct({ ageMs: Schema.optional(Schema.Finite), isOverdue: Schema.Boolean })
-)
+const backup = Schema.optional(Schema.Struct({ ageMs: Schema.optional(Schema.Finite), isOverdue: Schema.Boolean }))
 
 /** Only replicas of the registry's groups have one. */
 export const ReplicaHealth = Schema.Struct({
@@ -165,9 +163,7 @@ export const GroupRecord = Schema.Struct({
     Schema.Struct({
       /** Who may connect, and what the group's clients can reach. */
       access: Schema.Array(Schema.String),
-      findings: Schema.Array(
-        Schema.Struct({ code: Schema.String, level: Schema.String, summary: Schema.String })
-      ),
+      findings: Schema.Array(Schema.Struct({ code: Schema.String, level: Schema.String, summary: Schema.String })),
       replicas: Schema.Array(
         Schema.Struct({
           name: Schema.String,
@@ -185,9 +181,7 @@ export const GroupRecord = Schema.Struct({
   /** False while no majority of its voters follows a leader. */
   hasQuorum: Schema.optional(Schema.Boolean),
   /** One for each voter. */
-  health: Schema.optional(
-    Schema.Array(Schema.Struct({ name: Schema.String, node: Text, ...ReplicaHealth.fields }))
-  ),
+  health: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, node: Text, ...ReplicaHealth.fields }))),
   isRecovering: Schema.optional(Schema.Boolean),
   /** Why the latest recovery or restore has failed, if this coordinator ran it. */
   recoveryFailure: Text,
@@ -216,9 +210,7 @@ export const AddressReport = Schema.Struct({
   schema: Schema.Literal("group-address/v1"),
   group: Schema.String,
   port: Schema.Natural,
-  addresses: Schema.Array(
-    Schema.Struct({ node: Schema.String, url: Schema.String, isListening: Schema.Boolean })
-  ),
+  addresses: Schema.Array(Schema.Struct({ node: Schema.String, url: Schema.String, isListening: Schema.Boolean })),
   /** The machines that are down, and whose addresses this agent does not know. */
   omitted: Schema.optional(Schema.Array(Schema.String))
 })

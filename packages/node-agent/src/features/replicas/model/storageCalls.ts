@@ -4,7 +4,10 @@ import { Schema } from "effect"
 
 import { named, Names, Text } from "./records.ts"
 
-/** Only for a replica that needs something. `roomy`: its group has the alarm NOSPACE, but this replica is well below its quota. */
+/**
+ * Only for a replica that needs something. `roomy`: its group has the alarm NOSPACE, but this replica is well below its
+ * quota.
+ */
 export const StorageReport = Schema.Struct({
   ...named,
   state: Schema.Literals(["fragmented", "running", "roomy", "failing"]),
@@ -21,7 +24,10 @@ const StorageOrder = Schema.Struct({
 })
 export type StorageOrder = typeof StorageOrder.Type
 
-/** Replies with false if the node found the order outdated or too early. The caller sets the timeout, by `replicas.giveUpAfter`. */
+/**
+ * Replies with false if the node found the order outdated or too early. The caller sets the timeout, by
+ * `replicas.giveUpAfter`.
+ */
 export const storageCall = PeerCall.make({
   name: "replicas.reclaim",
   request: StorageOrder,

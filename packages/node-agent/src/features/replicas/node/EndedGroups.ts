@@ -1,4 +1,7 @@
-/** Each node remembers the ids of deleted and recovered groups outside the registry, so that no old disk or old registry brings one back. */
+/**
+ * Each node remembers the ids of deleted and recovered groups outside the registry, so that no old disk or old registry
+ * brings one back.
+ */
 import { Effect, Queue, Schema, Semaphore, Struct } from "effect"
 
 import { EndedIds } from "../model/RegistryEntry.ts"

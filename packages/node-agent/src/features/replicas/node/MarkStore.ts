@@ -1,22 +1,23 @@
 /**
- * Stores the marks, and spreads them to all agents. A mark says that a replica's data is damaged or in doubt; `health/core/judgeData.ts` says what
- * sets one.
+ * Stores the marks, and spreads them to all agents. A mark says that a replica's data is damaged or in doubt;
+ * `health/core/judgeData.ts` says what sets one.
  *
- * A mark cannot live only beside its replica, because the disk that has damaged the data may refuse the mark too. Say n2's disk is full, and its
- * replica has lost rows. If n2 alone knew that, it would forget it at its next boot, and serve the damaged data again. Nor can a mark wait for a
- * coordinator or a quorum, since clients must stay away at once.
+ * A mark cannot live only beside its replica, because the disk that has damaged the data may refuse the mark too. Say
+ * n2's disk is full, and its replica has lost rows. If n2 alone knew that, it would forget it at its next boot, and
+ * serve the damaged data again. Nor can a mark wait for a coordinator or a quorum, since clients must stay away at
+ * once.
  *
  * So every agent keeps all marks, up to 4,000, and any agent may change one:
  *
- * - `change` takes effect in this agent's memory at once. `share` writes the marks to its disk, and sends each living agent those that it has not
- *   confirmed yet. One disk is enough for success, and it need not be n2's. `health/watchDamage.ts` repeats `share` at each interval, which reaches
- *   the agents that were down.
- * - After a boot, an agent fetches the others' marks while its host still waits to start the replicas (`fenceEnded.ts`). That is how n2 gets its own
- *   mark back.
- * - Each change raises the mark's `revision`. The higher revision wins, and a set mark wins a tie, so the order of the messages does not matter
- *   (`model/core/marks.ts`).
- * - Clearing a mark is a change too, and the cleared mark stays on record while there is room. If it were deleted while n3 is down, n3 would return
- *   and spread the old mark again.
+ * - `change` takes effect in this agent's memory at once. `share` writes the marks to its disk, and sends each living
+ *   agent those that it has not confirmed yet. One disk is enough for success, and it need not be n2's.
+ *   `health/watchDamage.ts` repeats `share` at each interval, which reaches the agents that were down.
+ * - After a boot, an agent fetches the others' marks while its host still waits to start the replicas (`fenceEnded.ts`).
+ *   That is how n2 gets its own mark back.
+ * - Each change raises the mark's `revision`. The higher revision wins, and a set mark wins a tie, so the order of the
+ *   messages does not matter (`model/core/marks.ts`).
+ * - Clearing a mark is a change too, and the cleared mark stays on record while there is room. If it were deleted while
+ *   n3 is down, n3 would return and spread the old mark again.
  */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"

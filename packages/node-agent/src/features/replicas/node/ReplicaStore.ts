@@ -1,4 +1,7 @@
-/** This is the node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
+/**
+ * This is the node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves
+ * and replicas.
+ */
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
 import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
@@ -29,8 +32,8 @@ export interface ReplicaStore {
   readonly records: () => Records
   readonly starts: () => ReadonlyArray<StartRecord>
   /**
-   * Fails if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
-   * when it returns.
+   * Fails if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on
+   * disk when it returns.
    */
   admit(token: number, change?: StoreChange): Effect.Effect<void, ReplicaFailure>
   /** Whether `admit` would refuse the token. It needs no write, so it also works on a full disk. */
@@ -39,7 +42,10 @@ export interface ReplicaStore {
   update(change: StoreChange): Effect.Effect<void, ReplicaFailure>
 }
 
-/** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
+/**
+ * Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are
+ * refused too.
+ */
 export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
   let content = yield* readState(path, Content, empty, "to cancel the moves to this node")
   const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]

@@ -1,6 +1,6 @@
 /**
- * A node starts a group's first replica: empty, from a backup, or as a copy of a survivor. A copy appears in no report and voids nothing until the
- * node has stored that the registry has committed it.
+ * A node starts a group's first replica: empty, from a backup, or as a copy of a survivor. A copy appears in no report
+ * and voids nothing until the node has stored that the registry has committed it.
  */
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
@@ -37,8 +37,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       )
     )
   // No coordinator commits a copy that was never finished, so the survivor need not wait for one.
-  for (const { id, isBuilt } of copies())
-    if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
+  for (const { id, isBuilt } of copies()) if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
   const recover = (command: BootstrapCommand, backup: Backup | undefined) =>
     buildCopy(command, backup, node, local).pipe(
       Effect.tap(() => (command.voids === undefined ? end(command.spec.id, commit) : Effect.void)),
@@ -49,9 +48,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
     found: Effect.fnUntraced(function* (command: BootstrapCommand, backup?: Backup) {
       const { group, name, survivor, voids } = command
       const work =
-        (survivor ?? voids) === undefined
-          ? createFirst(command, backup, node, local)
-          : recover(command, backup)
+        (survivor ?? voids) === undefined ? createFirst(command, backup, node, local) : recover(command, backup)
       const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
       forgetOldest(commands.set(name, { group, fiber }))
       return yield* Fiber.join(fiber)
@@ -63,8 +60,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       const building = commands.get(copies().find((one) => one.id === id)?.name ?? "")
       if (building !== undefined) yield* Fiber.await(building.fiber)
       // This check needs no write, so the survivor also runs again if the copy has filled the disk.
-      if (node.store.isDeposed(token))
-        return yield* new Refused({ message: "a later coordinator has been here" })
+      if (node.store.isDeposed(token)) return yield* new Refused({ message: "a later coordinator has been here" })
       const release = lock.withPermit(releaseReplicas(outcome, node, local))
       // The old voter also runs again if the copy's end cannot be stored.
       const ending = Effect.tapError(end(id, isCommitted ? commit : abort), () => Effect.ignore(release))
@@ -112,8 +108,7 @@ const buildCopy = Effect.fnUntraced(function* (
   const [{ group, name, spec, survivor, token, voids = [] }, { host, store }] = [command, node]
   const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
   const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
-  if (source === undefined)
-    return yield* new Failed({ message: `list() omits ${survivor} of group ${group}` })
+  if (source === undefined) return yield* new Failed({ message: `list() omits ${survivor} of group ${group}` })
   const copy = { group, name, id: spec.id, survivor, voids: union(voids, own?.spec ? [own.spec.id] : []) }
   const save = (next: PendingCopy) =>
     store.admit(token, ({ copies = [] }) => ({ copies: [...without(copies, copy), next] }))

@@ -1,4 +1,7 @@
-/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure's message names the method. */
+/**
+ * Wraps the user's host, so that each call has a timeout and each result is checked. A failure's message names the
+ * method.
+ */
 import type { BackupStore, FoundingSource, GroupPort, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
@@ -38,9 +41,7 @@ const Listed = Schema.Array(
     problem: Schema.optional(Schema.String),
     version: lenient(Schema.String),
     versionProblem: Schema.optional(Schema.String),
-    process: lenient(
-      Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
-    ),
+    process: lenient(Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })),
     awaitsRoom: lenient(Schema.Boolean),
     tenancy: lenient(Tenancy),
     databaseBytes: lenient(Bytes),
@@ -77,9 +78,7 @@ const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0
 const DiskFaults = Schema.Struct({
   isHung: Schema.Boolean,
   timesFull: Schema.Finite,
-  damaged: lenient(
-    Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String, reason: Schema.String }))
-  )
+  damaged: lenient(Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String, reason: Schema.String })))
 })
 export type DiskFaults = typeof DiskFaults.Type
 
@@ -218,9 +217,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       call("start", () => host.start(only(replica), how), timeoutsLocked, hide),
     stop: (replica: Replica) => call("stop", () => host.stop(only(replica)), timeoutsLocked),
     restartProblem: (replica: Replica) =>
-      ask("restartProblem", Schema.UndefinedOr(Schema.String), async () =>
-        host.restartProblem?.(only(replica))
-      ),
+      ask("restartProblem", Schema.UndefinedOr(Schema.String), async () => host.restartProblem?.(only(replica))),
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
     purge: (group: string) => Effect.asVoid(call("purge", async () => host.purge?.(group), timeoutsLocked)),
@@ -255,8 +252,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     lastEntry: (replica: Replica) =>
       ask("lastEntry", Schema.UndefinedOr(LastEntry), async () => host.founder?.lastEntry(only(replica))),
     restart:
-      host.restart &&
-      ((replica: Replica) => call("restart", async () => host.restart?.(only(replica)), timeoutsLocked))
+      host.restart && ((replica: Replica) => call("restart", async () => host.restart?.(only(replica)), timeoutsLocked))
   }
 }
 

@@ -1,4 +1,7 @@
-/** A node removes its replicas of deleted groups. It recognizes them by the id that its host keeps with the data, never by a name. */
+/**
+ * A node removes its replicas of deleted groups. It recognizes them by the id that its host keeps with the data, never
+ * by a name.
+ */
 import type { Replica } from "@coterie/rebalancer"
 import { Effect, FiberHandle } from "effect"
 

@@ -1,21 +1,24 @@
 /**
- * Keeps the replicas of an ended id from running. An id ends when its group is deleted, or when a recovery or restore voids it.
+ * Keeps the replicas of an ended id from running. An id ends when its group is deleted, or when a recovery or restore
+ * voids it.
  *
- * Say n1 and n2 lose power, and an operator recovers their group from n3. When the two boot, their replicas are a majority of the old voters. They
- * would elect a leader and acknowledge writes that the recovered group never sees. Their own disks know nothing of the recovery, and there may be no
- * coordinator to tell them.
+ * Say n1 and n2 lose power, and an operator recovers their group from n3. When the two boot, their replicas are a
+ * majority of the old voters. They would elect a leader and acknowledge writes that the recovered group never sees.
+ * Their own disks know nothing of the recovery, and there may be no coordinator to tell them.
  *
- * So each node stores the ended ids (`EndedGroups.ts`), and gives them to any agent that asks. An id is never used again, so one agent's word is
- * enough, however old it is.
+ * So each node stores the ended ids (`EndedGroups.ts`), and gives them to any agent that asks. An id is never used
+ * again, so one agent's word is enough, however old it is.
  *
- * - After a boot, the host restarts no replica by itself until every known agent has responded, or 10 s have passed. Then it restarts only replicas
- *   whose id has not ended. Here n3 responds, so the old replicas on n1 and n2 never start.
- * - The wait is bounded, because one dead agent must not keep every group down. So if n1 and n2 reach no agent that knows, their replicas do start,
- *   and may serve. The node keeps asking the agents that have not responded, and stops a replica as soon as it learns of its end.
+ * - After a boot, the host restarts no replica by itself until every known agent has responded, or 10 s have passed. Then
+ *   it restarts only replicas whose id has not ended. Here n3 responds, so the old replicas on n1 and n2 never start.
+ * - The wait is bounded, because one dead agent must not keep every group down. So if n1 and n2 reach no agent that
+ *   knows, their replicas do start, and may serve. The node keeps asking the agents that have not responded, and stops
+ *   a replica as soon as it learns of its end.
  * - An agent that has been out of contact is asked again, because a partition hides a recovery just as a power cut does.
  *
- * Fencing keeps the data. The one exception is a replica that was still joining a deleted group. `processHost/startGate.ts` holds the starts back,
- * and `deletions.ts` removes the replicas for which the registry has a tombstone.
+ * Fencing keeps the data. The one exception is a replica that was still joining a deleted group.
+ * `processHost/startGate.ts` holds the starts back, and `deletions.ts` removes the replicas for which the registry has
+ * a tombstone.
  */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -98,7 +101,10 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
   )
 })
 
-/** A replica that is not running is stopped once too. The host remembers that, so it stays stopped after this node has forgotten its id. */
+/**
+ * A replica that is not running is stopped once too. The host remembers that, so it stays stopped after this node has
+ * forgotten its id.
+ */
 const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const { ended, host, settings, store } = node
   const stopped = new Set<string>()

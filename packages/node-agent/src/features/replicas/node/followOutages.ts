@@ -1,4 +1,7 @@
-/** Tells the coordinator which local groups fail their clients although they have a leader, such as a group that is over its quota. */
+/**
+ * Tells the coordinator which local groups fail their clients although they have a leader, such as a group that is over
+ * its quota.
+ */
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 

@@ -25,8 +25,7 @@ export const followPermissions = Effect.fnUntraced(function* ({ engine }: LocalN
   })
   const check = Effect.gen(function* () {
     polls += 1
-    const isDue = (group: string) =>
-      polls % pollsPerCheck === 0 || denied?.some((one) => one.group === group) === true
+    const isDue = (group: string) => polls % pollsPerCheck === 0 || denied?.some((one) => one.group === group) === true
     // The leader's node checks for the whole group. A replica without a view may refuse even to name its leader.
     const own = local
       .observed()

@@ -1,4 +1,7 @@
-/** A restore stops a group's old replicas before its commit. The node records that first, so that any coordinator can let them run again. */
+/**
+ * A restore stops a group's old replicas before its commit. The node records that first, so that any coordinator can
+ * let them run again.
+ */
 import { Effect } from "effect"
 
 import { Failed } from "../../../runtime/replicaFailure.ts"
@@ -13,8 +16,7 @@ export const holdReplica = Effect.fnUntraced(function* (
   local: LocalReplicas
 ) {
   const replica = (yield* local.list).find(isSame(hold))
-  if (replica === undefined)
-    return yield* new Failed({ message: `list() omits ${hold.name} of group ${hold.group}` })
+  if (replica === undefined) return yield* new Failed({ message: `list() omits ${hold.name} of group ${hold.group}` })
   yield* store.admit(token, ({ held = [] }) => ({ held: [...held, hold] }))
   yield* host.stop(replica)
 })
@@ -41,6 +43,5 @@ export const resumeReplica = Effect.fnUntraced(function* (
   const replica = (yield* local.list).find(isSame(named))
   const { held = [], retired } = store.records()
   const stopped = [...retired.filter(({ mayRun }) => mayRun !== true), ...held.filter((one) => one.id !== id)]
-  if (replica && endOf(replica, ended.ends) === undefined && !stopped.some(isSame(named)))
-    yield* host.resume(replica)
+  if (replica && endOf(replica, ended.ends) === undefined && !stopped.some(isSame(named))) yield* host.resume(replica)
 })

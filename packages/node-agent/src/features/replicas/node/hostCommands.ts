@@ -1,6 +1,6 @@
 /**
- * Carries out the coordinator's requests to this node's host. A request may arrive late or twice, so each is checked against the fencing
- * token and this node's own records. The record is on disk before the host is called.
+ * Carries out the coordinator's requests to this node's host. A request may arrive late or twice, so each is checked
+ * against the fencing token and this node's own records. The record is on disk before the host is called.
  */
 import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 import { Effect, Fiber } from "effect"
@@ -15,7 +15,10 @@ import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
-/** Returns the handler of `hostCall`. It runs one request for each group at a time, and goes on when its caller gives up. */
+/**
+ * Returns the handler of `hostCall`. It runs one request for each group at a time, and goes on when its caller gives
+ * up.
+ */
 export const makeCommandHandler = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const scope = yield* Effect.scope
   const busy = new Set<string>()
@@ -62,7 +65,10 @@ interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks"> {
   readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
 }
 
-/** `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new name. */
+/**
+ * `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new
+ * name.
+ */
 const obey = Effect.fnUntraced(function* (
   request: HostCommand,
   { cas, host, marks, store }: LocalNode,
@@ -130,8 +136,7 @@ const atStage =
 const find = Effect.fnUntraced(function* ({ local, own }: Job) {
   const all = yield* local.list
   const replica = all.find(isSame(own))
-  if (replica === undefined)
-    return yield* new Failed({ message: `list() omits ${own.name} of group ${own.group}` })
+  if (replica === undefined) return yield* new Failed({ message: `list() omits ${own.name} of group ${own.group}` })
   const twin = without(all, own).find(({ isRunning, url }) => isRunning && url === replica.url)
   return twin === undefined
     ? replica
@@ -140,10 +145,7 @@ const find = Effect.fnUntraced(function* ({ local, own }: Job) {
       })
 })
 
-const prepare = Effect.fnUntraced(function* (
-  job: Job,
-  { cause, replaces }: Pick<ReplicaIntent, "cause" | "replaces">
-) {
+const prepare = Effect.fnUntraced(function* (job: Job, { cause, replaces }: Pick<ReplicaIntent, "cause" | "replaces">) {
   const { host, own, record } = job
   yield* record(({ intents }) => ({
     intents: [...without(intents, own), { ...own, replaces, cause, stage: "prepared" }]
@@ -183,8 +185,7 @@ const destroy = Effect.fnUntraced(function* (job: Job, { records: before = [] }:
   const isDiscarded = before.find(isSame(own))?.identity?.discarded.includes(own.name) === true
   yield* host.destroy(replica, { isReplaced: !isDiscarded && !markOf(job.marks.current(), own, "differs") })
   const left = yield* local.list
-  if (left.some(isSame(own)))
-    return yield* new Failed({ message: `list() still shows ${own.name} after destroy()` })
+  if (left.some(isSame(own))) return yield* new Failed({ message: `list() still shows ${own.name} after destroy()` })
   yield* record(({ admitted, records = [], retired }) => ({
     records: without(records, own),
     retired: retired.filter((one) => left.some(isSame(one))),

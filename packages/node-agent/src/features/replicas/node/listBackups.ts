@@ -24,19 +24,16 @@ export const localBackupsOf = Effect.fnUntraced(function* ({ host, marks }: Loca
   const isVouchedFor = ({ replica, takenAt }: HostedBackup) =>
     marked.some((one) => one.replica === replica && one.isVerified === true && one.takenAt >= takenAt)
   const suspect = new Set(marked.filter((file) => !isVouchedFor(file)))
-  return files.map((file): LocalBackup =>
-    suspect.has(file) ? Object.assign({ isSuspect: true }, file) : file
-  )
+  return files.map((file): LocalBackup => (suspect.has(file) ? Object.assign({ isSuspect: true }, file) : file))
 })
 
-const isMisdated = (file: HostedBackup, now: number): boolean =>
-  file.isMisdated === true || file.takenAt > now
+const isMisdated = (file: HostedBackup, now: number): boolean => file.isMisdated === true || file.takenAt > now
 
-/** The node's own latest backup of each id that is not suspect. One from the future has an unknown age, and must not stop the schedule. */
-export const latestById = (
-  files: ReadonlyArray<LocalBackup>,
-  now: number
-): ReadonlyMap<string, HostedBackup> =>
+/**
+ * The node's own latest backup of each id that is not suspect. One from the future has an unknown age, and must not
+ * stop the schedule.
+ */
+export const latestById = (files: ReadonlyArray<LocalBackup>, now: number): ReadonlyMap<string, HostedBackup> =>
   new Map(
     files
       .filter((file) => file.isOwn && file.isSuspect !== true && !isMisdated(file, now))
@@ -64,9 +61,7 @@ export const serveBackupList = Effect.fnUntraced(function* (node: LocalNode) {
       const files = yield* localBackupsOf(node)
       const now = yield* Clock.currentTimeMillis
       const wanted =
-        group === undefined
-          ? [...latestById(files, now).values()]
-          : files.filter((one) => one.group === group)
+        group === undefined ? [...latestById(files, now).values()] : files.filter((one) => one.group === group)
       return wanted.map((file) => asListed(file, self, now))
     }, toSentence)
   )

@@ -59,16 +59,15 @@ const startMillis = 20_000
 /** Less than the timeout of the call, so that a node with a hanging host still reports its intents. */
 const refreshTimeout = "3 seconds"
 
-/** Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct them. */
+/**
+ * Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct
+ * them.
+ */
 export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
   const { host, store, settings } = node
   const [listing, views] = [makeListing(node), makeViews(node)]
   const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
-  const { follow, hangs, kept, observed, startedAt, symptoms } = yield* makeObservations(
-    node,
-    listing.last,
-    views
-  )
+  const { follow, hangs, kept, observed, startedAt, symptoms } = yield* makeObservations(node, listing.last, views)
   let cpu: Result.Result<number | undefined, ReplicaFailure> = Result.succeed(undefined)
   const polled = yield* Deferred.make<void>()
   const { announce, ...signal } = makePollSignal(() => settings().interval)
@@ -143,12 +142,9 @@ const makeObservations = Effect.fnUntraced(function* (
   const observed = () => listed().map(observe)
   const follow = Effect.gen(function* () {
     loads = loadsAfter(loads, listed())
-    memory = new Map(
-      listed().map((one) => [keyOf(one), steadyMemory(memory.get(keyOf(one)), one.memoryBytes)])
-    )
+    memory = new Map(listed().map((one) => [keyOf(one), steadyMemory(memory.get(keyOf(one)), one.memoryBytes)]))
     yield* Effect.andThen(views.follow(listed()), hangs.poll)
-    for (const one of observed())
-      if (one.spec && one.view && one.view.leader === undefined) yield* symptoms.watch(one)
+    for (const one of observed()) if (one.spec && one.view && one.view.leader === undefined) yield* symptoms.watch(one)
   })
   return { follow, hangs, kept, observed, startedAt, symptoms }
 })
@@ -181,8 +177,7 @@ const loadsAfter = (before: ReadonlyMap<string, SteadyLoad>, listed: Listed) =>
     })
   )
 
-const failureOf = <E>(result: Result.Result<unknown, E>) =>
-  Result.isFailure(result) ? result.failure : undefined
+const failureOf = <E>(result: Result.Result<unknown, E>) => (Result.isFailure(result) ? result.failure : undefined)
 
 const problemOf = (result: Result.Result<unknown, ReplicaFailure>) => failureOf(result)?.message
 
@@ -227,15 +222,13 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
 }
 
 /**
- * The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most requests. A replica that
- * is quarantined or on its way out is used only if the node has no other.
+ * The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most
+ * requests. A replica that is quarantined or on its way out is used only if the node has no other.
  */
 const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))
   const lastResort = new Set(
-    records
-      .filter((one) => isQuarantined(one) || one.identity?.discarded.includes(one.name) === true)
-      .map(keyOf)
+    records.filter((one) => isQuarantined(one) || one.identity?.discarded.includes(one.name) === true).map(keyOf)
   )
   const usable = replicas
     .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))

@@ -36,7 +36,10 @@ export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
   return {
     /** Reads one group now. */
     read,
-    /** Takes the views from the agent's observation, and reads only the groups that it lacks: their replicas may have just started. */
+    /**
+     * Takes the views from the agent's observation, and reads only the groups that it lacks: their replicas may have
+     * just started.
+     */
     follow: Effect.fnUntraced(function* (replicas: Listed) {
       const unseen = new Set(replicas.filter(({ isRunning }) => isRunning).map(({ group }) => group))
       for (const group of views.keys()) if (!unseen.has(group)) views.delete(group)

@@ -1,4 +1,7 @@
-/** Measures the round trips from this agent to others. `locality` measures only between replicas of one group, and a new node has none. */
+/**
+ * Measures the round trips from this agent to others. `locality` measures only between replicas of one group, and a new
+ * node has none.
+ */
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
@@ -40,13 +43,11 @@ export const serveRoundTrips = Effect.gen(function* () {
   const fastestTo = (peer: string) =>
     Effect.map(Effect.replicateEffect(ping(peer), samples), (times) => [peer, Math.min(...times)] as const)
   const measure = (peers: ReadonlyArray<string>) =>
-    Effect.map(
-      Effect.forEach(peers.slice(0, linksPerRequest), fastestTo, { concurrency: "unbounded" }),
-      (times) => Object.fromEntries(times.filter(([, millis]) => millis < Infinity))
+    Effect.map(Effect.forEach(peers.slice(0, linksPerRequest), fastestTo, { concurrency: "unbounded" }), (times) =>
+      Object.fromEntries(times.filter(([, millis]) => millis < Infinity))
     )
   yield* pingCall.serve(calls, () => Effect.void)
   yield* measureCall.serve(calls, measure)
-  const measureAt: MeasureAt = (node, peers) =>
-    node === self ? measure(peers) : measureCall.call(calls, node, peers)
+  const measureAt: MeasureAt = (node, peers) => (node === self ? measure(peers) : measureCall.call(calls, node, peers))
   return measureAt
 })

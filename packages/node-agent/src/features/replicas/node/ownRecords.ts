@@ -4,13 +4,7 @@ import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { isOnlyVoter } from "../model/core/identity.ts"
-import {
-  afterAssignment,
-  afterView,
-  isQuarantined,
-  keyOf,
-  type Named
-} from "../model/core/membershipRecord.ts"
+import { afterAssignment, afterView, isQuarantined, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { LocalView } from "../model/nodeCalls.ts"
 import type { Assignment, Records } from "../model/records.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
@@ -24,12 +18,7 @@ interface OwnRecordsOptions {
   readonly keepsRecords: boolean
 }
 
-export const makeOwnRecords = Effect.fnUntraced(function* ({
-  keepsRecords,
-  store,
-  listing,
-  views
-}: OwnRecordsOptions) {
+export const makeOwnRecords = Effect.fnUntraced(function* ({ keepsRecords, store, listing, views }: OwnRecordsOptions) {
   const { members } = yield* Membership
   return {
     reported: () => (keepsRecords ? (store.records().records ?? []) : undefined),
@@ -52,10 +41,7 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({
     }),
     isQuarantinedNow: Effect.fnUntraced(function* (replica: Named) {
       yield* views.read(replica.group)
-      const [record, view] = [
-        store.records().records?.find((one) => keyOf(one) === keyOf(replica)),
-        views.of(replica)
-      ]
+      const [record, view] = [store.records().records?.find((one) => keyOf(one) === keyOf(replica)), views.of(replica)]
       return isQuarantined(record && view ? afterView(record, view) : record)
     })
   }

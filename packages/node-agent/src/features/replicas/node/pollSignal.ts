@@ -2,7 +2,10 @@
 import { Duration, Effect, Latch, type Scope } from "effect"
 
 export interface PollSignal {
-  /** Waits for the next poll. A host or a replica that hangs must not stop all work, so it waits little more than an interval. */
+  /**
+   * Waits for the next poll. A host or a replica that hangs must not stop all work, so it waits little more than an
+   * interval.
+   */
   readonly nextPoll: Effect.Effect<unknown>
   /** Runs the work after each `nextPoll`, until the scope closes. Work that is slow skips polls, and delays no other. */
   readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>

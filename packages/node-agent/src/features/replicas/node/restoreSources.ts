@@ -9,27 +9,17 @@ import type { BootstrapCommand, RestoreCommand } from "../model/nodeCalls.ts"
 import type { Backup } from "./bootstrap.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
-type Build = (
-  command: BootstrapCommand,
-  backup: Backup
-) => Effect.Effect<ReadonlyArray<string>, ReplicaFailure>
+type Build = (command: BootstrapCommand, backup: Backup) => Effect.Effect<ReadonlyArray<string>, ReplicaFailure>
 
 interface Upload {
   readonly backup: Backup
-  building?: Fiber.Fiber<
-    { readonly warnings: ReadonlyArray<string>; readonly source: string },
-    ReplicaFailure
-  >
+  building?: Fiber.Fiber<{ readonly warnings: ReadonlyArray<string>; readonly source: string }, ReplicaFailure>
 }
 
 export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNode, build: Build) {
   const [scope, uploads] = [yield* Effect.scope, new Map<string, Upload>()]
   /** `source` has a line for each way to recognize the backup: its name, its hash, and the hash of its unpacked content. */
-  const buildAndIdentify = Effect.fnUntraced(function* (
-    command: BootstrapCommand,
-    backup: Backup,
-    name?: string
-  ) {
+  const buildAndIdentify = Effect.fnUntraced(function* (command: BootstrapCommand, backup: Backup, name?: string) {
     const [hash, lines] = [createHash("sha256"), name === undefined ? [] : [name]]
     const addHash = (sha256: string) => void lines.push(`sha256:${sha256.slice(0, 16)}`)
     const warnings = yield* build(command, {
@@ -55,9 +45,7 @@ export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNo
       return {
         key,
         built: Effect.suspend(() =>
-          upload.building
-            ? Effect.map(Fiber.join(upload.building), ({ warnings }) => warnings)
-            : Effect.succeed([])
+          upload.building ? Effect.map(Fiber.join(upload.building), ({ warnings }) => warnings) : Effect.succeed([])
         )
       }
     }),

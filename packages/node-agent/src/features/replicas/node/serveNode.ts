@@ -38,14 +38,7 @@ import { reportPorts } from "./reportPorts.ts"
 import { makeRestoreSources } from "./restoreSources.ts"
 import { watchStorage } from "./watchStorage.ts"
 
-const forConsumers = [
-  "afterEachPoll",
-  "isQuarantinedNow",
-  "nextPoll",
-  "observed",
-  "reportBackups",
-  "symptoms"
-] as const
+const forConsumers = ["afterEachPoll", "isQuarantinedNow", "nextPoll", "observed", "reportBackups", "symptoms"] as const
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -106,8 +99,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     host: yield* delegateWork(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
-      (request) =>
-        Effect.andThen(mayAct, isTooLate(request, node) ? node.store.admit(request.token) : obey(request)),
+      (request) => Effect.andThen(mayAct, isTooLate(request, node) ? node.store.admit(request.token) : obey(request)),
       () => ({ timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3)) })
     )
   }
@@ -123,8 +115,7 @@ const delegateWork = <Request, Reply>(
 const profilesOf = ({ host }: LocalNode) =>
   Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)
 
-const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) =>
-  endOf(command, ended.ends) !== undefined
+const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) => endOf(command, ended.ends) !== undefined
 
 const serveBootstraps = Effect.fnUntraced(function* (
   node: LocalNode,
@@ -142,15 +133,9 @@ const serveBootstraps = Effect.fnUntraced(function* (
       (order) => Effect.andThen(mayAct, isTooLate(order, node) ? Effect.succeed([]) : found(order)),
       limits
     ),
-    restoreCopy: yield* delegateWork(
-      restoreCopyCall,
-      (order) => Effect.andThen(mayAct, sources.build(order)),
-      limits
-    ),
+    restoreCopy: yield* delegateWork(restoreCopyCall, (order) => Effect.andThen(mayAct, sources.build(order)), limits),
     hold: yield* delegateWork(holdCall, (request) => Effect.andThen(mayAct, hold(request))),
-    endRecovery: yield* delegateWork(endRecoveryCall, (outcome) =>
-      Effect.andThen(mayAct, endRecovery(outcome))
-    )
+    endRecovery: yield* delegateWork(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome)))
   }
 })
 

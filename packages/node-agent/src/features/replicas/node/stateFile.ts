@@ -25,7 +25,10 @@ export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, lo
 /** In steps, so that a stall of the agent itself does not count. */
 const patience = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
 
-/** Returns the function that replaces the file. Calls must not overlap. On a hung disk they fail, so that the node keeps reporting. */
+/**
+ * Returns the function that replaces the file. Calls must not overlap. On a hung disk they fail, so that the node keeps
+ * reporting.
+ */
 export const stateWriter = (path: string) => {
   const hung = Effect.fail(
     new DiskUnavailable({ message: `cannot write ${path}: its disk has not responded for 30 s` })
@@ -40,7 +43,5 @@ export const stateWriter = (path: string) => {
       catch: (cause) => failureFrom(cause, () => `cannot write ${path}: ${String(cause)}`)
     })
   return (content: object) =>
-    Effect.suspend(() =>
-      isWriting ? hung : Effect.raceFirst(write(content), Effect.andThen(patience, hung))
-    )
+    Effect.suspend(() => (isWriting ? hung : Effect.raceFirst(write(content), Effect.andThen(patience, hung))))
 }

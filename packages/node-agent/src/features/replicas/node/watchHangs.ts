@@ -1,4 +1,7 @@
-/** Finds this node's replicas that hang, and restarts them for the coordinator. One that hangs again without having responded counts as broken. */
+/**
+ * Finds this node's replicas that hang, and restarts them for the coordinator. One that hangs again without having
+ * responded counts as broken.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 

@@ -67,8 +67,7 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
         Effect.sync(() => (running = undefined))
       )
       const own = yield* read(order)
-      if (Result.isFailure(result))
-        own.failure = { problem: result.failure.message, atMillis: yield* monotonicMillis }
+      if (Result.isFailure(result)) own.failure = { problem: result.failure.message, atMillis: yield* monotonicMillis }
       else if (result.success && order.action === "defragment")
         own.last = before && own.now && baselineOf(before, own.now)
       return yield* Effect.fromResult(result)
@@ -87,9 +86,7 @@ const measure = Effect.fnUntraced(
   Effect.orElseSucceed(() => ({ now: undefined }))
 )
 
-const stateOf = ({ failure, lacksDisk, last, now }: Known = {}):
-  | Omit<StorageReport, keyof Named>
-  | undefined => {
+const stateOf = ({ failure, lacksDisk, last, now }: Known = {}): Omit<StorageReport, keyof Named> | undefined => {
   const state = now && storageState(now, last)
   if (state === undefined) return undefined
   const problem = lacksDisk === true ? "its disk has no room for a second copy" : failure?.problem

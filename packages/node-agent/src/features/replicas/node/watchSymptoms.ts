@@ -1,4 +1,7 @@
-/** Keeps the facts about a replica that cannot wait for the next poll: it has no leader, its group does not reach it, or its disk hangs. */
+/**
+ * Keeps the facts about a replica that cannot wait for the next poll: it has no leader, its group does not reach it, or
+ * its disk hangs.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Schedule } from "effect"
 
@@ -30,9 +33,7 @@ export const watchSymptoms = Effect.fnUntraced(function* (
     if (said === "none") known.said = { first: known.said?.first ?? now, last: now }
     if (now > (known.hungUntil ?? now)) known.hungUntil = undefined
     const isOver =
-      said === "leader" ||
-      said === "refused" ||
-      !listed().some((one) => isSame(one)(replica) && one.isRunning)
+      said === "leader" || said === "refused" || !listed().some((one) => isSame(one)(replica) && one.isRunning)
     if (isOver) leaderless.delete(keyOf(replica))
     return isOver
   })
@@ -61,8 +62,7 @@ export const watchSymptoms = Effect.fnUntraced(function* (
       const { hungUntil, said } = leaderless.get(keyOf(replica)) ?? {}
       return {
         hang: disk().isHung ? "disk" : hungUntil === undefined ? undefined : "process",
-        isIsolated:
-          said !== undefined && said.last - said.first >= isolationMillis(replica.electionTimeoutMillis)
+        isIsolated: said !== undefined && said.last - said.first >= isolationMillis(replica.electionTimeoutMillis)
       }
     }
   }

@@ -1,4 +1,7 @@
-/** With a custom host, the operator recovers a replica with the engine's own tools. `coterie group recover` then makes its cluster the group. */
+/**
+ * With a custom host, the operator recovers a replica with the engine's own tools. `coterie group recover` then makes
+ * its cluster the group.
+ */
 import { Effect } from "effect"
 
 import { messageOf } from "../../../runtime/engines/attempt.ts"
@@ -26,10 +29,8 @@ export const acceptRecovery = Effect.fnUntraced(function* (
     return yield* refuse("recover a replica with the engine's own tools, and name its node with --from")
   const named = replicas.filter(isMeant(request, status))
   const node = named[0]?.node
-  if (node === undefined)
-    return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
-  if (cluster.nodes.get(node)?.keepsRecords !== true)
-    return yield* refuse(`upgrade the agent on ${node} first`)
+  if (node === undefined) return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
+  if (cluster.nodes.get(node)?.keepsRecords !== true) return yield* refuse(`upgrade the agent on ${node} first`)
   const advice = "first recover it with the engine's own tools, so that it runs and has a leader"
   if (!named.some(({ isRunning }) => isRunning))
     return yield* refuse(`the replica on ${from} is not running; ${advice}`)
@@ -43,12 +44,9 @@ export const acceptRecovery = Effect.fnUntraced(function* (
       `the cluster that ${node} reaches has ${theVoters(confirmed.voters)}, and not the replica on ${from}; if ${node} runs two replicas of the group, stop the other one`
     )
   const isDone =
-    identity?.isRecovered === true &&
-    !conflicts.has(survivor.name) &&
-    keepsMajority(identity.voters, confirmed.voters)
+    identity?.isRecovered === true && !conflicts.has(survivor.name) && keepsMajority(identity.voters, confirmed.voters)
   const change = { group, id: identity?.id, replica: survivor.name, isDone }
-  if (isDone)
-    return { ...change, sentences: [`${survivor.name} already belongs to the recovered group ${group}`] }
+  if (isDone) return { ...change, sentences: [`${survivor.name} already belongs to the recovered group ${group}`] }
   const lost = writesGivenUp(confirmed.members, status)
   const sentences = [
     `group ${group} continues from ${survivor.name}, with ${theVoters(confirmed.voters)}`,

@@ -1,4 +1,7 @@
-/** Gives groups their ports. The registry's pages change independently, so a port is claimed in memory until its write shows. */
+/**
+ * Gives groups their ports. The registry's pages change independently, so a port is claimed in memory until its write
+ * shows.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -18,15 +21,10 @@ export const makePortClaims = (entries: Registry["entries"], { forwarder }: Chec
     for (const [port, { group }] of claims) if (entries.get(group)?.group?.port === port) claims.delete(port)
     return [
       ...[...claims].map(([port, { group }]) => [group, port] as const),
-      ...[...entries].flatMap(([name, { group }]) =>
-        group?.port === undefined ? [] : [[name, group.port] as const]
-      )
+      ...[...entries].flatMap(([name, { group }]) => (group?.port === undefined ? [] : [[name, group.port] as const]))
     ]
   }
-  const claimPort: RegistryKeeper["claimPort"] = Effect.fnUntraced(function* (
-    { dryRun, group, port },
-    cluster
-  ) {
+  const claimPort: RegistryKeeper["claimPort"] = Effect.fnUntraced(function* ({ dryRun, group, port }, cluster) {
     if (forwarder === undefined) return undefined
     const [freed, now] = [
       yield* Effect.orElseSucceed(forwarder.freed, (): ReadonlyArray<number> => []),

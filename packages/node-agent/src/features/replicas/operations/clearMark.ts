@@ -23,14 +23,10 @@ export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { t
   if (status.wanted === undefined) return yield* noSuchGroup(group)
   const open = (status.identity?.members ?? [])
     .filter((name) => name === node || nodeOfMember(name, cluster.nodes) === node)
-    .flatMap((name) =>
-      markKinds.toReversed().flatMap((kind) => markOf(marks.current(), { group, name }, kind) ?? [])
-    )
+    .flatMap((name) => markKinds.toReversed().flatMap((kind) => markOf(marks.current(), { group, name }, kind) ?? []))
   const [mark] = open
   if (mark === undefined)
-    return yield* refuse(
-      `no member of group ${group} on ${node} is marked as damaged, or differs from the others`
-    )
+    return yield* refuse(`no member of group ${group} on ${node} is marked as damaged, or differs from the others`)
   const { name } = mark
   if (status.identity?.discarded.includes(name) === true)
     return yield* refuse(`${name} is being replaced already; its data stays for replicas.host.keepRemoved`)

@@ -1,26 +1,29 @@
 /**
- * Recovery and restore both replace a group with a single new replica under a new id, which repairs then grow. That replica, the copy, is built from
- * a survivor's data (`recover.ts`) or from a backup (`restore.ts`).
+ * Recovery and restore both replace a group with a single new replica under a new id, which repairs then grow. That
+ * replica, the copy, is built from a survivor's data (`recover.ts`) or from a backup (`restore.ts`).
  *
- * Either can be cut off at any point, and must then leave the old group or the new one, never both or neither. Say n1 and n2 are down, and an
- * operator recovers from n3. If n3's replica were rewritten in place and the disk filled up, the last data would be gone. If the copy served at once
- * and the coordinator died, the registry would still name the old id, and the copy's writes would end up quarantined. So:
+ * Either can be cut off at any point, and must then leave the old group or the new one, never both or neither. Say n1
+ * and n2 are down, and an operator recovers from n3. If n3's replica were rewritten in place and the disk filled up,
+ * the last data would be gone. If the copy served at once and the coordinator died, the registry would still name the
+ * old id, and the copy's writes would end up quarantined. So:
  *
- * 1. The node records a pending copy, and builds it beside the old data. A survivor is stopped for that, and keeps its data. The node does not report
- *    a pending copy as a replica, so it gets no clients and no steps.
- * 2. A recovery gives up if the group has regained its quorum meanwhile. A restore usually meets a working group, which would go on acknowledging
- *    writes that nobody will see. So it stops the old replicas, and gives up if a majority of the voters could still run (`core/oldVoters.ts`),
- *    unless the operator has said that they are gone.
- * 3. One write to the registry commits the copy's id and voids the old ones (`committing`). It fails if the group has been deleted or has got another
- *    id meanwhile.
- * 4. `settleCopy` tells the nodes what the registry says. After a commit, the copy becomes the group's first replica. Otherwise its node removes it,
- *    and the replicas that were stopped for it run again.
+ * 1. The node records a pending copy, and builds it beside the old data. A survivor is stopped for that, and keeps its
+ *    data. The node does not report a pending copy as a replica, so it gets no clients and no steps.
+ * 2. A recovery gives up if the group has regained its quorum meanwhile. A restore usually meets a working group, which
+ *    would go on acknowledging writes that nobody will see. So it stops the old replicas, and gives up if a majority of
+ *    the voters could still run (`core/oldVoters.ts`), unless the operator has said that they are gone.
+ * 3. One write to the registry commits the copy's id and voids the old ones (`committing`). It fails if the group has been
+ *    deleted or has got another id meanwhile.
+ * 4. `settleCopy` tells the nodes what the registry says. After a commit, the copy becomes the group's first replica.
+ *    Otherwise its node removes it, and the replicas that were stopped for it run again.
  *
- * Only the registry decides the outcome. If the coordinator dies, the next one finds the pending copy in the nodes' reports, and runs only step 4
- * (`keepRegistry.ts`): a recovery that was cut off before step 3 is undone, not resumed. When n1 and n2 return after a commit, `node/fenceEnded.ts`
- * keeps their replicas stopped, and their data stays until an operator discards it.
+ * Only the registry decides the outcome. If the coordinator dies, the next one finds the pending copy in the nodes'
+ * reports, and runs only step 4 (`keepRegistry.ts`): a recovery that was cut off before step 3 is undone, not resumed.
+ * When n1 and n2 return after a commit, `node/fenceEnded.ts` keeps their replicas stopped, and their data stays until
+ * an operator discards it.
  *
- * `node/bootstrap.ts` and `node/heldReplicas.ts` are the nodes' side. A group from a host's `wanted()` is recovered by hand (`acceptRecovery.ts`).
+ * `node/bootstrap.ts` and `node/heldReplicas.ts` are the nodes' side. A group from a host's `wanted()` is recovered by
+ * hand (`acceptRecovery.ts`).
  */
 import { Effect } from "effect"
 
@@ -54,8 +57,7 @@ const changedMeanwhile = (group: string) => refuse(`group ${group} has been dele
 export const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
   const [{ group }, phase] = [status, groupPhase(status, cluster)]
   const isAbandoned =
-    cluster.bootstraps?.get(group)?.isRunning !== true &&
-    pendingCopies(cluster).some((one) => one.group === group)
+    cluster.bootstraps?.get(group)?.isRunning !== true && pendingCopies(cluster).some((one) => one.group === group)
   // A copy that its node cannot remove must not block the next attempt.
   if (phase === "Recovering" && isBootstrapping(group, cluster))
     return yield* refuse(
@@ -67,11 +69,7 @@ export const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: Grou
     return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
 })
 
-export const planCopy = Effect.fnUntraced(function* (
-  wanted: Omit<Copy, "command">,
-  token: number,
-  tools: GroupTools
-) {
+export const planCopy = Effect.fnUntraced(function* (wanted: Omit<Copy, "command">, token: number, tools: GroupTools) {
   const { node, snapshot, spec } = wanted
   const { group, registered } = snapshot.status
   const first = yield* bootstrapCommand({ node, profile: spec.profile, token }, snapshot, tools)
@@ -92,8 +90,7 @@ const running = (spec: GroupSpec): GroupSpec => withSettings(spec, { tenancy: re
 export const committing =
   ({ command, snapshot: { cluster, status }, spec }: Copy, source: string | undefined) =>
   (entry: RegistryEntry) =>
-    entry.group?.id === status.registered?.id &&
-    entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
+    entry.group?.id === status.registered?.id && entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
       ? Effect.succeed({
           ...entry,
           group: {
@@ -110,8 +107,9 @@ export const unsettled = (what: "recovery" | "restore", { command: { group }, no
   })
 
 /**
- * Tells a node whether the registry has its copy's id. A commit whose write has failed may have reached some voters, and could still take effect
- * after the node has removed the copy. So before it says no, this writes the unchanged entry again, which supersedes that commit.
+ * Tells a node whether the registry has its copy's id. A commit whose write has failed may have reached some voters,
+ * and could still take effect after the node has removed the copy. So before it says no, this writes the unchanged
+ * entry again, which supersedes that commit.
  */
 export const settleCopy = Effect.fnUntraced(function* (
   { group, id, node }: ReturnType<typeof pendingCopies>[number],

@@ -1,22 +1,27 @@
 /**
- * Founds a group, empty or from a backup. One node starts a single replica under a new id, and the ordinary repair of missing voters grows it.
+ * Founds a group, empty or from a backup. One node starts a single replica under a new id, and the ordinary repair of
+ * missing voters grows it.
  *
- * A founding can stop halfway, and nobody may be able to tell how far it came. Say n1 is told to start the first replica, and then stops responding.
- * Waiting for n1 could take for ever. But if n2 simply began again and n1 returned, two clusters would have the same name, and clients could write to
- * both. These rules prevent that:
+ * A founding can stop halfway, and nobody may be able to tell how far it came. Say n1 is told to start the first
+ * replica, and then stops responding. Waiting for n1 could take for ever. But if n2 simply began again and n1 returned,
+ * two clusters would have the same name, and clients could write to both. These rules prevent that:
  *
- * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator finds every attempt, and a
- *   repeated request starts nothing unless the attempt has stalled.
- * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first confirmed. The coordinator then clears
- *   `founding`, and the nodes store the number of replicas, which lets clients in. Until then, giving an attempt up loses no client's write.
- * - Each attempt has its own id. The write that begins the attempt on n2 also leaves a tombstone for n1's id, so n1 removes its replica when it
- *   returns. That tombstone is marked as abandoned, and spares a replica that has been ready: the registry may be out of date.
+ * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator finds
+ *   every attempt, and a repeated request starts nothing unless the attempt has stalled.
+ * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first confirmed.
+ *   The coordinator then clears `founding`, and the nodes store the number of replicas, which lets clients in. Until
+ *   then, giving an attempt up loses no client's write.
+ * - Each attempt has its own id. The write that begins the attempt on n2 also leaves a tombstone for n1's id, so n1
+ *   removes its replica when it returns. That tombstone is marked as abandoned, and spares a replica that has been
+ *   ready: the registry may be out of date.
  *
- * The coordinator begins a stalled empty founding again by itself (`keepRegistry.ts`): after 15 s if the order seems to be lost, and otherwise after
- * `replaceAfter`. It cannot do that with a backup, because only the agent that received the file had it. That agent gets the order as its response,
- * builds the replica, and reports to `endRestore`. If it dies, the operator gives the file again.
+ * The coordinator begins a stalled empty founding again by itself (`keepRegistry.ts`): after 15 s if the order seems to
+ * be lost, and otherwise after `replaceAfter`. It cannot do that with a backup, because only the agent that received
+ * the file had it. That agent gets the order as its response, builds the replica, and reports to `endRestore`. If it
+ * dies, the operator gives the file again.
  *
- * `node/bootstrap.ts` builds the first replica, `state/core/groupPhase.ts` says how far a founding has come, and `core/followEntry.ts` ends it.
+ * `node/bootstrap.ts` builds the first replica, `state/core/groupPhase.ts` says how far a founding has come, and
+ * `core/followEntry.ts` ends it.
  */
 import { fewOf, listed } from "@coterie/election/rules"
 import { replicaName } from "@coterie/rebalancer/replicas"
@@ -57,11 +62,7 @@ export const bootstrapCommand = Effect.fnUntraced(function* (
 })
 
 /** `stalled` is the id of a founding that the coordinator begins again by itself. */
-export const createGroup = Effect.fnUntraced(function* (
-  request: CreateRequest,
-  round: ActiveRound,
-  stalled?: string
-) {
+export const createGroup = Effect.fnUntraced(function* (request: CreateRequest, round: ActiveRound, stalled?: string) {
   const { backupAt, by, dryRun, group, profile, replicas, tenancy } = request
   const { tools } = round
   const registry = yield* registryFor(group, round)
@@ -80,10 +81,7 @@ export const createGroup = Effect.fnUntraced(function* (
     if (stalled !== undefined && entry.group?.id !== stalled) return entry
     if (yield* isRepeated(request, entry, snapshot)) return entry
     const node = yield* chooseFirstNode(request, snapshot, round)
-    const port = yield* registry.claimPort(
-      { ...request, port: request.port ?? entry.group?.port },
-      snapshot.cluster
-    )
+    const port = yield* registry.claimPort({ ...request, port: request.port ?? entry.group?.port }, snapshot.cluster)
     if (dryRun === true) return entry
     const order = { ...(yield* bootstrapCommand({ node, profile, token }, snapshot, tools)), tenancy }
     founded = { node, order }
@@ -110,53 +108,39 @@ export const createGroup = Effect.fnUntraced(function* (
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
 
-/** All nodes must hear of the entry at once if they have to remove an earlier group of the name, or keep the group's port free. */
+/**
+ * All nodes must hear of the entry at once if they have to remove an earlier group of the name, or keep the group's
+ * port free.
+ */
 const concernsAllNodes = ({ deletions, group }: RegistryEntry = {}): boolean =>
   deletions !== undefined || group?.port !== undefined
 
-const checkFree = Effect.fnUntraced(function* (
-  name: string,
-  entry: RegistryEntry,
-  { status, cluster }: GroupSnapshot
-) {
+const checkFree = Effect.fnUntraced(function* (name: string, entry: RegistryEntry, { status, cluster }: GroupSnapshot) {
   const holders = nameHeldBy(name, entry, cluster)
   if (holders.length > 0)
     return yield* refuse(
       `the deleted group ${name} could still serve on ${listed(holders)}; start or decommission ${holders.length === 1 ? "that node" : "those nodes"}, or choose another name`
     )
   if (status.replicas.length > 0)
-    return yield* refuse(
-      `${fewOf(holdersOf(status, cluster))} may have replicas of ${name}; run ${deleteLine(name)}`
-    )
+    return yield* refuse(`${fewOf(holdersOf(status, cluster))} may have replicas of ${name}; run ${deleteLine(name)}`)
   const count = [...(cluster.entries?.values() ?? [])].filter((one) => one.group !== undefined).length
-  if (count >= groupsMax)
-    return yield* refuse(`the registry is full at ${groupsMax} groups; delete one first`)
+  if (count >= groupsMax) return yield* refuse(`the registry is full at ${groupsMax} groups; delete one first`)
 })
 
 /** Whether the group exists as the request wants it. Fails if the name is taken in any other way. */
-const isRepeated = Effect.fnUntraced(function* (
-  request: CreateRequest,
-  entry: RegistryEntry,
-  snapshot: GroupSnapshot
-) {
+const isRepeated = Effect.fnUntraced(function* (request: CreateRequest, entry: RegistryEntry, snapshot: GroupSnapshot) {
   const { backupAt, group: name, profile, replicas } = request
   const [{ group }, { status, cluster }] = [entry, snapshot]
   const remove = deleteLine(name)
   if (group === undefined) return yield* Effect.as(checkFree(name, entry, snapshot), false)
   if (group.founding !== undefined && groupPhase(status, cluster) === "Stalled") {
     if (group.founding.source === "empty" || backupAt !== undefined) return false
-    return yield* refuse(
-      `the restore of ${name} was cut off; give its file again with --from, or run ${remove}`
-    )
+    return yield* refuse(`the restore of ${name} was cut off; give its file again with --from, or run ${remove}`)
   }
   if (backupAt !== undefined)
-    return yield* refuse(
-      `group ${name} exists, so nothing was restored; choose another name, or run ${remove}`
-    )
+    return yield* refuse(`group ${name} exists, so nothing was restored; choose another name, or run ${remove}`)
   if ((request.port ?? group.port) !== group.port)
-    return yield* refuse(
-      `group ${name} exists, but not at port ${request.port}; coterie group set changes the port`
-    )
+    return yield* refuse(`group ${name} exists, but not at port ${request.port}; coterie group set changes the port`)
   if (request.tenancy !== undefined && tenancyKey(request.tenancy) !== tenancyKey(resumed(group.tenancy)))
     return yield* refuse(`group ${name} exists, with another CA or limit; coterie group set changes those`)
   if (group.replicas === replicas && group.profile === profile) return true
@@ -171,11 +155,7 @@ const chooseFirstNode = Effect.fnUntraced(function* (
   round: ActiveRound
 ) {
   const { backupAt, group, profile, replicas } = request
-  const able = possibleFounders(
-    yield* enoughNodes(replicas, profile, snapshot.cluster),
-    request,
-    snapshot.cluster
-  )
+  const able = possibleFounders(yield* enoughNodes(replicas, profile, snapshot.cluster), request, snapshot.cluster)
   if (able.length === 0)
     return yield* refuse(
       `fewer than ${replicas} nodes have versions that can run together; give the profile ${profile} the same version on all nodes`
@@ -184,9 +164,8 @@ const chooseFirstNode = Effect.fnUntraced(function* (
     return yield* refuse(
       `${backupAt} cannot take a replica of the profile ${profile}; send the backup to the agent of ${listed(able.slice(0, 3), "or")}`
     )
-  const places = yield* Effect.mapError(
-    round.tools.placer.anew(group, { replicas, profile }, round),
-    (error) => refuse([error.message, ...whyUnable(profile, snapshot.cluster)].join("; "))
+  const places = yield* Effect.mapError(round.tools.placer.anew(group, { replicas, profile }, round), (error) =>
+    refuse([error.message, ...whyUnable(profile, snapshot.cluster)].join("; "))
   )
   const placed = places.map(({ node }) => node).filter((node) => able.includes(node))
   const choices = placed.length > 0 ? placed : able

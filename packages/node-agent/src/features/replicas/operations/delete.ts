@@ -22,9 +22,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
   const remove = Effect.fnUntraced(function* (entry: RegistryEntry) {
     const { id, tombstone } = tombstoneOf(entry, yield* snapshotOf(group, tools))
     if (id === undefined)
-      return entry.deletions === undefined && request.id === undefined && !purge
-        ? yield* noSuchGroup(group)
-        : entry
+      return entry.deletions === undefined && request.id === undefined && !purge ? yield* noSuchGroup(group) : entry
     yield* checkId(request, [id])
     const sentence = `this stops all replicas of group ${group}, and ${purge ? "deletes all of its data at once" : "gives up all of its data"}`
     preview = { group, id, isDone: false, sentences: [sentence] }
@@ -47,11 +45,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
 })
 
 /** A node that has yet to remove its replica has nothing to purge. */
-const purgeEverywhere = Effect.fnUntraced(function* (
-  group: string,
-  awaited: ReadonlyArray<string>,
-  tools: GroupTools
-) {
+const purgeEverywhere = Effect.fnUntraced(function* (group: string, awaited: ReadonlyArray<string>, tools: GroupTools) {
   const nodes = [...(yield* tools.cluster).nodes.values()].filter(({ isListed }) => isListed)
   const left = yield* Effect.filter(
     nodes,

@@ -34,9 +34,8 @@ export const discardReplica = Effect.fnUntraced(function* (request: ReplicaReque
   if (identity === undefined) return yield* refuse(`group ${group} is not confirmed, ${noMajority}`)
   if (identity.discarded.includes(name))
     return outcome(true, `${name} is discarded already; coterie why replicas ${group} shows the progress`)
-  const { reading } = yield* Effect.mapError(
-    readGroup(inspectionWithout(name, snapshot), tools),
-    ({ summary }) => refuse(`group ${group} cannot be read (${summary}), ${noMajority}`)
+  const { reading } = yield* Effect.mapError(readGroup(inspectionWithout(name, snapshot), tools), ({ summary }) =>
+    refuse(`group ${group} cannot be read (${summary}), ${noMajority}`)
   )
   if (!isInspected(reading))
     return yield* refuse(
@@ -59,8 +58,7 @@ export const discardReplica = Effect.fnUntraced(function* (request: ReplicaReque
   ]
   if (request.dryRun === true) return outcome(false, ...sentences)
   const latest = (yield* snapshotOf(group, tools)).status.identity
-  if (latest?.id !== identity.id)
-    return yield* refuse(`the members of group ${group} have just changed; try again`)
+  if (latest?.id !== identity.id) return yield* refuse(`the members of group ${group} have just changed; try again`)
   yield* storeIdentity(group, withDiscarded(latest, name), tools)
   yield* announce(`${group}: ${request.by} discarded the replica on ${request.node}`)
   return outcome(true, ...sentences)

@@ -1,12 +1,10 @@
-/** After each round, the coordinator updates the registry, settles the recoveries that nobody is running, and begins stalled creations again. */
+/**
+ * After each round, the coordinator updates the registry, settles the recoveries that nobody is running, and begins
+ * stalled creations again.
+ */
 import { Effect, FiberMap } from "effect"
 
-import {
-  type ActiveRound,
-  type GroupTools,
-  type RegistryKeeper,
-  snapshotOf
-} from "../reconciler/GroupTools.ts"
+import { type ActiveRound, type GroupTools, type RegistryKeeper, snapshotOf } from "../reconciler/GroupTools.ts"
 import type { Registry } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
 import { type Bootstrap, isBootstrapping } from "../state/core/ClusterState.ts"
@@ -52,8 +50,7 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
   /** `busy` are the groups whose step is running, and may yet prepare a replica. */
   const afterRound = Effect.fnUntraced(function* (round: ActiveRound, busy: ReadonlySet<string>) {
     const { cluster, tools } = round
-    for (const [name, { isRunning }] of bootstraps)
-      if (!isRunning && !cluster.groups.has(name)) bootstraps.delete(name)
+    for (const [name, { isRunning }] of bootstraps) if (!isRunning && !cluster.groups.has(name)) bootstraps.delete(name)
     for (const copy of pendingCopies(cluster))
       if (!isBootstrapping(copy.group, cluster))
         yield* inBackground(
@@ -63,20 +60,13 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
     for (const name of groupsWithoutPort(cluster))
       yield* inBackground(`port ${name}`, assignMissingPort(name, keeper, tools))
     for (const name of new Set([...stored.entries.keys(), ...cluster.groups.keys()])) {
-      const [entry = {}, status = groupStatusOf(name, cluster)] = [
-        stored.entries.get(name),
-        cluster.groups.get(name)
-      ]
+      const [entry = {}, status = groupStatusOf(name, cluster)] = [stored.entries.get(name), cluster.groups.get(name)]
       if (entry.group === undefined && busy.has(name)) continue
       const next = followEntry(entry, { cluster, status })
-      if (next !== entry)
-        yield* inBackground(name, follow(name, keeper, tools, next.group?.id !== entry.group?.id))
+      if (next !== entry) yield* inBackground(name, follow(name, keeper, tools, next.group?.id !== entry.group?.id))
       else
         yield* Effect.forEach(dueCreation(status, round, bootstraps), ({ id, profile, replicas, tenancy }) =>
-          inBackground(
-            name,
-            createGroup({ group: name, profile, replicas, tenancy, by: "the coordinator" }, round, id)
-          )
+          inBackground(name, createGroup({ group: name, profile, replicas, tenancy, by: "the coordinator" }, round, id))
         )
     }
   })
@@ -84,11 +74,7 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
 })
 
 /** Measures how long a creation has stalled. Returns its spec if it is empty, and has waited long enough to begin again. */
-const dueCreation = (
-  status: CoordinatedGroup,
-  { cluster, now }: Round,
-  bootstraps: Map<string, Bootstrap>
-) => {
+const dueCreation = (status: CoordinatedGroup, { cluster, now }: Round, bootstraps: Map<string, Bootstrap>) => {
   const { group, registered, replicas } = status
   if (registered?.founding === undefined) return []
   const { founding, id } = registered
@@ -97,11 +83,9 @@ const dueCreation = (
   if (phase !== "Stalled") return []
   const { failure, stalledSince = now } = known?.id === id ? known : {}
   // The command may have been lost with the last coordinator.
-  const isLost =
-    failure === undefined && replicas.length === 0 && cluster.nodes.get(founding.node)?.state === "up"
+  const isLost = failure === undefined && replicas.length === 0 && cluster.nodes.get(founding.node)?.state === "up"
   const isDue =
-    founding.source === "empty" &&
-    now - stalledSince >= Math.max(stallMillis, isLost ? 0 : cluster.replaceMillis)
+    founding.source === "empty" && now - stalledSince >= Math.max(stallMillis, isLost ? 0 : cluster.replaceMillis)
   bootstraps.set(group, { id, isRunning: false, failure, stalledSince: isDue ? now : stalledSince })
   return isDue ? [registered] : []
 }

@@ -34,11 +34,7 @@ export const checkCount = (replicas: number) =>
   isValidCount(replicas) ? Effect.void : Effect.fail(refuse(`a group has 3 to 15 replicas, not ${replicas}`))
 
 /** The nodes that could take a replica of the profile. */
-export const enoughNodes = Effect.fnUntraced(function* (
-  replicas: number,
-  profile: string,
-  { nodes }: ClusterState
-) {
+export const enoughNodes = Effect.fnUntraced(function* (replicas: number, profile: string, { nodes }: ClusterState) {
   const all = [...nodes.values()]
   const profiles = union(...all.map((node) => node.profiles ?? []))
   if (!profiles.includes(profile))
@@ -54,13 +50,13 @@ export const enoughNodes = Effect.fnUntraced(function* (
   )
 })
 
-/** A request must have an id that the operator has seen, so that a retry cannot hit a successor. The first id is the one to show. */
+/**
+ * A request must have an id that the operator has seen, so that a retry cannot hit a successor. The first id is the one
+ * to show.
+ */
 export const checkId = ({ dryRun, group, id }: DeleteRequest, ids: ReadonlyArray<string | undefined>) => {
   if (id === undefined ? dryRun === true || ids[0] === undefined : ids.includes(id)) return Effect.void
-  const [has, given] = [
-    ids[0] === undefined ? "no id" : `the id ${ids[0]}`,
-    id === undefined ? "none" : `the id ${id}`
-  ]
+  const [has, given] = [ids[0] === undefined ? "no id" : `the id ${ids[0]}`, id === undefined ? "none" : `the id ${id}`]
   return Effect.fail(
     refuse(`group ${group} has ${has}, and the request has ${given}; a dry run returns the current one`)
   )
@@ -81,14 +77,14 @@ export const checkedSnapshot = Effect.fnUntraced(function* (request: ReplicaRequ
     if (action === "discard")
       return yield* refuse(`the registry omits group ${group}; ${deleteLine(group)} removes its replicas`)
   }
-  yield* checkId(node === undefined ? { ...request, dryRun: true } : request, [
-    idOf(status),
-    status.identity?.id
-  ])
+  yield* checkId(node === undefined ? { ...request, dryRun: true } : request, [idOf(status), status.identity?.id])
   return { cluster, status }
 })
 
-/** Whether the request means this replica. A kept replica may be named as its node, and that name must not choose its successor there. */
+/**
+ * Whether the request means this replica. A kept replica may be named as its node, and that name must not choose its
+ * successor there.
+ */
 export const isMeant =
   ({ node: word = "", replica }: ReplicaRequest, { states }: CoordinatedGroup) =>
   ({ name, node }: { readonly name: string; readonly node?: string | undefined }): boolean =>

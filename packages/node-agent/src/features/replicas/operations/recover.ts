@@ -1,4 +1,7 @@
-/** Recovers a group of the registry. The survivor's node builds a copy first, and one write to the registry then commits the copy's id. */
+/**
+ * Recovers a group of the registry. The survivor's node builds a copy first, and one write to the registry then commits
+ * the copy's id.
+ */
 import type { Membership } from "@coterie/membership"
 import { Effect, Fiber, Option } from "effect"
 
@@ -104,12 +107,7 @@ const specOf = ({ record, spec }: ReportedReplica, { registered }: CoordinatedGr
   }
 
 /** A repeated command must not go back to the data from before its first run. */
-const checkSource = (
-  request: ReplicaRequest,
-  survivor: ReportedReplica,
-  spec: GroupSpec,
-  hadQuorum: boolean
-) => {
+const checkSource = (request: ReplicaRequest, survivor: ReportedReplica, spec: GroupSpec, hadQuorum: boolean) => {
   const { group, name, node, record } = survivor
   // The registry knows only the latest source. A node knows all of its own, once it has heard of the commit.
   const wasSource = spec.source === name || record?.wasSource === true || mayHaveBeenSource(survivor, spec)
@@ -127,8 +125,7 @@ const checkSource = (
 const hasQuorum = Effect.fnUntraced(function* (group: string, tools: GroupTools) {
   const snapshot = yield* snapshotOf(group, tools)
   return (
-    snapshot.status.registered !== undefined &&
-    (yield* Effect.isSuccess(readGroup(readingRequest(snapshot), tools)))
+    snapshot.status.registered !== undefined && (yield* Effect.isSuccess(readGroup(readingRequest(snapshot), tools)))
   )
 })
 

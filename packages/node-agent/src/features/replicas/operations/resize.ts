@@ -28,8 +28,7 @@ export const resizeGroup = Effect.fnUntraced(function* (request: SetRequest, rou
       tenancy
     })
     if (after === before) return entry
-    if (after.replicas > before.replicas)
-      yield* enoughNodes(after.replicas, before.profile, yield* tools.cluster)
+    if (after.replicas > before.replicas) yield* enoughNodes(after.replicas, before.profile, yield* tools.cluster)
     if (after.port !== before.port) yield* registry.claimPort({ group, port }, yield* tools.cluster)
     return { ...entry, group: after }
   })
@@ -49,15 +48,10 @@ const describeWanted = ({ clientCa, maxBytes, port, replicas }: SetRequest): str
     ...(replicas === undefined ? [] : [`${replicas} replicas`]),
     ...(port === undefined ? [] : [`port ${port}`]),
     ...(clientCa === undefined ? [] : [clientCa === null ? "no CA of its own" : "the given CA"]),
-    ...(maxBytes === undefined
-      ? []
-      : [maxBytes === null ? "no limit" : `a limit of ${formatBytes(maxBytes)}`])
+    ...(maxBytes === undefined ? [] : [maxBytes === null ? "no limit" : `a limit of ${formatBytes(maxBytes)}`])
   ])
 
-const tenancyAfter = (
-  before: Tenancy | undefined,
-  { clientCa, maxBytes }: SetRequest
-): Tenancy | undefined => {
+const tenancyAfter = (before: Tenancy | undefined, { clientCa, maxBytes }: SetRequest): Tenancy | undefined => {
   const after = {
     ...(maxBytes === undefined || maxBytes === before?.maxBytes
       ? before

@@ -1,4 +1,7 @@
-/** Replaces a group's data with a backup. It is a recovery with another source, which also stops the old voters before its commit. */
+/**
+ * Replaces a group's data with a backup. It is a recovery with another source, which also stops the old voters before
+ * its commit.
+ */
 import { listed } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 
@@ -34,15 +37,10 @@ export const restoreGroup = Effect.fnUntraced(function* (request: RestoreRequest
 
   const copy = yield* planCopy({ node, snapshot, spec }, token, tools)
   const restore = buildAndCommit(request, copy, registry, tools).pipe(
-    Effect.tap((warnings) =>
-      announce([`${group}: ${by} restored it from ${source}`, ...warnings].join("; "))
-    ),
+    Effect.tap((warnings) => announce([`${group}: ${by} restored it from ${source}`, ...warnings].join("; "))),
     Effect.tapError(({ message }) => announce(`${group}: ${message}`))
   )
-  const warnings = yield* Effect.timeoutOption(
-    Fiber.join(yield* registry.track(copy.command, restore)),
-    patience
-  )
+  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(copy.command, restore)), patience)
   const outcome = Option.getOrElse(warnings, () => [`${node} is still restoring the backup`])
   return {
     group,
@@ -64,13 +62,9 @@ const checkRequest = Effect.fnUntraced(function* (request: RestoreRequest, snaps
     )
   yield* Effect.andThen(checkId(request, [spec.id]), checkPhase(snapshot))
   // Any of them may coordinate next, and must then let the old voters run again.
-  const older = [...nodes.values()]
-    .filter((one) => responds(one) && one.held === undefined)
-    .map((one) => one.id)
+  const older = [...nodes.values()].filter((one) => responds(one) && one.held === undefined).map((one) => one.id)
   if (older.length > 0)
-    return yield* refuse(
-      `upgrade the agents on ${listed(older)} first; a custom host also needs founder.resume`
-    )
+    return yield* refuse(`upgrade the agents on ${listed(older)} first; a custom host also needs founder.resume`)
   if (!runsProfile(nodes.get(node), spec.profile))
     return yield* refuse(`${node} cannot run the profile ${spec.profile}; send the file to another agent`)
   if (from._tag === "Listed") yield* checkSource(request, from.name, spec.source)
@@ -78,7 +72,10 @@ const checkRequest = Effect.fnUntraced(function* (request: RestoreRequest, snaps
   return spec
 })
 
-/** A repeated command must not give up the writes since its first run. Two sources are the same backup if they share a name or a hash. */
+/**
+ * A repeated command must not give up the writes since its first run. Two sources are the same backup if they share a
+ * name or a hash.
+ */
 const checkSource = ({ again, group }: RestoreRequest, source: string, latest: string | undefined) =>
   source.split("\n").some((line) => latest?.split("\n").includes(line) === true) && again !== true
     ? Effect.fail(
@@ -104,11 +101,9 @@ const buildAndCommit = Effect.fnUntraced(function* (
   let involved: ReadonlyArray<string> = [node]
   /** Returns the nodes that have stored the outcome. The rounds go on telling the others. */
   const settle = Effect.suspend(() =>
-    Effect.filter(
-      involved,
-      (one) => Effect.isSuccess(settleCopy({ group, id, node: one }, registry, tools)),
-      { concurrency: "unbounded" }
-    )
+    Effect.filter(involved, (one) => Effect.isSuccess(settleCopy({ group, id, node: one }, registry, tools)), {
+      concurrency: "unbounded"
+    })
   )
   const checkCopy = Effect.gen(function* () {
     yield* refreshNodes(group, tools)

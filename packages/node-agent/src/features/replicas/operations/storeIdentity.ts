@@ -6,11 +6,7 @@ import type { GroupIdentity } from "../model/records.ts"
 import { type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
 
 /** Succeeds only once a node has the decision on disk. */
-export const storeIdentity = Effect.fnUntraced(function* (
-  group: string,
-  identity: GroupIdentity,
-  tools: GroupTools
-) {
+export const storeIdentity = Effect.fnUntraced(function* (group: string, identity: GroupIdentity, tools: GroupTools) {
   const snapshot = snapshotOf(group, tools)
   yield* tools.records.remember(group, identity)
   yield* tools.records.store(yield* snapshot)
@@ -18,7 +14,5 @@ export const storeIdentity = Effect.fnUntraced(function* (
     (record) => record.identity?.id === identity.id && record.identity.epoch >= identity.epoch
   )
   if (!isStored)
-    return yield* refuse(
-      "no node has stored the decision yet, so a change of coordinator would undo it; try again"
-    )
+    return yield* refuse("no node has stored the decision yet, so a change of coordinator would undo it; try again")
 })

@@ -31,19 +31,17 @@ export const survivorOn = Effect.fnUntraced(function* (request: ReplicaRequest, 
   const [named, from] = [candidatesIn(snapshot).filter(isMeant(request, snapshot.status)), request.node]
   const current = preferring(named, (replica) => !isOutsider(replica, registered))
   const [survivor, ...more] = preferring(current, ({ name }) => identity?.members.includes(name) === true)
-  if (survivor === undefined)
-    return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
+  if (survivor === undefined) return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
   if (more.length === 0) return survivor
   const names = listed(named.map(({ name }) => name))
   return yield* refuse(`${from} has the replicas ${names} of group ${group}; give a replica's name instead`)
 })
 
-/** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared, so all have the id of `like`, or else the latest. */
-const byRecency = Effect.fnUntraced(function* (
-  snapshot: GroupSnapshot,
-  { nodes }: GroupTools,
-  like?: string
-) {
+/**
+ * The members whose logs can be read, the most recent first. Logs of different ids cannot be compared, so all have the
+ * id of `like`, or else the latest.
+ */
+const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes }: GroupTools, like?: string) {
   const { conflicts, registered, group } = snapshot.status
   const [all, ids] = [candidatesIn(snapshot), [...(registered?.earlier?.ids ?? []), registered?.id]]
   const rankOf = ({ name, spec }: ReportedReplica) => (name === like ? ids.length : ids.indexOf(spec?.id))

@@ -34,12 +34,18 @@ export interface GroupTools {
 }
 
 export interface RegistryKeeper extends Registry {
-  /** Runs the start of a first replica beyond its caller's patience. The group takes no step meanwhile, and `show` reports a failure. */
+  /**
+   * Runs the start of a first replica beyond its caller's patience. The group takes no step meanwhile, and `show`
+   * reports a failure.
+   */
   track<A, E extends Error, R>(
     command: BootstrapCommand,
     work: Effect.Effect<A, E, R>
   ): Effect.Effect<Fiber.Fiber<A, E>, never, R>
-  /** Keeps the given port, or else a default one, for the group until its entry is written. Undefined if the nodes have none in common. */
+  /**
+   * Keeps the given port, or else a default one, for the group until its entry is written. Undefined if the nodes have
+   * none in common.
+   */
   readonly claimPort: (
     request: Pick<CreateRequest, "dryRun" | "group" | "port">,
     cluster: ClusterState
@@ -48,18 +54,11 @@ export interface RegistryKeeper extends Registry {
   readonly forget: (group: string) => Effect.Effect<unknown>
 }
 
-export const snapshotOf = (
-  group: string,
-  tools: GroupTools
-): Effect.Effect<GroupSnapshot, never, Membership> =>
+export const snapshotOf = (group: string, tools: GroupTools): Effect.Effect<GroupSnapshot, never, Membership> =>
   Effect.map(tools.cluster, (cluster) => ({ cluster, status: groupStatusOf(group, cluster) }))
 
 /** Has these nodes, by default all, read the group again. They also learn which ids have ended. */
-export const refreshNodes = Effect.fnUntraced(function* (
-  group: string,
-  tools: GroupTools,
-  ids?: Iterable<string>
-) {
+export const refreshNodes = Effect.fnUntraced(function* (group: string, tools: GroupTools, ids?: Iterable<string>) {
   const { nodes } = yield* tools.cluster
   const responding = [...new Set(ids ?? nodes.keys())].filter((id) => responds(nodes.get(id)))
   yield* Effect.forEach(responding, (id) => tools.reports.refresh(id, group), { concurrency: "unbounded" })

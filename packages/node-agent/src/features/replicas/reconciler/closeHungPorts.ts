@@ -1,4 +1,7 @@
-/** Sends clients away from a voter that hangs. Its kernel still accepts their connections, so they would never try another machine. */
+/**
+ * Sends clients away from a voter that hangs. Its kernel still accepts their connections, so they would never try
+ * another machine.
+ */
 import { Effect } from "effect"
 
 import type { StepReply } from "../model/nodeCalls.ts"
@@ -9,8 +12,8 @@ import type { GroupTools } from "./GroupTools.ts"
 const forMillis = 60_000
 
 /**
- * The voter must have missed this reading and the one before, and its own agent's poll. A majority must respond, so that an overloaded
- * group never loses all of its ports.
+ * The voter must have missed this reading and the one before, and its own agent's poll. A majority must respond, so
+ * that an overloaded group never loses all of its ports.
  */
 export const closeHungPorts = Effect.fnUntraced(function* (
   { leader, members }: StepReply["reading"],

@@ -13,7 +13,10 @@ type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
   readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
 }
 
-/** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a trusted member that responds. */
+/**
+ * Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a trusted member
+ * that responds.
+ */
 export const findFaults = Effect.fnUntraced(
   function* (
     { engine, inspector }: InspectingNode,
@@ -28,9 +31,8 @@ export const findFaults = Effect.fnUntraced(
     )
     if (missed !== undefined) return yield* new Failed({ message: `${missed.name} did not respond` })
     const damageOf = (name: string) =>
-      reading.findings.find(
-        (one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name)
-      )?.summary
+      reading.findings.find((one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name))
+        ?.summary
     const { copies = [] } = reading.groups.find(({ name }) => name === group) ?? {}
     const copyOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
     const each = (why: (name: string) => string | undefined) =>

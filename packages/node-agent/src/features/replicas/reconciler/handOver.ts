@@ -32,8 +32,7 @@ export const handOver = Effect.fnUntraced(function* (
   if (typeof faults === "string") return
   const successor = successors.find((name) => faults?.mayNotLead.some((one) => one.name === name) !== true)
   const member = members.find(({ name }) => name === successor)?.id
-  if (member === undefined)
-    return yield* new Refused({ message: "it leads, and no other voter is fit to lead" })
+  if (member === undefined) return yield* new Refused({ message: "it leads, and no other voter is fit to lead" })
   const change = { _tag: "TransferLeadership", member } as const
   yield* sendChange(view, { group, change, fence, cause: { kind: "replicas", reason } }, node.observer)
 })
@@ -41,7 +40,10 @@ export const handOver = Effect.fnUntraced(function* (
 const isIn = (nodes: ReadonlySet<string>, name: string) =>
   nodes.has(name) || nodes.has(nodeOfReplica(name, nodes) ?? "")
 
-/** As in a move, a node that is being restarted gets no leadership, and a drained one comes last. Without an agents' leader, the last known turns count. */
+/**
+ * As in a move, a node that is being restarted gets no leadership, and a drained one comes last. Without an agents'
+ * leader, the last known turns count.
+ */
 const inOrder = Effect.fnUntraced(function* (names: ReadonlyArray<string>) {
   const turns = yield* Turns
   const inTurn = new Set((yield* turns.confirmed) ?? (yield* turns.nodes))
@@ -51,7 +53,10 @@ const inOrder = Effect.fnUntraced(function* (names: ReadonlyArray<string>) {
     .toSorted((one, other) => Number(isIn(drained, one)) - Number(isIn(drained, other)))
 })
 
-/** A damaged leader serves wrong reads through every other voter, so this waits neither for a coordinator nor for the end of a pause. */
+/**
+ * A damaged leader serves wrong reads through every other voter, so this waits neither for a coordinator nor for the
+ * end of a pause.
+ */
 export const deposeDamaged = Effect.fnUntraced(function* (node: InspectingNode, { observed }: NodeCalls) {
   const { engine, host, marks, settings } = node
   const depose = Effect.fnUntraced(

@@ -25,12 +25,7 @@ export type RecordKeeper = Effect.Success<ReturnType<typeof makeRecordKeeper>>
 const requestBytesMax = 48_000
 
 /** Calls that are under way end with the scope. */
-export const makeRecordKeeper = Effect.fnUntraced(function* ({
-  identities,
-  reports,
-  token,
-  wake
-}: KeepRecordsOptions) {
+export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, reports, token, wake }: KeepRecordsOptions) {
   const sending = yield* FiberMap.make<string>()
   const origin = Effect.all({ now: monotonicMillis, random: Random.nextInt }).pipe(
     Effect.map((drawn): Origin => ({ ...drawn, token }))

@@ -28,8 +28,7 @@ const unhealthy = Metric.gauge("replicas_unhealthy_group", {
 })
 
 const voterHealth = Metric.gauge("replicas_unhealthy_voter", {
-  description:
-    "1 for each voter that is not healthy, by group, member and health; reported by the agents' leader"
+  description: "1 for each voter that is not healthy, by group, member and health; reported by the agents' leader"
 })
 
 const healthGauges = ({ cluster }: Round) =>
@@ -38,10 +37,7 @@ const healthGauges = ({ cluster }: Round) =>
       .filter(({ state }) => state !== "healthy")
       .map(
         ({ name, node = name, state }) =>
-          [
-            Metric.withAttributes(voterHealth, { group: status.group, member: node, health: state }),
-            1
-          ] as const
+          [Metric.withAttributes(voterHealth, { group: status.group, member: node, health: state }), 1] as const
       )
   )
 
@@ -60,9 +56,7 @@ const usage = {
 const usageGauges = (status: CoordinatedGroup) => {
   const used = usageOf(status)
   return (["sizeBytes", "maxBytes", "memoryBytes"] as const).flatMap((key) =>
-    used[key] === undefined
-      ? []
-      : [[Metric.withAttributes(usage[key], { group: status.group }), used[key]] as const]
+    used[key] === undefined ? [] : [[Metric.withAttributes(usage[key], { group: status.group }), used[key]] as const]
   )
 }
 
@@ -70,8 +64,7 @@ const moveAge = Metric.gauge("replicas_move_age_seconds", {
   description: "Age of each running move, by group and stage; reported by the agents' leader"
 })
 
-const count = (cause: string, outcome: string) =>
-  Metric.update(Metric.withAttributes(moves, { cause, outcome }), 1)
+const count = (cause: string, outcome: string) => Metric.update(Metric.withAttributes(moves, { cause, outcome }), 1)
 
 /** Records a step that was carried out. `status` is from before the step. */
 export const recordStep = Effect.fnUntraced(function* (
@@ -96,12 +89,13 @@ export const recordStep = Effect.fnUntraced(function* (
   }
 })
 
-/** Returns a function that sets the gauges from a round. They are removed when the scope closes, as another agent then reports them. */
+/**
+ * Returns a function that sets the gauges from a round. They are removed when the scope closes, as another agent then
+ * reports them.
+ */
 export const makeGauges = Effect.gen(function* () {
   let shown: ReadonlyArray<Metric.Gauge<number>> = []
-  const clear = Effect.suspend(() =>
-    Effect.forEach(shown, (gauge) => Metric.remove(gauge), { discard: true })
-  )
+  const clear = Effect.suspend(() => Effect.forEach(shown, (gauge) => Metric.remove(gauge), { discard: true }))
   yield* Effect.addFinalizer(() => clear)
   return Effect.fnUntraced(function* (round: Round) {
     const all = round.cluster.groups
@@ -111,9 +105,7 @@ export const makeGauges = Effect.gen(function* () {
         (state) => [Metric.withAttributes(groups, { state }), byState.get(state)?.length ?? 0] as const
       ),
       ...(["degraded", "unavailable"] as const).flatMap((state) =>
-        (byState.get(state) ?? []).map(
-          ({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const
-        )
+        (byState.get(state) ?? []).map(({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const)
       ),
       ...healthGauges(round),
       ...[...all.values()].flatMap(usageGauges),

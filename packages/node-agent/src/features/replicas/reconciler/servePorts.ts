@@ -1,23 +1,28 @@
 /**
  * Keeps a group's port open on this node while its local replica may serve. It needs no coordinator.
  *
- * A group has the same port on every node, so its clients keep one list of machines while replicas move. A client tries the next machine when
- * its connection is refused, but an accepted connection may only earn it an error or old data. So an open port must mean a replica that works.
+ * A group has the same port on every node, so its clients keep one list of machines while replicas move. A client tries
+ * the next machine when its connection is refused, but an accepted connection may only earn it an error or old data. So
+ * an open port must mean a replica that works.
  *
- * Say a voter of `orders` moves from n1 to n4. n4's port stays closed while its replica is a learner. Once it is a voter, it is asked for its
- * leader, because an engine accepts connections while it is still opening its data. The port opens when it names one, or else after 15 s, since
- * the replica may refuse only the agent; with `requireLeader`, never while it says that it has none. Before the voter on n1 is removed, `closePort`
- * sends its clients away. If that removal does not happen, the closure expires. A defragmentation closes the port in the same way.
+ * Say a voter of `orders` moves from n1 to n4. n4's port stays closed while its replica is a learner. Once it is a
+ * voter, it is asked for its leader, because an engine accepts connections while it is still opening its data. The port
+ * opens when it names one, or else after 15 s, since the replica may refuse only the agent; with `requireLeader`, never
+ * while it says that it has none. Before the voter on n1 is removed, `closePort` sends its clients away. If that
+ * removal does not happen, the closure expires. A defragmentation closes the port in the same way.
  *
  * What must hold:
  *
  * - Only a current voter serves (`mayServe.ts`), and only while its health allows it (`portAction.ts`).
- * - The ports outlive the agent, in the host's forwarder. A new agent leaves them alone until its host has listed the replicas.
- * - A group's only voter does not trust its own record. n1 may have returned from a disk image of the moment after a recovery, and then leads
- *   alone on old data. Only the other nodes know whether the group has grown since, so their reports are fetched before the port opens.
+ * - The ports outlive the agent, in the host's forwarder. A new agent leaves them alone until its host has listed the
+ *   replicas.
+ * - A group's only voter does not trust its own record. n1 may have returned from a disk image of the moment after a
+ *   recovery, and then leads alone on old data. Only the other nodes know whether the group has grown since, so their
+ *   reports are fetched before the port opens.
  *
- * A pass runs twice a second, so that a port follows its replica quickly. Its work grows with the node's groups, so two throttles keep it cheap
- * at rest: `makeIsDue` skips passes, and `ownReportOf` reuses the node's report. The decisions are in `core/wantedPorts.ts`.
+ * A pass runs twice a second, so that a port follows its replica quickly. Its work grows with the node's groups, so two
+ * throttles keep it cheap at rest: `makeIsDue` skips passes, and `ownReportOf` reuses the node's report. The decisions
+ * are in `core/wantedPorts.ts`.
  */
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
@@ -61,7 +66,10 @@ const closeCall = PeerCall.make({
 /** If the removal does not happen, the port opens again after this time. */
 const closedMillis = 15_000
 
-/** Has a node send a replica's clients away, if that node responds. A removed member would fail their requests until it stops. */
+/**
+ * Has a node send a replica's clients away, if that node responds. A removed member would fail their requests until it
+ * stops.
+ */
 export type ClosePort = (node: string, request: typeof CloseRequest.Type) => Effect.Effect<void>
 
 /** Keeps a local replica's port closed during the work, but no longer than `forMillis`, even if the agent dies. */
@@ -88,10 +96,7 @@ export const servePorts = Effect.fnUntraced(function* (
   const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<Named>) {
     const serving = servingReplicas(yield* ownReport, node.ended.ends, reports.replicasOf)
     if (serving === undefined) return []
-    const [now, observed] = [
-      yield* monotonicMillis,
-      new Map(calls.observed().map((one) => [keyOf(one), one]))
-    ]
+    const [now, observed] = [yield* monotonicMillis, new Map(calls.observed().map((one) => [keyOf(one), one]))]
     const state = { observed, marks: calls.marks.current(), ready, now }
     const ports = wantedPorts(isReplaced() ? [] : serving, closures, state)
     yield* forwarder.forward(ports)
@@ -107,16 +112,14 @@ export const servePorts = Effect.fnUntraced(function* (
     yield* askAboutLoneVoters(node, reports)
     if (ready.length > 0) yield* forward(ready)
   })
-  yield* pass.pipe(
-    Effect.ignore,
-    Effect.andThen(Effect.sleep("500 millis")),
-    Effect.forever,
-    Effect.forkScoped
-  )
+  yield* pass.pipe(Effect.ignore, Effect.andThen(Effect.sleep("500 millis")), Effect.forever, Effect.forkScoped)
   return yield* serveClosures(node, calls, closures, forward([]))
 })
 
-/** Each poll and each assignment replaces the node's records, so the report is built anew only then. On a full disk they stay, and its age decides. */
+/**
+ * Each poll and each assignment replaces the node's records, so the report is built anew only then. On a full disk they
+ * stay, and its age decides.
+ */
 const ownReportOf = (self: string, { store }: LocalNode, { reportOf }: LastReports) => {
   let seen: Records | undefined
   return reportOf(self, ({ responds }) => {
@@ -127,12 +130,11 @@ const ownReportOf = (self: string, { store }: LocalNode, { reportOf }: LastRepor
   })
 }
 
-/** While all is well, a pass is due only after a change, or after 3 s. Each poll replaces the node's records, so they also stand for its observations. */
-const makeIsDue = (
-  { ended, marks, store }: LocalNode,
-  { symptoms }: NodeCalls,
-  isReplaced: () => boolean
-) => {
+/**
+ * While all is well, a pass is due only after a change, or after 3 s. Each poll replaces the node's records, so they
+ * also stand for its observations.
+ */
+const makeIsDue = ({ ended, marks, store }: LocalNode, { symptoms }: NodeCalls, isReplaced: () => boolean) => {
   let last: Pass = { inputs: [], atMillis: -Infinity }
   return (isSteady: boolean, atMillis: number): boolean => {
     const { copies, records } = store.records()
@@ -182,8 +184,7 @@ const serveClosures = Effect.fnUntraced(function* (
     yield* setPorts
   })
   const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
-  const closePort: ClosePort = (id, request) =>
-    Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))
+  const closePort: ClosePort = (id, request) => Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))
   const withPortClosed: WithPortClosed = (replica, forMillis, work) =>
     Effect.map(monotonicMillis, (now) => busyUntil.set(keyOf(replica), now + forMillis)).pipe(
       Effect.andThen(Effect.ignore(Effect.timeout(setPorts, "1 second"))),

@@ -1,4 +1,7 @@
-/** Defragments a local replica for the coordinator, or clears its group's alarm. A fresh reading decides whether that is still safe. */
+/**
+ * Defragments a local replica for the coordinator, or clears its group's alarm. A fresh reading decides whether that is
+ * still safe.
+ */
 import type { ChangeOutcome, GroupMembers, MembersView } from "@coterie/election"
 import { Duration, Effect, Fiber } from "effect"
 
@@ -32,8 +35,7 @@ export const serveReclaims = Effect.fnUntraced(function* (
   })
   const obey = Effect.fnUntraced(function* (order: StorageOrder) {
     yield* Effect.andThen(required, node.store.admit(order.token))
-    if ((yield* watched.stateOf(order)) !== (order.action === "defragment" ? "fragmented" : "roomy"))
-      return false
+    if ((yield* watched.stateOf(order)) !== (order.action === "defragment" ? "fragmented" : "roomy")) return false
     // The engine goes on if the coordinator goes away, so the port must stay closed too.
     return yield* Fiber.join(yield* Effect.forkIn(watched.attempt(order, reclaim(order)), scope))
   }, toSentence)

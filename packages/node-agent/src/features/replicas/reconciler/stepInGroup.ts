@@ -1,30 +1,29 @@
 /**
  * Takes one step in one group, at an agent that holds one of its replicas.
  *
- * A step is safe only for the reading from which it was chosen. Say a group moves a replica from n3 to n4. The coordinator sees that n4 votes,
- * decides to remove n3, and stalls for a minute, in which n4 dies. The late removal would leave n1 and n2 without a voter to spare. So the
- * coordinator sends no change of members. It sends what it knows and plans (`facts`), and this agent reads, chooses and changes in one call:
+ * A step is safe only for the reading from which it was chosen. Say a group moves a replica from n3 to n4. The
+ * coordinator sees that n4 votes, decides to remove n3, and stalls for a minute, in which n4 dies. The late removal
+ * would leave n1 and n2 without a voter to spare. So the coordinator sends no change of members. It sends what it knows
+ * and plans (`facts`), and this agent reads, chooses and changes in one call:
  *
- * 1. It reads the group, and `nextReplicaStep` of the rebalancer chooses a step. If the voters are not those that the coordinator has confirmed, it
- *    makes no change. `core/guards.ts` may also turn the step into a wait.
- * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data. An inspection loads the
- *    members, so it runs only then, or on request. It takes a while, so the agent reads and chooses again. If the inspection fails, the step waits.
- * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which fails if this node has seen a
- *    later one.
- * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the reading against the group's
- *    identity, applies the guards again, and sends the order. `node/hostCommands.ts` ignores an order that is out of date.
+ * 1. It reads the group, and `nextReplicaStep` of the rebalancer chooses a step. If the voters are not those that the
+ *    coordinator has confirmed, it makes no change. `core/guards.ts` may also turn the step into a wait.
+ * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data. An
+ *    inspection loads the members, so it runs only then, or on request. It takes a while, so the agent reads and
+ *    chooses again. If the inspection fails, the step waits.
+ * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which
+ *    fails if this node has seen a later one.
+ * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the reading
+ *    against the group's identity, applies the guards again, and sends the order. `node/hostCommands.ts` ignores an
+ *    order that is out of date.
  *
- * A request without a token only reads, and says what the step would be. A call makes at most one change, and times out before its caller does, so
- * that it sends nothing after the coordinator has turned to another agent. No step relies on the result of the last one: the next reading and the
- * nodes' records show how far a move has come, so any coordinator can continue it.
+ * A request without a token only reads, and says what the step would be. A call makes at most one change, and times out
+ * before its caller does, so that it sends nothing after the coordinator has turned to another agent. No step relies on
+ * the result of the last one: the next reading and the nodes' records show how far a move has come, so any coordinator
+ * can continue it.
  */
 import type { MembersView, Newcomer } from "@coterie/election"
-import {
-  type HostedReplica,
-  type HostOrder,
-  nextReplicaStep,
-  type ReplicaStep
-} from "@coterie/rebalancer/replicas"
+import { type HostedReplica, type HostOrder, nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
@@ -33,13 +32,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { type MarkKind, markOf } from "../model/core/marks.ts"
-import {
-  type HostCommand,
-  stepCall,
-  type StepFailure,
-  type StepReply,
-  type StepRequest
-} from "../model/nodeCalls.ts"
+import { type HostCommand, stepCall, type StepFailure, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
 import { withFlags } from "../node/core/settings.ts"
 import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
@@ -67,8 +60,7 @@ const stepInGroup = Effect.fnUntraced(function* (
     summary: step.summary
   }
   if (token === undefined) return reply
-  if (step._tag === "Host")
-    return { ...reply, host: { ...step, ...(yield* commandFor(step.order, facts, view)) } }
+  if (step._tag === "Host") return { ...reply, host: { ...step, ...(yield* commandFor(step.order, facts, view)) } }
   if (step._tag !== "Change") return reply
   const { change } = step
   if (closePort !== undefined && change._tag === "Remove") {
@@ -143,10 +135,7 @@ const unsoundLeaderOf = (
 ) => {
   const name = members.find(({ id }) => id === leader)?.name
   // A discarded leader hands over once its successor has a place, and before that is started.
-  if (
-    name === undefined ||
-    (distrusted.includes(name) && step._tag === "Host" && step.order._tag === "Prepare")
-  )
+  if (name === undefined || (distrusted.includes(name) && step._tag === "Host" && step.order._tag === "Prepare"))
     return undefined
   if (markOf(marks.current(), { group, name })) return `${name} is damaged`
   return (
@@ -156,8 +145,8 @@ const unsoundLeaderOf = (
 }
 
 /**
- * A discarded voter counts again while its group needs it for a majority (`leavingOf`), so it may still lead. A new replica would get its data
- * from that leader. So every order for a host waits until a fit voter has taken over.
+ * A discarded voter counts again while its group needs it for a majority (`leavingOf`), so it may still lead. A new
+ * replica would get its data from that leader. So every order for a host waits until a fit voter has taken over.
  */
 const handOverIfDiscarded = (
   step: ReplicaStep,
@@ -171,19 +160,14 @@ const handOverIfDiscarded = (
     )
   )
   const leader = reading.members.find(({ id }) => id === reading.leader)?.name ?? ""
-  if (step._tag !== "Host" || !discarded.has(leader) || facts.distrusted?.includes(leader) === true)
-    return step
+  if (step._tag !== "Host" || !discarded.has(leader) || facts.distrusted?.includes(leader) === true) return step
   const isFit = (name: string) =>
     !discarded.has(name) &&
-    (["damaged", "differs"] as const).every(
-      (kind) => !markOf(marks.current(), { group: reading.group, name }, kind)
-    ) &&
+    (["damaged", "differs"] as const).every((kind) => !markOf(marks.current(), { group: reading.group, name }, kind)) &&
     !facts.nodes.some(
       ({ hasTurn, id }) => hasTurn && facts.replicas.some((one) => one.name === name && one.node === id)
     )
-  const successor = reading.members.find(
-    ({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name)
-  )
+  const successor = reading.members.find(({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name))
   return successor === undefined
     ? { _tag: "Wait", summary: `waiting for a voter that can take over from the discarded ${leader}` }
     : {
@@ -199,10 +183,7 @@ export type StepAt = Effect.Success<ReturnType<typeof serveSteps>>
 export const serveSteps = Effect.fnUntraced(function* (node: InspectingNode, closePort?: ClosePort) {
   const mayAct = Effect.asVoid((yield* Overrides).required)
   return yield* delegate(stepCall, (request) =>
-    Effect.andThen(
-      request.token === undefined ? Effect.void : mayAct,
-      bounded(stepInGroup(request, node, closePort))
-    )
+    Effect.andThen(request.token === undefined ? Effect.void : mayAct, bounded(stepInGroup(request, node, closePort)))
   )
 })
 
@@ -225,7 +206,10 @@ const newcomerOf = ({ name, peerAddress, url }: HostedReplica): Newcomer => ({
   clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
 })
 
-/** Agents of earlier releases run `command`. They cannot fall back if the engine refuses a flag, so it has only the basic ones. */
+/**
+ * Agents of earlier releases run `command`. They cannot fall back if the engine refuses a flag, so it has only the
+ * basic ones.
+ */
 const commandFor = Effect.fnUntraced(function* (
   order: HostOrder,
   { replicas }: Facts,

@@ -1,4 +1,7 @@
-/** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
+/**
+ * Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a
+ * host, the coordinator sends the order.
+ */
 import { Effect, Random, Result } from "effect"
 
 import { messageOf } from "../../../runtime/engines/attempt.ts"
@@ -53,12 +56,11 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   } satisfies StepResult
 })
 
-/** Stands in for the result of a step that has thrown. The group's moves stay open, so the time until they are given up keeps running. */
-export const crashedStep = (
-  { group, mayAct }: Task,
-  { groups }: ClusterStatus,
-  defect: unknown
-): StepResult => ({
+/**
+ * Stands in for the result of a step that has thrown. The group's moves stay open, so the time until they are given up
+ * keeps running.
+ */
+export const crashedStep = ({ group, mayAct }: Task, { groups }: ClusterStatus, defect: unknown): StepResult => ({
   ...notDone,
   kind: "Unreadable",
   reading: undefined,
@@ -75,9 +77,7 @@ const stopVoided = (
   { nodes, reports, token }: StepTools
 ) =>
   Effect.forEach(
-    replicas.filter(
-      (replica) => registered?.isRecovering !== true && mustStop(replica, { conflicts, identity })
-    ),
+    replicas.filter((replica) => registered?.isRecovering !== true && mustStop(replica, { conflicts, identity })),
     Effect.fnUntraced(function* ({ name, node }) {
       if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
       const step = `stop ${name}, which the recovery has left behind`
@@ -90,7 +90,10 @@ const stopVoided = (
 
 const notDone = { isDone: false, failure: undefined }
 
-/** The nodes whose part in the group is changing. Their reports must be newer than the last step, and a stray is compared with a member. */
+/**
+ * The nodes whose part in the group is changing. Their reports must be newer than the last step, and a stray is
+ * compared with a member.
+ */
 const changingNodes = (snapshot: GroupSnapshot) => {
   const { intents, strays } = snapshot.status
   const nodes = [...intents, ...strays].map(({ node }) => node)
@@ -110,8 +113,7 @@ export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tool
     )
     if (Result.isSuccess(reply)) return rechecked(reply.success, node, yield* snapshot)
     const { failure } = reply
-    const isUnauthorized =
-      typeof failure === "string" ? tellsOfRefusal(failure) : failure._tag === "Unauthorized"
+    const isUnauthorized = typeof failure === "string" ? tellsOfRefusal(failure) : failure._tag === "Unauthorized"
     first ??= { summary: `${node} cannot read it: ${messageOf(failure)}`, isUnauthorized }
   }
   const [conflict] = (yield* snapshot).status.conflicts

@@ -1,4 +1,7 @@
-/** Stores the registry of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the registry is split over several notes. */
+/**
+ * Stores the registry of groups on a majority of the voters, in the same way as the leader's note. A note is small, so
+ * the registry is split over several notes.
+ */
 import { LeaderNote } from "@coterie/election"
 import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
 
@@ -14,8 +17,7 @@ import { RegistryEntry } from "../model/RegistryEntry.ts"
 const pageCount = 16
 
 const pageOf = (name: string): number =>
-  (Buffer.from(name).reduce((hash, byte) => Math.imul(hash ^ byte, 16_777_619), 2_166_136_261) >>> 16) %
-  pageCount
+  (Buffer.from(name).reduce((hash, byte) => Math.imul(hash ^ byte, 16_777_619), 2_166_136_261) >>> 16) % pageCount
 
 /** A note holds 32 KiB. A new group leaves the rest of it to the deletions and recoveries of the others. */
 const [pageBytesMax, fullBytes] = [32_768, 24_576]
@@ -47,8 +49,9 @@ export const serveRegistryNotes = Effect.gen(function* () {
 export interface Registry {
   readonly entries: ReadonlyMap<string, RegistryEntry>
   /**
-   * Returns once a majority has the result. `next` sees every earlier change of this name. The change outlasts its caller. If the write has been
-   * slow, `recheck` runs before anything sees the change, and its refusal undoes the write.
+   * Returns once a majority has the result. `next` sees every earlier change of this name. The change outlasts its
+   * caller. If the write has been slow, `recheck` runs before anything sees the change, and its refusal undoes the
+   * write.
    */
   change<E, R>(
     name: string,

@@ -1,4 +1,7 @@
-/** Keeps the round trips between all nodes that report. The nodes measure each link three times at first, and then every five minutes. */
+/**
+ * Keeps the round trips between all nodes that report. The nodes measure each link three times at first, and then every
+ * five minutes.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Queue } from "effect"
 
@@ -20,7 +23,10 @@ const refreshMillis = 300_000
 
 const linkKey = (one: string, other: string) => (one < other ? `${one} ${other}` : `${other} ${one}`)
 
-/** Measures until the scope closes. Its result is undefined while this agent places no leaders, since nothing then uses a fast quorum. */
+/**
+ * Measures until the scope closes. Its result is undefined while this agent places no leaders, since nothing then uses
+ * a fast quorum.
+ */
 export const followRoundTrips = Effect.fnUntraced(function* (
   { measureAt, settings }: { readonly measureAt: MeasureAt; readonly settings: Settings },
   { contacts }: Reports,
@@ -68,24 +74,21 @@ export const followRoundTrips = Effect.fnUntraced(function* (
   })
 })
 
-/** By the node that is to measure, the links that were asked for least often first. The two ends take turns, as one may be of an earlier release. */
+/**
+ * By the node that is to measure, the links that were asked for least often first. The two ends take turns, as one may
+ * be of an earlier release.
+ */
 const dueLinks = (nodes: ReadonlyArray<string>, links: ReadonlyMap<string, Link>, now: number) => {
   const due = nodes.flatMap((one, first) =>
     nodes.slice(first + 1).flatMap((other, gap) => {
       const { askedAt = 0, attempts = 0, recent = [] } = links.get(linkKey(one, other)) ?? {}
       if (recent.length === recentMax && now - askedAt < refreshMillis) return []
-      return [
-        (gap + attempts) % 2 === 0
-          ? { node: one, peer: other, attempts }
-          : { node: other, peer: one, attempts }
-      ]
+      return [(gap + attempts) % 2 === 0 ? { node: one, peer: other, attempts } : { node: other, peer: one, attempts }]
     })
   )
   const byNode = Map.groupBy(
     due.toSorted((one, other) => one.attempts - other.attempts),
     ({ node }) => node
   )
-  return new Map(
-    [...byNode].map(([node, own]) => [node, own.slice(0, linksPerRequest).map(({ peer }) => peer)])
-  )
+  return new Map([...byNode].map(([node, own]) => [node, own.slice(0, linksPerRequest).map(({ peer }) => peer)]))
 }

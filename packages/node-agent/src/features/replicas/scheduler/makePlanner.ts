@@ -43,12 +43,7 @@ export const makePlacer = () => {
   const forgetOld = (now: number) => {
     for (const [name, { atMillis }] of reserved) if (now - atMillis > reservedMillis) reserved.delete(name)
   }
-  const reserve = Effect.fnUntraced(function* (
-    group: string,
-    count: number,
-    cluster: ClusterStatus,
-    now: number
-  ) {
+  const reserve = Effect.fnUntraced(function* (group: string, count: number, cluster: ClusterStatus, now: number) {
     const input = snapshotInput(cluster)
     const planned = new Set([group, ...input.shards.map(({ name }) => name)])
     const load = input.dimensions.map((_, index) => (index === 0 ? 1 : 0))

@@ -1,10 +1,11 @@
 /**
- * Keeps each node's latest report for the coordinator. A node does not resend an unchanged report, so an idle cluster needs one small call per node
- * and interval.
+ * Keeps each node's latest report for the coordinator. A node does not resend an unchanged report, so an idle cluster
+ * needs one small call per node and interval.
  *
- * It shares nothing with `lastReports.ts`, which fetches the same reports on demand. These requests also carry the coordinator's token, its
- * assignments and the deleted ids, so no cached report can stand in for one, and an assignment must not queue behind another caller's request.
- * A dead node's report is dropped here, while the readers of `lastReports.ts` still need it.
+ * It shares nothing with `lastReports.ts`, which fetches the same reports on demand. These requests also carry the
+ * coordinator's token, its assignments and the deleted ids, so no cached report can stand in for one, and an assignment
+ * must not queue behind another caller's request. A dead node's report is dropped here, while the readers of
+ * `lastReports.ts` still need it.
  */
 import { type Member, Membership } from "@coterie/membership"
 import { Duration, Effect, FiberMap, Stream, Struct } from "effect"
@@ -79,9 +80,7 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
     for (let failures = 0; ;) {
       failures = (yield* ask(node)) ? 0 : failures + 1
       const { interval } = settings()
-      yield* Effect.sleep(
-        failures === 0 ? interval : Duration.min(interval, Duration.millis(100 * 1.5 ** failures))
-      )
+      yield* Effect.sleep(failures === 0 ? interval : Duration.min(interval, Duration.millis(100 * 1.5 ** failures)))
     }
   })
   const follow = Effect.fnUntraced(function* (member: Member) {
@@ -110,11 +109,7 @@ const problemsOf = (contact: Contact | undefined) =>
   JSON.stringify([contact?.denied, contact?.forwarder?.problems, contact?.storage])
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
-const heard = (
-  node: string,
-  before: Contact | undefined,
-  { report, version, ...now }: ReportReply
-): Contact => {
+const heard = (node: string, before: Contact | undefined, { report, version, ...now }: ReportReply): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder)
     return { ...before, state: "responds", cpu: undefined, storage: undefined, ...now }

@@ -1,6 +1,6 @@
 /**
- * The background inspection of this node's groups. Each group takes a dozen requests. Dozens of groups at once would block the agent until
- * its lease expires, and would all time out, so that the next inspection has to repeat them.
+ * The background inspection of this node's groups. Each group takes a dozen requests. Dozens of groups at once would
+ * block the agent until its lease expires, and would all time out, so that the next inspection has to repeat them.
  */
 import type { EngineReading, InspectOptions } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
@@ -47,7 +47,10 @@ export const inspectInTurn = (session: () => EngineSession) => {
   })
 }
 
-/** A driver fails if it can read no group. Beside a group that it can read, it says what is wrong with each of the others. */
+/**
+ * A driver fails if it can read no group. Beside a group that it can read, it says what is wrong with each of the
+ * others.
+ */
 const inspectEach = Effect.fnUntraced(function* <E>(
   list: Effect.Effect<Groups>,
   inspect: (group: string, beside?: Groups) => Effect.Effect<EngineReading, E>
@@ -57,16 +60,17 @@ const inspectEach = Effect.fnUntraced(function* <E>(
   const [parts, [failure]] = [Arr.getSuccesses(results), Arr.getFailures(results)]
   if (failure === undefined) return parts
   const present = yield* list
-  const readable = parts
-    .flatMap(({ groups }) => groups.map(driverIdOf))
-    .find((group) => present.includes(group))
+  const readable = parts.flatMap(({ groups }) => groups.map(driverIdOf)).find((group) => present.includes(group))
   if (readable === undefined) return yield* Effect.fail(failure)
   const failed = own.filter((group, index) => results[index]?._tag === "Failure" && present.includes(group))
   const explained = yield* staggered(failed.map((group) => inspect(group, [readable])))
   return [...parts, ...(yield* Effect.fromResult(Result.all(explained)))]
 })
 
-/** Starts each task when the one before it has ended or had its head start. Stalls don't count, so a starved agent runs one at a time. */
+/**
+ * Starts each task when the one before it has ended or had its head start. Stalls don't count, so a starved agent runs
+ * one at a time.
+ */
 const staggered = Effect.fnUntraced(function* <A, E>(tasks: ReadonlyArray<Effect.Effect<A, E>>) {
   const fibers: Array<Fiber.Fiber<Result.Result<A, E>>> = []
   for (const task of tasks) {

@@ -1,9 +1,11 @@
 /**
- * Fetches the nodes' reports on demand, for any agent and without a coordinator. A node does not resend an unchanged report.
+ * Fetches the nodes' reports on demand, for any agent and without a coordinator. A node does not resend an unchanged
+ * report.
  *
- * The reports of `collectReports.ts` will not do. They exist only at the agents' leader and are up to an `interval` old, while a client that asks for
- * a group's address needs one from the last second, even when no agent leads. So each caller says how old a report may be, and a request times out
- * after a second. The last report of a dead node is kept, because it may be the only one that tells of a recovery.
+ * The reports of `collectReports.ts` will not do. They exist only at the agents' leader and are up to an `interval`
+ * old, while a client that asks for a group's address needs one from the last second, even when no agent leads. So each
+ * caller says how old a report may be, and a request times out after a second. The last report of a dead node is kept,
+ * because it may be the only one that tells of a recovery.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Semaphore } from "effect"
@@ -54,10 +56,8 @@ export const makeLastReports = (nodes: NodeCalls) => {
         Effect.timeout("1 second"),
         Effect.orElseSucceed(() => undefined)
       )
-      const groupReports =
-        reply?.report === undefined ? entry.last.groupReports : groupReportsOf(node, reply.report)
-      const isFailing =
-        reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
+      const groupReports = reply?.report === undefined ? entry.last.groupReports : groupReportsOf(node, reply.report)
+      const isFailing = reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
       entry.atMillis = yield* monotonicMillis
       entry.version = reply?.version ?? entry.version
       entry.last = {

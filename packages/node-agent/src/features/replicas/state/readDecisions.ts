@@ -18,7 +18,10 @@ export interface Decisions {
   /** Whether the node was taken out of the list of agents. That outlasts the record of its decommission. */
   readonly isTakenOut: (node: string) => boolean
   readonly isPaused: boolean
-  /** Why an intent cannot be decoded. A node may then be in its turn or written off without our knowledge, so nothing moves. */
+  /**
+   * Why an intent cannot be decoded. A node may then be in its turn or written off without our knowledge, so nothing
+   * moves.
+   */
   readonly unreadable: string | undefined
 }
 

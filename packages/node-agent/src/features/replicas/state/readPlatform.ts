@@ -1,4 +1,7 @@
-/** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
+/**
+ * Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask
+ * for that.
+ */
 import { EngineReading } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
@@ -44,7 +47,10 @@ interface ReadingHooks {
   readonly withHealth: (reading: EngineReading) => EngineReading
 }
 
-/** Serves the other agents until the scope closes. An engine without `inspect` keeps the reading that is made of the observed groups. */
+/**
+ * Serves the other agents until the scope closes. An engine without `inspect` keeps the reading that is made of the
+ * observed groups.
+ */
 export const readPlatform = Effect.fnUntraced(function* (
   engine: OpenEngine,
   { reportOf }: LastReports,
@@ -54,15 +60,12 @@ export const readPlatform = Effect.fnUntraced(function* (
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const { retiredMembers } = yield* Status
   const inspect = (groups: ReadonlyArray<string>, readsData: boolean) =>
-    Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) =>
-      withGroupNamed(reading, groups)
-    )
+    Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) => withGroupNamed(reading, groups))
   const here = ({ groups, readsData }: { groups: ReadonlyArray<string>; readsData: boolean }) =>
     Effect.mapError(Effect.tap(inspect(groups, readsData), health.notice), ({ detail }) => detail)
   yield* inspectCall.serve(calls, here)
 
-  const ask: Ask = (reader, request) =>
-    reader === self ? here(request) : inspectCall.call(calls, reader, request)
+  const ask: Ask = (reader, request) => (reader === self ? here(request) : inspectCall.call(calls, reader, request))
   const readAll = Effect.fnUntraced(function* (scope: ReadingScope) {
     const all = yield* members
     const isThorough = scope.isThorough === true
@@ -80,9 +83,7 @@ export const readPlatform = Effect.fnUntraced(function* (
     }
     const responding = answers.filter(({ value }) => value.responds).map(({ agent }) => agent)
     const retired = yield* retiredMembers
-    const agents = all.filter(
-      ({ id, metadata }) => metadata[versionLabel] !== undefined && !retired.includes(id)
-    )
+    const agents = all.filter(({ id, metadata }) => metadata[versionLabel] !== undefined && !retired.includes(id))
     const blind = blindNodes(
       agents.map(({ id }) => id),
       reports

@@ -1,9 +1,9 @@
 /**
  * Stores the tenants' CA files, by their hash. The registry has room only for that hash.
  *
- * The agent that gets a file gives it to all living agents before the group's settings name it. A node that lacks it later, such as a new machine,
- * fetches it from any other. The hash proves that it is the right file, so neither call needs to trust its peer. A node keeps a file for as long
- * as one of its replicas needs it.
+ * The agent that gets a file gives it to all living agents before the group's settings name it. A node that lacks it
+ * later, such as a new machine, fetches it from any other. The hash proves that it is the right file, so neither call
+ * needs to trust its peer. A node keeps a file for as long as one of its replicas needs it.
  */
 import { readdir, readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
@@ -77,10 +77,7 @@ export const openClientCas = Effect.fnUntraced(function* (directory: string) {
       const before = (yield* Clock.currentTimeMillis) - unusedMillis
       yield* tryTo(`clean ${directory}`, async () => {
         for (const name of await readdir(directory).catch(ifMissing([])))
-          if (
-            !used.includes(name.replace(/\.pem$/, "")) &&
-            (await stat(join(directory, name))).mtimeMs < before
-          )
+          if (!used.includes(name.replace(/\.pem$/, "")) && (await stat(join(directory, name))).mtimeMs < before)
             await rm(join(directory, name))
       })
     })

@@ -1,4 +1,7 @@
-/** Gives the host each replica's tenancy: before its first start, and whenever the node's record of the group's settings changes. */
+/**
+ * Gives the host each replica's tenancy: before its first start, and whenever the node's record of the group's settings
+ * changes.
+ */
 import type { Replica } from "@coterie/rebalancer"
 import { Effect, Queue } from "effect"
 
@@ -31,9 +34,7 @@ export const followTenancies = Effect.fnUntraced(function* (node: LocalNode, loc
     )
     const changed = local.last().flatMap((replica) => {
       const tenancy = wanted.get(keyOf(replica))
-      return tenancy === undefined || tenancyKey(tenancy) === tenancyKey(replica.tenancy)
-        ? []
-        : { replica, tenancy }
+      return tenancy === undefined || tenancyKey(tenancy) === tenancyKey(replica.tenancy) ? [] : { replica, tenancy }
     })
     for (const { replica, tenancy } of changed)
       yield* configure(replica, tenancy, node).pipe(

@@ -9,12 +9,13 @@ import { certificatesIn } from "../../../runtime/credentials/certificates.ts"
 /** Enough for a rotation between two large CAs, and small enough for a URL. */
 const bytesMax = 8192
 
-/** Returns only the certificates, in one form however the file was saved. Fails with a sentence that begins with `title`. */
+/**
+ * Returns only the certificates, in one form however the file was saved. Fails with a sentence that begins with
+ * `title`.
+ */
 export const checkClientCa = Effect.fnUntraced(function* (title: string, text: string) {
   if (/-----BEGIN [\w ]*KEY/.test(text))
-    return yield* Effect.fail(
-      `${title} holds a key; give a file with only the CA's certificate, such as ca.pem`
-    )
+    return yield* Effect.fail(`${title} holds a key; give a file with only the CA's certificate, such as ca.pem`)
   const all = yield* certificatesIn(title, plainLines(text))
   const leaf = all.find(({ ca }) => !ca)
   if (leaf !== undefined)
@@ -27,9 +28,7 @@ export const checkClientCa = Effect.fnUntraced(function* (title: string, text: s
   const pem = [...new Set(all.map(String))].join("")
   return pem.length <= bytesMax
     ? pem
-    : yield* Effect.fail(
-        `${title} has more than 8 KiB of certificates; keep only the CAs that the group's clients use`
-      )
+    : yield* Effect.fail(`${title} has more than 8 KiB of certificates; keep only the CAs that the group's clients use`)
 })
 
 export const hashOfCa = (pem: string): string => createHash("sha256").update(pem).digest("hex").slice(0, 32)

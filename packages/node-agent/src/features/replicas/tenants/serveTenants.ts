@@ -1,6 +1,6 @@
 /**
- * Checks a request's CA and limit, and describes a tenant. The agent that gets the request does both, because a coordinator of an earlier release
- * would ignore the new fields, and create the group without them.
+ * Checks a request's CA and limit, and describes a tenant. The agent that gets the request does both, because a
+ * coordinator of an earlier release would ignore the new fields, and create the group without them.
  */
 import { X509Certificate } from "node:crypto"
 
@@ -44,22 +44,14 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
     const { answers } = yield* gather(agents, (id): Effect.Effect<TenantFacts | null, unknown> =>
       id === self ? here({ group, profile }) : tenantCall.call(calls, id, { group, profile })
     )
-    const facts = answers.flatMap(({ agent, value }) =>
-      value === null ? [] : Object.assign({ agent }, value)
-    )
+    const facts = answers.flatMap(({ agent, value }) => (value === null ? [] : Object.assign({ agent }, value)))
     return { facts, unable: agents.filter((id) => !facts.some(({ agent }) => agent === id)) }
   })
   return {
     /** Returns the settings for the coordinator, and what to tell the operator about a new group. */
-    admit: Effect.fnUntraced(function* (
-      group: string,
-      profile: string,
-      { clientCa, dryRun, maxBytes }: Wanted
-    ) {
+    admit: Effect.fnUntraced(function* (group: string, profile: string, { clientCa, dryRun, maxBytes }: Wanted) {
       const pem =
-        typeof clientCa === "string"
-          ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse)
-          : clientCa
+        typeof clientCa === "string" ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse) : clientCa
       const { facts, unable } = yield* askAll(group, profile)
       const refusal = refusalOf({ clientCa, maxBytes }, profile, facts, unable)
       if (refusal !== undefined) return yield* refuse(refusal)
@@ -76,12 +68,10 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
       }
     }),
     detailsOf: Effect.fnUntraced(function* ({ clientCa, group, profile = "default" }: GroupRecord) {
-      const [{ facts }, readings] = yield* Effect.all(
-        [askAll(group, profile), health.about({ groups: [group] })],
-        { concurrency: 2 }
-      )
-      const pem =
-        clientCa === undefined ? undefined : yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "")
+      const [{ facts }, readings] = yield* Effect.all([askAll(group, profile), health.about({ groups: [group] })], {
+        concurrency: 2
+      })
+      const pem = clientCa === undefined ? undefined : yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "")
       return {
         access: describeAccess(group, facts, pem),
         findings: readings.flatMap(({ reading }) => reading.findings),

@@ -20,9 +20,5 @@ export interface ClusterAccess<R> {
   /** Stores the progress, and returns when the agents that it names are drained. */
   readonly save?: (progress: RestartProgress, limit: Duration.Duration) => Effect.Effect<void, CliFailure, R>
   /** The last word before the command. */
-  readonly confirm?: (
-    turn: Turn,
-    request: RestartRequest,
-    view: View
-  ) => Effect.Effect<void, CliFailure | NotYet, R>
+  readonly confirm?: (turn: Turn, request: RestartRequest, view: View) => Effect.Effect<void, CliFailure | NotYet, R>
 }

@@ -23,7 +23,10 @@ const queryLengthMax = 8000
 
 const transferTime = Duration.seconds(60)
 
-/** The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan with. */
+/**
+ * The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan
+ * with.
+ */
 export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAccess<Asking> => {
   // One tenant must not block the restart of another, so only the groups of the stopped replicas are read.
   const scope = stopped.length === 0 || stopped.join().length > queryLengthMax ? {} : { of: stopped.join() }
@@ -75,10 +78,7 @@ const askHandOver = Effect.fnUntraced(function* (move: Move, id: string | undefi
   return leader ?? (yield* new HandOverFailed({ kind: "unknown", detail }))
 })
 
-const askSession = Effect.fnUntraced(function* (
-  { acceptsUnchecked, group, ignored, to, warn }: Move,
-  dryRun: boolean
-) {
+const askSession = Effect.fnUntraced(function* ({ acceptsUnchecked, group, ignored, to, warn }: Move, dryRun: boolean) {
   const report = yield* askRestart(
     (agent) =>
       agent.handOver({
@@ -110,9 +110,7 @@ const stepDown = (payload: { readonly node: string; readonly dryRun?: boolean })
   notNow(ask(StepDownApi, (agent) => orReason(agent.leadership.stepDown({ payload })), transferTime))
 
 /** Turns the refusals that may pass into their sentence. */
-const orReason = <A, E extends { readonly _tag: string; readonly message: string }>(
-  request: Effect.Effect<A, E>
-) =>
+const orReason = <A, E extends { readonly _tag: string; readonly message: string }>(request: Effect.Effect<A, E>) =>
   Effect.catchIf(
     request,
     ({ _tag }) => ["TransferConflict", "TargetUnfit", "NotThere"].includes(_tag),
@@ -147,11 +145,7 @@ const membersOnly = (nodes: ReadonlyArray<RestartNode>): EngineReading => ({
 })
 
 /** Such an agent judges the stop itself, and says what to hand over. */
-const confirmWithoutFacts = Effect.fnUntraced(function* (
-  { members }: Turn,
-  { left }: RestartRequest,
-  { nodes }: View
-) {
+const confirmWithoutFacts = Effect.fnUntraced(function* ({ members }: Turn, { left }: RestartRequest, { nodes }: View) {
   const { isOk, reasons } = yield* askOkToStop(members)
   if (!isOk) return yield* new NotYet({ reason: `not ok to stop ${fewOf(members)}: ${reasons.join("; ")}` })
   const stopping = nodes.filter(({ name }) => members.includes(name))

@@ -13,16 +13,13 @@ const pollsForGroups = 5
 export const awaitDrain = (id: string, limit: Duration.Duration) => {
   let polls = 0
   const attempt = Effect.gen(function* () {
-    const { draining, holds } = yield* ask(OverridesApi, (agent) =>
-      agent.steering.nodeDrain({ params: { id } })
-    )
+    const { draining, holds } = yield* ask(OverridesApi, (agent) => agent.steering.nodeDrain({ params: { id } }))
     if (!draining) return yield* new NotYet({ reason: `the agent ${id} has not heard of its drain` })
     polls += 1
     const leaving = holds.filter(
       ({ kind, stays }) => stays === undefined && (kind !== "group" || polls <= pollsForGroups)
     )
-    if (leaving.length > 0)
-      return yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
+    if (leaving.length > 0) return yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
   })
   return patiently(limit, attempt)
 }

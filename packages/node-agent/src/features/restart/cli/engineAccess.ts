@@ -60,8 +60,7 @@ export const openEngineAccess = Effect.fnUntraced(function* (
 
 /** The commands for the remaining nodes, and for the leaders that have not returned. */
 const howToGoOn =
-  (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) =>
-  (request: RestartRequest, view: View) => {
+  (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) => (request: RestartRequest, view: View) => {
     // The member that was given may be the one that is down.
     const others = view.nodes.flatMap(({ answers, name }) =>
       answers ? (urlOfMember(contact, view.reading, name) ?? []) : []
@@ -86,17 +85,12 @@ const howToGoOn =
         : [["restart", ...engineWords, "--by", request.by, ...accepted, ...request.left, "--", ...template]]),
       ...displaced(request, view)
         .slice(0, printedMovesMax)
-        .map(({ group, to }) =>
-          ["leader", driverIdOf(group), "--transfer", to].concat(engineWords, unchecked)
-        )
+        .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(engineWords, unchecked))
     ]
     const login = flags.addresses.some((address) => address.includes("@"))
       ? ", with the credentials that were in the address"
       : ""
-    return [
-      `to go on, run${login}:`,
-      ...commands.map((words) => `  ${shellLine(["coterie", ...words])}`)
-    ].join("\n")
+    return [`to go on, run${login}:`, ...commands.map((words) => `  ${shellLine(["coterie", ...words])}`)].join("\n")
   }
 
 const loginWords = (flags: EngineFlags): ReadonlyArray<string> =>

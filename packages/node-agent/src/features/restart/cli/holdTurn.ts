@@ -13,10 +13,7 @@ import { NotYet, patiently } from "./waiting.ts"
 const renewInterval = Duration.seconds(5)
 
 /** Takes the turn until the scope closes. Returns where the restart stands, and how to store its progress. */
-export const holdTurn = Effect.fnUntraced(function* (
-  nodes: ReadonlyArray<string>,
-  patience: Duration.Duration
-) {
+export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string>, patience: Duration.Duration) {
   const runner = randomUUID()
   const renew = (renewal: Omit<Renewal, "runner">) =>
     askRestart((routes) => routes.renew({ payload: { runner, ...renewal } }))
@@ -40,12 +37,11 @@ export const holdTurn = Effect.fnUntraced(function* (
   return { progress, save }
 })
 
-/** A runner that was killed keeps its turn for a while, and is waited out. One that renews its turn is alive, and refuses us. */
-const claim = Effect.fnUntraced(function* (
-  runner: string,
-  nodes: ReadonlyArray<string>,
-  limit: Duration.Duration
-) {
+/**
+ * A runner that was killed keeps its turn for a while, and is waited out. One that renews its turn is alive, and
+ * refuses us.
+ */
+const claim = Effect.fnUntraced(function* (runner: string, nodes: ReadonlyArray<string>, limit: Duration.Duration) {
   let lastSilentMs = -1
   const isDecided = Effect.gen(function* () {
     const { by, silentMs } = (yield* askRestart((routes) => routes.show())).unfinished ?? {}

@@ -33,8 +33,7 @@ export const restartRefusal = (outdated: Outdated, names: ReadonlyArray<string>)
   const unfit = outdated.filter((one) => problemOf(one) !== undefined && names.includes(one.name))
   const reasons = Array.from(
     Map.groupBy(unfit, problemOf),
-    ([problem, same]) =>
-      `cannot restart ${fewOf(same.map(({ group, node }) => `${group} on ${node}`))}: ${problem}`
+    ([problem, same]) => `cannot restart ${fewOf(same.map(({ group, node }) => `${group} on ${node}`))}: ${problem}`
   )
   return reasons.length === 0 ? undefined : reasons.join("\n")
 }
@@ -49,8 +48,8 @@ export const interruptedReplica = (unfinished: RestartProgress | undefined): str
   unfinished?.command?.startsWith(commandPrefix) === true ? unfinished.started?.node : undefined
 
 /**
- * Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. If the operator has
- * named the replicas or their nodes, all are due.
+ * Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not
+ * outdated. If the operator has named the replicas or their nodes, all are due.
  */
 export const dueReplicas = (
   replicas: ReadonlyArray<RestartNode>,

@@ -129,9 +129,7 @@ const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
     by: Option.getOrElse(wanted.by, (): Scope => "node"),
     hash: newProfileCommand(),
     stops:
-      wanted.words.length > 0
-        ? wanted.words
-        : [...outdated.map(({ name }) => name), ...(unfinished?.inTurn ?? [])],
+      wanted.words.length > 0 ? wanted.words : [...outdated.map(({ name }) => name), ...(unfinished?.inTurn ?? [])],
     commandsIn: (view) => {
       const nodes = selectNodes(view.nodes, wanted.words)
       if ("mistake" in nodes) return nodes
@@ -176,11 +174,7 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method
 })
 
 /** The names of the nodes, and the run that starts from a given progress. */
-const prepare = Effect.fnUntraced(function* <Needs>(
-  wanted: RestartArguments,
-  method: Method<Needs>,
-  first: View
-) {
+const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, method: Method<Needs>, first: View) {
   const { acceptsLoss, acceptsUnchecked, allowsDowntime, ignored, wait: limit } = wanted
   const waived = (seen: View): View => ({ ...seen, reading: waiveIgnored(seen.reading, ignored) })
   const view = waived(first)

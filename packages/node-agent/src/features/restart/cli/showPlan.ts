@@ -27,7 +27,10 @@ const RestartPlan = Schema.Struct({
   done: Lines,
   /** The cluster's problems, apart from those that `--ignore` waives. */
   problems: Schema.Array(Finding),
-  /** One for each node. Those with the same `turn` stop together, and with them all of `stops`. `reasons` say why they may not. */
+  /**
+   * One for each node. Those with the same `turn` stop together, and with them all of `stops`. `reasons` say why they
+   * may not.
+   */
   steps: Schema.Array(
     Schema.Struct({
       node: Schema.String,
@@ -43,16 +46,12 @@ const RestartPlan = Schema.Struct({
 
 const refused = <R>({ request, view }: Run<R>, reasons: ReadonlySet<string>) => {
   const findings = findingsOf(view.reading)
-  const lines = [...reasons, ...unwaived(findings, request.ignored)].flatMap((one) =>
-    failureLines(one, findings)
-  )
+  const lines = [...reasons, ...unwaived(findings, request.ignored)].flatMap((one) => failureLines(one, findings))
   return new CliFailure({ code: exitCode.refused, detail: lines.map(printable).join("\n") })
 }
 
 const problemsOf = <R>({ request, view }: Run<R>): ReadonlyArray<Finding> =>
-  diagnose(view.reading).findings.filter(
-    (finding) => finding.level !== "note" && !isWaived(finding, request.ignored)
-  )
+  diagnose(view.reading).findings.filter((finding) => finding.level !== "note" && !isWaived(finding, request.ignored))
 
 /** Leaves out those that are printed as the cause of one of these reasons. */
 const showProblems = <R>(run: Run<R>, reasons: ReadonlyArray<string>) => {
@@ -62,11 +61,12 @@ const showProblems = <R>(run: Run<R>, reasons: ReadonlyArray<string>) => {
 
 /** A turn hands over before it runs its command. */
 const missingPrograms = <R>({ commands, request, restartByHost }: Run<R>): ReadonlyArray<string> =>
-  restartByHost === undefined
-    ? request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
-    : []
+  restartByHost === undefined ? request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? []) : []
 
-/** Leaders restart last, so a missing right would otherwise show only after all others have restarted. It does not repeat the causes of `blockers`. */
+/**
+ * Leaders restart last, so a missing right would otherwise show only after all others have restarted. It does not
+ * repeat the causes of `blockers`.
+ */
 const checkHandOvers = Effect.fnUntraced(function* <R>(
   { request, access, view }: Run<R>,
   blockers: ReadonlyArray<string>
@@ -99,18 +99,18 @@ const checkHandOvers = Effect.fnUntraced(function* <R>(
     .filter(({ failure }) => !named.some((finding) => quotes(failure.detail, finding)))
     .map(({ failure }) => ({
       detail: failure.detail,
-      isLasting:
-        failure._tag === "CliFailure" ? failure.code === exitCode.refused : failure.kind === "refused"
+      isLasting: failure._tag === "CliFailure" ? failure.code === exitCode.refused : failure.kind === "refused"
     }))
 })
 
-/** Fails with all blockers that waiting cannot fix. It names the cluster's problems, what clients will notice, and what was not checked. */
+/**
+ * Fails with all blockers that waiting cannot fix. It names the cluster's problems, what clients will notice, and what
+ * was not checked.
+ */
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.request, run.view)
   const blockers = step._tag === "Refuse" ? step.reasons : []
-  const rights = (yield* checkHandOvers(run, blockers))
-    .filter(({ isLasting }) => isLasting)
-    .map(({ detail }) => detail)
+  const rights = (yield* checkHandOvers(run, blockers)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
   const reasons = new Set([...blockers, ...rights, ...missingPrograms(run)])
   yield* showProblems(run, [...reasons])
   if (reasons.size > 0) return yield* refused(run, reasons)

@@ -30,9 +30,7 @@ export interface Run<R> {
   /** By node. */
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
   /** Takes the place of `commands` on a platform whose hosts restart the replicas. */
-  readonly restartByHost?:
-    | ((nodes: ReadonlyArray<RestartNode>) => Effect.Effect<void, CliFailure, R>)
-    | undefined
+  readonly restartByHost?: ((nodes: ReadonlyArray<RestartNode>) => Effect.Effect<void, CliFailure, R>) | undefined
   /** Maximum time for each step. */
   readonly limit: Duration.Duration
   request: RestartRequest
@@ -60,8 +58,7 @@ export const takeSteps = <R>(run: Run<R>) => {
   const stopped = () => {
     const { done, left, turn } = run.request
     const at = (turn ?? turnsOf(run.request, run.view)[0])?.nodes[0] ?? left[0]
-    const where =
-      at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
+    const where = at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
     const isOver = at === undefined && displaced(run.request, run.view).length === 0
     return [
       ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
@@ -70,21 +67,15 @@ export const takeSteps = <R>(run: Run<R>) => {
     ].join("\n")
   }
   return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
-    Effect.andThen(() =>
-      Effect.forEach(changedLeaders(leaders, run.view), (text) => note(printable(`note: ${text}`)))
-    ),
+    Effect.andThen(() => Effect.forEach(changedLeaders(leaders, run.view), (text) => note(printable(`note: ${text}`)))),
     Effect.onExit((exit) =>
-      Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause) && hasBegun()
-        ? note(`\n${stopped()}`)
-        : Effect.void
+      Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause) && hasBegun() ? note(`\n${stopped()}`) : Effect.void
     ),
     Effect.mapBoth({
       onSuccess: () => run.request.done,
       onFailure: (failure) => {
         const findings = [...findingsOf(run.view.reading), ...diagnose(run.view.reading).findings]
-        const lines = failure.detail
-          .split("\n")
-          .flatMap((line) => failureLines(line, findings).map(printable))
+        const lines = failure.detail.split("\n").flatMap((line) => failureLines(line, findings).map(printable))
         return hasBegun()
           ? new CliFailure({ code: afterChange(failure).code, detail: [...lines, stopped()].join("\n") })
           : new CliFailure({ code: failure.code, detail: lines.join("\n") })
@@ -149,15 +140,11 @@ const unshown = <R>(run: Run<R>, causes: ReadonlyArray<Finding> = []): ReadonlyA
   const { shownCauses = [] } = run
   const fresh = causes.filter(({ summary }) => !shownCauses.includes(summary))
   run.shownCauses = [...shownCauses, ...fresh.map(({ summary }) => summary)]
-  return fresh.flatMap((cause) =>
-    findingLines(cause).map((line, index) => `${index === 0 ? "  !" : "   "} ${line}`)
-  )
+  return fresh.flatMap((cause) => findingLines(cause).map((line, index) => `${index === 0 ? "  !" : "   "} ${line}`))
 }
 
 const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
-  const known = run.view.nodes.flatMap(({ name, runId }) =>
-    runId === undefined ? [] : [[name, runId] as const]
-  )
+  const known = run.view.nodes.flatMap(({ name, runId }) => (runId === undefined ? [] : [[name, runId] as const]))
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
   const read = yield* Effect.result(run.access.read(reading))
   const sample = sampleOf(Result.getOrUndefined(read), yield* monotonicMillis)
@@ -173,11 +160,7 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
 
 const silentIn = ({ nodes }: View) => nodes.filter(({ answers }) => !answers).map(({ name }) => name)
 
-const save = Effect.fnUntraced(function* <R>(
-  run: Run<R>,
-  change: Partial<RestartProgress>,
-  limit = run.limit
-) {
+const save = Effect.fnUntraced(function* <R>(run: Run<R>, change: Partial<RestartProgress>, limit = run.limit) {
   const progress = { ...run.progress, ...change }
   yield* run.access.save?.(progress, limit) ?? Effect.void
   run.progress = progress
@@ -250,10 +233,7 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
   })
 })
 
-const runCommands = Effect.fnUntraced(function* <R>(
-  run: Run<R>,
-  { forfeited, members, nodes, notes }: PlannedTurn
-) {
+const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { forfeited, members, nodes, notes }: PlannedTurn) {
   const { view } = run
   for (const text of notes) yield* note(printable(`  note: ${text}`))
   const before = view.nodes.map((node) =>
@@ -278,9 +258,7 @@ const runCommands = Effect.fnUntraced(function* <R>(
   const lacksRunId = named.some(({ runId }) => runId === undefined)
   const poll = Effect.delay(Effect.ignore(look(run, "fresh")), lacksRunId ? "100 millis" : "500 millis")
   let isPolling = stopsPrimary || lacksRunId
-  const polling = yield* Effect.forkScoped(
-    isPolling ? Effect.repeat(poll, { while: () => isPolling }) : Effect.void
-  )
+  const polling = yield* Effect.forkScoped(isPolling ? Effect.repeat(poll, { while: () => isPolling }) : Effect.void)
   yield* restartNodes({ ...run, view }, nodes)
   const endedAtMillis = yield* monotonicMillis
   run.request = { ...run.request, result: run.request.result && { ...run.request.result, endedAtMillis } }
@@ -299,8 +277,7 @@ const restartNodes = Effect.fnUntraced(function* <R>(
   const nodes = view.nodes.filter(({ name }) => names.includes(name))
   const inTime = (work: Effect.Effect<void, CliFailure, R>, what: string) =>
     Effect.timeoutOrElse(work, { duration: limit, orElse: () => Effect.fail(timedOut(limit, what)) })
-  if (restartByHost !== undefined)
-    return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
+  if (restartByHost !== undefined) return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
   // The nodes of a host may share one command.
   for (const [line, command] of new Map(
     names.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])

@@ -18,11 +18,12 @@ interface DataCheck {
 /** A server may answer a moment before the engine lists its groups again. */
 const listingMillisMax = 30_000
 
-/** What the checks after a turn keep of a view. A reading that has failed counts too, since it shows when a lone server stopped. */
+/**
+ * What the checks after a turn keep of a view. A reading that has failed counts too, since it shows when a lone server
+ * stopped.
+ */
 export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
-  const copies = view?.reading.groups.flatMap((group) =>
-    group.copies.filter(({ keys }) => keys !== undefined)
-  )
+  const copies = view?.reading.groups.flatMap((group) => group.copies.filter(({ keys }) => keys !== undefined))
   const keysOf = new Map(copies?.map(({ keys, member }) => [member, keys]))
   return {
     atMillis,
@@ -32,7 +33,10 @@ export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
   }
 }
 
-/** Checks the groups of the nodes that are `back`: restarted and caught up. It skips those whose loss the operator has accepted. */
+/**
+ * Checks the groups of the nodes that are `back`: restarted and caught up. It skips those whose loss the operator has
+ * accepted.
+ */
 export const checkData = (
   { before, forfeited = [], groups = [] }: TurnResult,
   samples: ReadonlyArray<Sample>,
@@ -72,8 +76,7 @@ export const checkData = (
 
 /** Without its leader's response, a group's position may be that of a copy that is catching up. */
 const heardOf = (group: ReplicaGroup, { members }: View["reading"]): ReplicaGroup =>
-  group.position !== undefined &&
-  members.some(({ name, silence }) => name === group.leader && silence !== undefined)
+  group.position !== undefined && members.some(({ name, silence }) => name === group.leader && silence !== undefined)
     ? { ...group, position: { ...group.position, value: undefined } }
     : group
 
@@ -92,10 +95,7 @@ const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): Read
   return after.value < before.value ? [{ lost: `data is missing: ${fall}; ${inOldDirectory(name)}` }] : []
 }
 
-const checkKeys = (
-  { copies, leader }: ReplicaGroup,
-  samples: ReadonlyArray<KeySample>
-): ReadonlyArray<DataCheck> => {
+const checkKeys = ({ copies, leader }: ReplicaGroup, samples: ReadonlyArray<KeySample>): ReadonlyArray<DataCheck> => {
   const counts = missingKeys(samples)
   if (counts === undefined) return []
   const fuller = copies

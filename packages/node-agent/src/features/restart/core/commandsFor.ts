@@ -52,9 +52,7 @@ export const commandsFor = (
       if (value.startsWith("-"))
         return { mistake: `the ${word} of ${name} begins with "-", and would be taken for an option` }
     }
-    const command = template.map((word) =>
-      word.replaceAll(placeholder, (_, key: string) => values[key] ?? "")
-    )
+    const command = template.map((word) => word.replaceAll(placeholder, (_, key: string) => values[key] ?? ""))
     const twin = owners.get(JSON.stringify(command))
     if (twin !== undefined && twin.turn !== turn)
       return {

@@ -4,15 +4,15 @@ import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie
 import { survives, votersOf } from "../../../runtime/engines/core/survival.ts"
 import type { View } from "./RestartRequest.ts"
 
-/** The reading once these members answer and have caught up. A restart is not expected to fix a fault of their data or settings. */
+/**
+ * The reading once these members answer and have caught up. A restart is not expected to fix a fault of their data or
+ * settings.
+ */
 export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
   const caughtUp = (copy: ReplicaCopy): ReplicaCopy =>
-    names.includes(copy.member)
-      ? { ...copy, state: "current", follows: undefined, unfit: lastingOf(copy) }
-      : copy
+    names.includes(copy.member) ? { ...copy, state: "current", follows: undefined, unfit: lastingOf(copy) } : copy
   const groupAfter = (group: ReplicaGroup): ReplicaGroup => {
-    const elected =
-      group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
+    const elected = group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
     return { ...group, leader: group.leader ?? elected?.member, copies: group.copies.map(caughtUp) }
   }
   const groups = reading.groups.map(groupAfter)

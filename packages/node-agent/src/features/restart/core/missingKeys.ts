@@ -1,4 +1,7 @@
-/** Whether a primary that has restarted lacks keys. Clients also remove keys until the moment it stops, so the counts need not be equal. */
+/**
+ * Whether a primary that has restarted lacks keys. Clients also remove keys until the moment it stops, so the counts
+ * need not be equal.
+ */
 import type { ReplicaCopy } from "@coterie/election"
 
 /** A server's counts at one reading; none while it is down. */
@@ -24,7 +27,10 @@ export const uptimeIn = (samples: ReadonlyArray<KeySample>): number => {
   return (times.at(-1) ?? 0) - (times[0] ?? 0)
 }
 
-/** The keys without expiry before the stop and after the start, if more are missing than clients can have removed. Samples are oldest first. */
+/**
+ * The keys without expiry before the stop and after the start, if more are missing than clients can have removed.
+ * Samples are oldest first.
+ */
 export const missingKeys = (
   samples: ReadonlyArray<KeySample>
 ): { readonly before: number; readonly after: number } | undefined => {

@@ -1,4 +1,7 @@
-/** What has become worse since a restart began. A list of blockers cannot foresee every harmful setting, so the diagnoses are compared. */
+/**
+ * What has become worse since a restart began. A list of blockers cannot foresee every harmful setting, so the
+ * diagnoses are compared.
+ */
 import type { EngineReading, Finding } from "@coterie/election"
 import { fewOf, findingKey } from "@coterie/election/rules"
 
@@ -78,24 +81,17 @@ const isProblem = ({ level, problemAfterMillis = Infinity }: Finding): boolean =
   level !== "note" || problemAfterMillis <= pendingMillisMax
 
 /** The restart's own handovers change the layout, and it moves the leaders back at the end. */
-const isBesideThePoint = ({ atStop, code }: Finding): boolean =>
-  atStop === "tolerated" || code.endsWith(".badLayout")
+const isBesideThePoint = ({ atStop, code }: Finding): boolean => atStop === "tolerated" || code.endsWith(".badLayout")
 
 /** That takes as long as the data is large, so only `--wait` limits it. */
 const isCatchingUp = ({ cause, code }: Finding): boolean => code === "copy.behind" || cause === "loading"
 
 /** By member, those whose groups it has taken over. A leader's problem, such as a full memory, passes to its successor. */
-const predecessorsIn = (
-  before: EngineReading,
-  now: EngineReading
-): ReadonlyMap<string, ReadonlyArray<string>> => {
+const predecessorsIn = (before: EngineReading, now: EngineReading): ReadonlyMap<string, ReadonlyArray<string>> => {
   const former = new Map(before.groups.map((group) => [titleOf(group), group.leader]))
   const byLeader = Map.groupBy(now.groups, ({ leader = "" }) => leader)
   return new Map(
-    Array.from(byLeader, ([leader, groups]) => [
-      leader,
-      groups.flatMap((group) => former.get(titleOf(group)) ?? [])
-    ])
+    Array.from(byLeader, ([leader, groups]) => [leader, groups.flatMap((group) => former.get(titleOf(group)) ?? [])])
   )
 }
 
@@ -108,8 +104,6 @@ const isAmong = (
   const affected = new Set(same.flatMap((one) => one.members))
   return (
     same.length > 0 &&
-    members.every((member) =>
-      [member, ...(predecessors.get(member) ?? [])].some((name) => affected.has(name))
-    )
+    members.every((member) => [member, ...(predecessors.get(member) ?? [])].some((name) => affected.has(name)))
   )
 }

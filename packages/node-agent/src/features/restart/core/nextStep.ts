@@ -15,7 +15,10 @@ import { type PlannedTurn, planTurns } from "./planTurns.ts"
 import { hasRestarted } from "./progress.ts"
 import type { RestartRequest, TurnResult, Sample, Turn, View } from "./RestartRequest.ts"
 
-/** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. `Lost`: data is missing. */
+/**
+ * What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. `Lost`: data is
+ * missing.
+ */
 export type RestartStep =
   | {
       readonly _tag: "Wait" | "Refuse" | "Abort" | "Lost"
@@ -32,8 +35,7 @@ const wait = (...reasons: ReadonlyArray<string>): RestartStep => ({ _tag: "Wait"
 /** `Run` comes only for a view on which `okToStop` says yes, apart from what the operator accepts. */
 export const nextStep = (request: RestartRequest, view: View): RestartStep => {
   const { left, result, turn } = request
-  if (turn !== undefined && result !== undefined)
-    return awaitReturn(turn, result, request.samples ?? [], view)
+  if (turn !== undefined && result !== undefined) return awaitReturn(turn, result, request.samples ?? [], view)
   const worse = turn === undefined && request.hasTakenTurn === true ? compare(request, view) : undefined
   return worse ?? (left.length === 0 ? handBack(request, view) : approachTurn(request, view))
 }
@@ -64,8 +66,7 @@ const compare = (request: RestartRequest, { reading }: View): RestartStep | unde
   const faults = newFaults(request, reading)
   if (faults.length === 0) return undefined
   const lasting = faults.filter(({ hasLasted }) => hasLasted)
-  if (lasting.length === 0)
-    return wait(...faults.map(({ sentence }) => `new since the restart began: ${sentence}`))
+  if (lasting.length === 0) return wait(...faults.map(({ sentence }) => `new since the restart began: ${sentence}`))
   const reasons = lasting.map(({ sentence, waiver }) =>
     [`new since the restart began: ${sentence}`, waiver ?? []].flat().join("; ")
   )
@@ -109,9 +110,7 @@ const unplaced = ({ by, left }: RestartRequest, { nodes, reading }: View): Reado
 /** The restart would run its command for such a node, and then wait for it in vain. */
 const unwatchable = (request: RestartRequest, { reading }: View): ReadonlyArray<string> => {
   if (request.acceptsUnchecked || hasBegun(request)) return []
-  const named = reading.members.filter(
-    ({ name, silence }) => request.left.includes(name) && silence !== undefined
-  )
+  const named = reading.members.filter(({ name, silence }) => request.left.includes(name) && silence !== undefined)
   const unchecked = [
     {
       needs: "a route to each node's address",
@@ -128,18 +127,12 @@ const unwatchable = (request: RestartRequest, { reading }: View): ReadonlyArray<
   return unreadFacts({ unchecked }, { stop: request.left })
 }
 
-const awaitReturn = (
-  turn: Turn,
-  result: TurnResult,
-  samples: ReadonlyArray<Sample>,
-  view: View
-): RestartStep => {
+const awaitReturn = (turn: Turn, result: TurnResult, samples: ReadonlyArray<Sample>, view: View): RestartStep => {
   const { before, groups = [], seenDown } = result
   const { nodes, reading } = view
   const pairs = before.map((was) => ({ was, now: nodes.find(({ name }) => name === was.name) }))
   const stray = pairs.find(
-    ({ now, was }) =>
-      !turn.members.includes(was.name) && now !== undefined && hasRestarted(was.runId, now, false)
+    ({ now, was }) => !turn.members.includes(was.name) && now !== undefined && hasRestarted(was.runId, now, false)
   )
   if (stray !== undefined)
     return {
@@ -160,8 +153,7 @@ const awaitReturn = (
       ]
     if (now.trouble !== undefined) return [now.trouble]
     const primary = primaryLeftBy(name, groups, reading.groups)
-    if (primary !== undefined)
-      return [`${name} no longer replicates ${primary}; check its configuration file`]
+    if (primary !== undefined) return [`${name} no longer replicates ${primary}; check its configuration file`]
     if (agent === undefined || now.agent?.isSettled === true) return []
     return [
       `the agent ${agent.id} ${now.agent === undefined ? "does not answer" : "has just started, and does not vote yet"}`
@@ -184,10 +176,12 @@ const awaitReturn = (
   return { _tag: "Wait", reasons: open, causes }
 }
 
-const has = ({ copies }: ReplicaGroup, wanted?: string): boolean =>
-  copies.some(({ member }) => member === wanted)
+const has = ({ copies }: ReplicaGroup, wanted?: string): boolean => copies.some(({ member }) => member === wanted)
 
-/** A replica that has forgotten its primary looks like a sound server of its own. One that was promoted still has it in its group. */
+/**
+ * A replica that has forgotten its primary looks like a sound server of its own. One that was promoted still has it in
+ * its group.
+ */
 const primaryLeftBy = (
   name: string,
   before: ReadonlyArray<ReplicaGroup>,

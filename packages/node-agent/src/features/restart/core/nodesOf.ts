@@ -7,18 +7,13 @@ import { groupNames, placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { RestartNode } from "../responses.ts"
 
 /** The group under a name that no other engine's group has. */
-export const qualified = (
-  engines: ReadonlyArray<NamedReading>,
-  engine: string,
-  group: ReplicaGroup
-): ReplicaGroup => (engines.length > 1 ? { ...group, name: `${engine}/${group.name}` } : group)
+export const qualified = (engines: ReadonlyArray<NamedReading>, engine: string, group: ReplicaGroup): ReplicaGroup =>
+  engines.length > 1 ? { ...group, name: `${engine}/${group.name}` } : group
 
 /** One reading of all engines. An engine that cannot be read may have copies anywhere, so it spoils the view. */
 export const combineReadings = (engines: ReadonlyArray<NamedReading>): EngineReading => ({
   members: joinHosts(engines.flatMap(({ reading }) => reading.members)),
-  groups: engines.flatMap(({ name, reading }) =>
-    reading.groups.map((group) => qualified(engines, name, group))
-  ),
+  groups: engines.flatMap(({ name, reading }) => reading.groups.map((group) => qualified(engines, name, group))),
   findings: engines.flatMap(({ reading: { findings, members } }) =>
     members.length > 0 ? findings : findings.map((finding) => ({ ...finding, impairs: "view" as const }))
   ),
@@ -47,11 +42,7 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
     }
   })
 
-const problemOf = (
-  name: string,
-  members: ReadonlyArray<EngineMember>,
-  groups: ReadonlyArray<ReplicaGroup>
-) => {
+const problemOf = (name: string, members: ReadonlyArray<EngineMember>, groups: ReadonlyArray<ReplicaGroup>) => {
   const silence = members.find((member) => member.silence !== undefined)?.silence
   if (silence?.cause === "refused") return `${name} is not accepting connections yet`
   if (silence?.cause === "loading") return `${name} is loading its data`

@@ -11,7 +11,10 @@ export const leadersIn = ({ reading }: View): Leaders =>
     reading.groups.flatMap((group) => (group.leader === undefined ? [] : [[titleOf(group), group.leader]]))
   )
 
-/** The original leaders that a later run could not read from the engine, because they have handed over or will in this turn. */
+/**
+ * The original leaders that a later run could not read from the engine, because they have handed over or will in this
+ * turn.
+ */
 export const leadersToRemember = ({ originalLeaders, turn }: RestartRequest, view: View) => {
   const now = leadersIn(view)
   return Object.entries(originalLeaders).filter(

@@ -1,4 +1,7 @@
-/** Plans the remaining turns. Each is planned on the reading that is predicted after the earlier turns and its own handovers. */
+/**
+ * Plans the remaining turns. Each is planned on the reading that is predicted after the earlier turns and its own
+ * handovers.
+ */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf, groupName, whyMayNotLead, whyPassedOver } from "@coterie/election/rules"
 
@@ -46,11 +49,7 @@ export const countTurns = ({ by }: RestartRequest, { nodes }: View, names: Reado
   return new Set(names.map((name) => places.get(name) ?? name)).size
 }
 
-const firstClear = (
-  request: RestartRequest,
-  view: View,
-  turns: ReadonlyArray<Turn>
-): PlannedTurn | undefined => {
+const firstClear = (request: RestartRequest, view: View, turns: ReadonlyArray<Turn>): PlannedTurn | undefined => {
   const isBound = request.turn !== undefined || request.interrupted !== undefined
   for (const turn of isBound ? turns.slice(0, 1) : turns) {
     const planned = planTurn(request, view, turn)
@@ -59,11 +58,11 @@ const firstClear = (
   return undefined
 }
 
-/** Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer one. */
-export const turnsOf = (
-  { by, interrupted, left, turn }: RestartRequest,
-  { nodes }: View
-): ReadonlyArray<Turn> => {
+/**
+ * Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer
+ * one.
+ */
+export const turnsOf = ({ by, interrupted, left, turn }: RestartRequest, { nodes }: View): ReadonlyArray<Turn> => {
   const places = Map.groupBy(nodes, (node) => turnPlaceOf(node, by))
   const weighed = [...places.values()].flatMap((together) => {
     const leadCount = together.reduce((sum, node) => sum + node.leadCount, 0)
@@ -138,7 +137,10 @@ const planTurn = (request: RestartRequest, view: View, turn: Turn): PlannedTurn 
 const about = (groups: ReadonlyArray<ReplicaGroup>, predicate: string): ReadonlyArray<string> =>
   groups.length === 0 ? [] : [`${groupNames(groups)} ${predicate}`]
 
-/** Whether the group's only copy that can lead stops in this turn. A copy with a rank can lead again once the engine can fail over. */
+/**
+ * Whether the group's only copy that can lead stops in this turn. A copy with a rank can lead again once the engine can
+ * fail over.
+ */
 const isAlone = (group: ReplicaGroup, members: ReadonlyArray<string>): boolean => {
   const [only, ...others] = group.copies.filter(({ canLead, rank }) => canLead || rank !== undefined)
   return only !== undefined && others.length === 0 && members.includes(only.member)
@@ -146,8 +148,7 @@ const isAlone = (group: ReplicaGroup, members: ReadonlyArray<string>): boolean =
 
 /** What becomes of the data while its only copy restarts. */
 const fateOf = (group: ReplicaGroup): "away" | "doubtful" | "lost" => {
-  if (group.isVolatile === true || votersOf(group).every(({ isVolatile }) => isVolatile === true))
-    return "lost"
+  if (group.isVolatile === true || votersOf(group).every(({ isVolatile }) => isVolatile === true)) return "lost"
   return votersOf(group).some(({ mayBeVolatile }) => mayBeVolatile === true) ? "doubtful" : "away"
 }
 
@@ -175,9 +176,7 @@ const chooseMoves = (
     const [to] = others
       .filter(
         (member) =>
-          !members.includes(member) &&
-          !draining.includes(member) &&
-          whyMayNotLead(reading, group, member) === undefined
+          !members.includes(member) && !draining.includes(member) && whyMayNotLead(reading, group, member) === undefined
       )
       .toSorted((a, b) => Number(left.includes(a)) - Number(left.includes(b)) || loadOf(a) - loadOf(b))
       .toSorted((a, b) => Number(isPassedOver(a)) - Number(isPassedOver(b)))

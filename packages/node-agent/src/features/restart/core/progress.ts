@@ -4,8 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 import type { RestartNode, RestartProgress } from "../responses.ts"
 
 /** Whether operators may mean the node by this name. */
-export const isCalled = ({ aliases, name }: RestartNode, given: string) =>
-  name === given || aliases.includes(given)
+export const isCalled = ({ aliases, name }: RestartNode, given: string) => name === given || aliases.includes(given)
 
 /** The nodes of these names, or all. A name that matches none is a mistake. */
 export const selectNodes = (

@@ -10,16 +10,17 @@ import type { RestartRequest, View } from "./RestartRequest.ts"
 export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by"> &
   Partial<Pick<RestartRequest, "ignored">>
 
-/** A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted. Otherwise it runs again. */
+/**
+ * A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted.
+ * Otherwise it runs again.
+ */
 export const requestOf = (
   terms: Terms,
   { done, homes, left, started }: RestartProgress,
   view: View
 ): RestartRequest => {
   // A restart is not expected to fix a faulty copy, so handing back to one would be refused at the very end.
-  const faulty = atBest(view).reading.findings.flatMap(({ impairs, members }) =>
-    impairs === "copy" ? members : []
-  )
+  const faulty = atBest(view).reading.findings.flatMap(({ impairs, members }) => (impairs === "copy" ? members : []))
   const leaders = Object.entries(leadersIn(view)).filter(
     ([, leader]) => ![...view.draining, ...faulty].includes(leader)
   )

@@ -10,9 +10,7 @@ export const summarizeCopies = ({ copies }: ShardSpace, paint: Paint): string =>
   if (copies === undefined) return ""
   const { standbys, warmingUp, withoutWarmStandby } = copies
   const exposed =
-    withoutWarmStandby === 0
-      ? "all have a warm standby"
-      : paint.bad(`${withoutWarmStandby} without a warm standby`)
+    withoutWarmStandby === 0 ? "all have a warm standby" : paint.bad(`${withoutWarmStandby} without a warm standby`)
   return `${standbys === 0 ? "" : `, ${exposed}`}${warmingUp === 0 ? "" : `, ${warmingUp} warming up for a move`}`
 }
 

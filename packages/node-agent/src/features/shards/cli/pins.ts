@@ -20,10 +20,6 @@ export const pinShard = Effect.fnUntraced(function* (wanted: WantedShard, name: 
 
 export const unpinShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const { shard, space } = yield* findShard(wanted)
-  const report = yield* askOverrides(ShardPinsApi, (agent) =>
-    agent.steering.unpinShard({ params: { space, shard } })
-  )
-  yield* printReport(OverridesReport, report, () => [
-    `unpinned shard ${shard} of ${space}; it may move again`
-  ])
+  const report = yield* askOverrides(ShardPinsApi, (agent) => agent.steering.unpinShard({ params: { space, shard } }))
+  yield* printReport(OverridesReport, report, () => [`unpinned shard ${shard} of ${space}; it may move again`])
 })

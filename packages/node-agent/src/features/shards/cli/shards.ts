@@ -9,14 +9,7 @@ import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { printable, tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
-import {
-  copyCells,
-  copyHeadings,
-  describeCopies,
-  describeWaits,
-  otherCopies,
-  summarizeCopies
-} from "./copies.ts"
+import { copyCells, copyHeadings, describeCopies, describeWaits, otherCopies, summarizeCopies } from "./copies.ts"
 
 /** A program with `runShards` answers too, so the user may have no agent. */
 const askShards = <A, E extends { readonly _tag: string; readonly message: string }>(
@@ -53,8 +46,7 @@ const showSpaces = Effect.gen(function* () {
       ...describeArrivals(space.arrivals, paint)
     ])
   )
-  if (report.spaces.length === 0)
-    yield* note("no process runs shards, or none has reported to a new coordinator yet")
+  if (report.spaces.length === 0) yield* note("no process runs shards, or none has reported to a new coordinator yet")
 })
 
 const onlySpace = Effect.gen(function* () {
@@ -129,19 +121,14 @@ export const describeMissing = (
 }
 
 /** Warns that the picture may be incomplete. */
-export const describeCollecting = ({
-  collectingMs
-}: Pick<ShardSpace, "collectingMs">): ReadonlyArray<string> =>
+export const describeCollecting = ({ collectingMs }: Pick<ShardSpace, "collectingMs">): ReadonlyArray<string> =>
   collectingMs === undefined
     ? []
     : [
         `the coordinator is new and is collecting reports for up to ${shortDuration(collectingMs)} more; processes and owners may be missing here`
       ]
 
-const describeState = (
-  { capacity, condition, isFailing }: ShardSpace["processes"][number],
-  paint: Paint
-): string => {
+const describeState = ({ capacity, condition, isFailing }: ShardSpace["processes"][number], paint: Paint): string => {
   if (condition === "suspect") return paint.bad(condition)
   if (capacity === 0) return "client"
   return condition === "active" && isFailing === true ? paint.bad("failing") : condition

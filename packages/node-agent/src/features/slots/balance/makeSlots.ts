@@ -39,8 +39,7 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
   if (Option.isSome(yield* Effect.serviceOption(ShardBalance)))
     return yield* new AgentFailed({
       key: "rebalancer.enabled",
-      detail:
-        "cannot be combined with a backend of kind valkey: an agent balances either your shards or the slots"
+      detail: "cannot be combined with a backend of kind valkey: an agent balances either your shards or the slots"
     })
   const [membership, overrides] = [yield* Membership, yield* Overrides]
   const options = yield* valkeyOptions(engine, config.rebalancer)
@@ -100,10 +99,7 @@ const followReloads = Effect.fnUntraced(function* (
   yield* onReload((next: SlotsConfig, changed) =>
     changed.some((key) => isWithin(key, "rebalancer") || isWithin(key, engine.path.join(".")))
       ? Effect.map(valkeyOptions(valkeyEngine(next) ?? engine, next.rebalancer), (options) =>
-          Effect.andThen(
-            cluster.reconfigure?.(options) ?? Effect.void,
-            SubscriptionRef.set(settings, next.rebalancer)
-          )
+          Effect.andThen(cluster.reconfigure?.(options) ?? Effect.void, SubscriptionRef.set(settings, next.rebalancer))
         )
       : Effect.succeed(Effect.void)
   )
@@ -122,8 +118,7 @@ const makeSlotRuns = Effect.fnUntraced(function* ({ cluster, mover, placement, p
   const turns = yield* Turns
   const runs = yield* makePlanRuns((alike) => alike.slice(0, 1).map(({ detail }) => detail))
   yield* Stream.runForEach(cluster.events, (event) => {
-    if (event._tag === "MigrationCompleted")
-      return runs.noteProgress({ arrived: event.count, waitingFor: undefined })
+    if (event._tag === "MigrationCompleted") return runs.noteProgress({ arrived: event.count, waitingFor: undefined })
     return runs.noteProgress(event._tag === "Waiting" ? { waitingFor: event.reason } : {})
   }).pipe(Effect.forkScoped)
   const apply = Effect.fnUntraced(function* (id: string) {

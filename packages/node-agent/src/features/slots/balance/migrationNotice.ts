@@ -31,10 +31,7 @@ const noticeOf = (event: ValkeyEvent): Happening | undefined => {
       )
     }
     case "MigrationFailed":
-      return notice(
-        event._tag,
-        `slots ${shortenSlots(event.slots)} stay on ${event.from} for now: ${event.detail}`
-      )
+      return notice(event._tag, `slots ${shortenSlots(event.slots)} stay on ${event.from} for now: ${event.detail}`)
     case "MigrationStarted":
     case "Waiting":
       return undefined

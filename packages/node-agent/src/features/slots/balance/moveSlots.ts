@@ -1,4 +1,7 @@
-/** Moves slots wherever the planner wants them, again and again. While operators pause, slots move only for drains and pins. */
+/**
+ * Moves slots wherever the planner wants them, again and again. While operators pause, slots move only for drains and
+ * pins.
+ */
 import {
   type ClusterSnapshot,
   type Decided,
@@ -22,7 +25,10 @@ const readTimeout = Duration.seconds(20)
 const soon = Duration.seconds(1)
 const later = Duration.seconds(3)
 
-/** Time until the load is measured again after a failure. The failure is in `status` until then, and one failover can cause it. */
+/**
+ * Time until the load is measured again after a failure. The failure is in `status` until then, and one failover can
+ * cause it.
+ */
 export const afterFailure = Duration.seconds(10)
 
 /** What moving slots takes. */
@@ -77,12 +83,7 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
         return Effect.delay(isAwaited ? kickInHurry : rebalancer.kick, delay)
       })
     )
-    yield* Effect.raceAllFirst([
-      rebalancer.run(),
-      follow,
-      report,
-      Stream.runForEach(retries, () => kickForOrders)
-    ])
+    yield* Effect.raceAllFirst([rebalancer.run(), follow, report, Stream.runForEach(retries, () => kickForOrders)])
   }).pipe(
     Effect.provide(
       Rebalancer.layerPlacement({

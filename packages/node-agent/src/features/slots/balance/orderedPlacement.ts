@@ -1,11 +1,6 @@
 /** The cluster's placement together with what operators ordered, and the check that a plan made from it is still wanted. */
 import { Membership } from "@coterie/membership"
-import {
-  type ClusterSnapshot,
-  type Placement,
-  PlacementUnavailable,
-  type PlannedMove
-} from "@coterie/rebalancer"
+import { type ClusterSnapshot, type Placement, PlacementUnavailable, type PlannedMove } from "@coterie/rebalancer"
 import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
@@ -18,7 +13,10 @@ import { pinnedSlots } from "../core/slotPins.ts"
 
 /** Reads what to plan from, and checks plans against the present. */
 export interface OrderedPlacement {
-  /** A snapshot in which drained shards are `draining` and pinned slots are pinned, with the assumptions that it was made from. */
+  /**
+   * A snapshot in which drained shards are `draining` and pinned slots are pinned, with the assumptions that it was
+   * made from.
+   */
   readonly read: Effect.Effect<
     { readonly snapshot: ClusterSnapshot; readonly assumed: Assumptions; readonly basis: string },
     PlacementUnavailable
@@ -29,7 +27,10 @@ export interface OrderedPlacement {
   stillWanted(planned: Assumptions): Effect.Effect<(move: PlannedMove) => boolean>
 }
 
-/** Drains, pins and pauses need a second to reach a follower's copy, so the leader is asked first, for at most this long. */
+/**
+ * Drains, pins and pauses need a second to reach a follower's copy, so the leader is asked first, for at most this
+ * long.
+ */
 const leaderTimeout = "500 millis"
 
 export const orderedPlacement = Effect.fnUntraced(function* (
@@ -54,18 +55,14 @@ export const orderedPlacement = Effect.fnUntraced(function* (
   return {
     read: Effect.gen(function* () {
       const snapshot = yield* placement.read
-      const now = yield* Effect.mapError(
-        present,
-        ({ message }) => new PlacementUnavailable({ detail: message })
-      )
+      const now = yield* Effect.mapError(present, ({ message }) => new PlacementUnavailable({ detail: message }))
       return { snapshot: withOrders(snapshot, now.assumed), ...now }
     }),
     basis: Effect.match(present, { onSuccess: ({ basis }) => basis, onFailure: () => undefined }),
     stillWanted: (planned) =>
       // In this order: the first waits until a new leader has loaded what is stored, and the second would use an empty copy until then.
       Effect.match(Effect.all([turns.whyNotNow(undefined), present]), {
-        onSuccess: ([restart, now]) =>
-          restart === undefined ? stillWanted(planned, now.assumed) : () => false,
+        onSuccess: ([restart, now]) => (restart === undefined ? stillWanted(planned, now.assumed) : () => false),
         // A move that cannot be checked is skipped. The next plan starts from what the servers show then.
         onFailure: () => () => false
       })

@@ -20,17 +20,13 @@ export const planNotes = Effect.fnUntraced(
     // Clients may subscribe at replicas too.
     const addresses = (yield* cluster.shards)
       .filter(({ primary }) => givers.has(primary))
-      .flatMap((shard) =>
-        (shard.servers ?? []).flatMap(({ address, isOnline }) => (isOnline ? [address] : []))
-      )
+      .flatMap((shard) => (shard.servers ?? []).flatMap(({ address, isOnline }) => (isOnline ? [address] : [])))
     const [found] = yield* Effect.partition(
       addresses,
       (address) => servers.shardChannels?.(address) ?? Effect.succeed({ count: 0, names: [] }),
       { concurrency: 8 }
     )
-    const named = new Set(
-      found.flatMap(({ names = [] }) => names.filter((name) => moving.has(keySlot(name).slot)))
-    )
+    const named = new Set(found.flatMap(({ names = [] }) => names.filter((name) => moving.has(keySlot(name).slot))))
     const unnamed = found.reduce((sum, { count, names }) => sum + (names === undefined ? count : 0), 0)
     const estimated = yield* cluster.nodeLoadsOnly ?? Effect.succeed([])
     return [

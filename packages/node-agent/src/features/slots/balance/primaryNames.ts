@@ -27,9 +27,7 @@ export const renamePlan = (plan: ExplainedPlan, { nameOf }: PrimaryNames): Expla
   const rename = (id: string | undefined): string | undefined => (id === undefined ? undefined : nameOf(id))
   return {
     ...plan,
-    moves: plan.moves.map((move) =>
-      Object.assign({}, move, { from: rename(move.from), to: nameOf(move.to) })
-    ),
+    moves: plan.moves.map((move) => Object.assign({}, move, { from: rename(move.from), to: nameOf(move.to) })),
     hot: plan.hot.map((hot) => Object.assign({}, hot, { node: nameOf(hot.node) })),
     stranded: plan.stranded.map(({ node, shard }) => ({ shard, node: rename(node) })),
     unreadable: plan.unreadable.map(nameOf)

@@ -60,7 +60,10 @@ export const startSlotLoop = Effect.fnUntraced(function* (parts: LoopParts) {
   )
 })
 
-/** A sweep dispatches right after it has read, so its moves have the assumptions of the last reading. `moving` is held while slots move. */
+/**
+ * A sweep dispatches right after it has read, so its moves have the assumptions of the last reading. `moving` is held
+ * while slots move.
+ */
 const portsOf = (
   { gate, mover, placement }: LoopParts,
   moving: Semaphore.Semaphore,

@@ -42,12 +42,15 @@ interface Kept {
   readonly at: number
 }
 
-/** Newest first. Earlier plans stay for a while: the agent, or another operator, may plan again between `rebalance apply`'s plan and its order. */
+/**
+ * Newest first. Earlier plans stay for a while: the agent, or another operator, may plan again between `rebalance
+ * apply`'s plan and its order.
+ */
 const keep = (kept: ReadonlyArray<Kept>, newest: Kept): ReadonlyArray<Kept> =>
-  [
-    newest,
-    ...kept.filter(({ at, made }) => made.basis === newest.made.basis && newest.at - at < recentMillis)
-  ].slice(0, keptMax)
+  [newest, ...kept.filter(({ at, made }) => made.basis === newest.made.basis && newest.at - at < recentMillis)].slice(
+    0,
+    keptMax
+  )
 
 export type SlotPlans = Effect.Success<ReturnType<typeof makeSlotPlans>>
 
@@ -86,14 +89,11 @@ export const makeSlotPlans = Effect.fnUntraced(function* (
     const basis = yield* placement.basis
     const now = yield* monotonicMillis
     const [last] = kept
-    return last !== undefined && now - last.at < recentMillis && last.made.basis === basis
-      ? last.made
-      : yield* plan
+    return last !== undefined && now - last.at < recentMillis && last.made.basis === basis ? last.made : yield* plan
   })
 
   /** Moves of a plan as the mover takes them, with the ids of the shards. */
-  const movesOf = (moves: ReadonlyArray<ShardMove>) =>
-    Effect.map(names, ({ idOf }) => plannedMoves(moves, idOf))
+  const movesOf = (moves: ReadonlyArray<ShardMove>) => Effect.map(names, ({ idOf }) => plannedMoves(moves, idOf))
 
   return {
     /** Measures the cluster, which takes up to 15 s, and plans. */
@@ -111,7 +111,10 @@ export const makeSlotPlans = Effect.fnUntraced(function* (
       ),
     notesOn: (made: Pick<SlotPlan, "plan" | "snapshot">) => planNotes(cluster, servers, made),
     movesOf,
-    /** The command lines that carry a plan out by hand. No line mixes waves, and the lines that all waves share appear once. */
+    /**
+     * The command lines that carry a plan out by hand. No line mixes waves, and the lines that all waves share appear
+     * once.
+     */
     commands: ({ plan: { moves } }: Pick<SlotPlan, "plan">) =>
       Effect.forEach(wavesOf(moves), (wave) =>
         Effect.flatMap(movesOf(wave), (planned) => cluster.commands(planned))

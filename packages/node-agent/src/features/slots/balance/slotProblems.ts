@@ -1,4 +1,7 @@
-/** What keeps slots from moving. The agents' leader knows, and the others ask it, so `status` is the same at every agent. */
+/**
+ * What keeps slots from moving. The agents' leader knows, and the others ask it, so `status` is the same at every
+ * agent.
+ */
 import { PeerCall } from "@coterie/membership"
 import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
 import { howToMakeRoom, type MoveProblem, type SlotMover } from "@coterie/rebalancer/engine/valkey"
@@ -71,9 +74,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     Effect.forkScoped
   )
   // The operator may have raised the limit at which moves failed.
-  yield* Effect.forkScoped(
-    Stream.runForEach(Stream.drop(SubscriptionRef.changes(settings), 1), () => retryHere)
-  )
+  yield* Effect.forkScoped(Stream.runForEach(Stream.drop(SubscriptionRef.changes(settings), 1), () => retryHere))
   return {
     current: Effect.gen(function* () {
       return (yield* own) ?? (yield* leadersProblem()) ?? undefined

@@ -1,4 +1,7 @@
-/** What primaries are waiting for before they get slots. The agents' leader polls, and the others ask it for their `status`. */
+/**
+ * What primaries are waiting for before they get slots. The agents' leader polls, and the others ask it for their
+ * `status`.
+ */
 import { Membership, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import type { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
@@ -54,13 +57,9 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
       Effect.ensuring(Effect.sync(() => void (latest = [])))
     )
   )
-  const ofLeader = yield* shareFromLeader(waitsCall, () =>
-    Effect.succeed({ ...waitSentences(latest), waits: latest })
-  )
+  const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ ...waitSentences(latest), waits: latest }))
   const asked = Effect.map(Effect.suspend(ofLeader), (reply) =>
-    reply === undefined
-      ? latest
-      : (reply.waits ?? [...waitsOf(reply.problems, true), ...waitsOf(reply.notes, false)])
+    reply === undefined ? latest : (reply.waits ?? [...waitsOf(reply.problems, true), ...waitsOf(reply.notes, false)])
   )
   // The status asks every second, and each call to a slow leader counts against its circuit breaker.
   return { fresh, recent: (yield* makeSteadyCache(asked, watchInterval)).get } satisfies SlotWaits

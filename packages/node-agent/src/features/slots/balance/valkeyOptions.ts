@@ -8,14 +8,7 @@ import type { SlotsConfig } from "../config.ts"
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const valkeyOptions = Effect.fnUntraced(function* (
   engine: ValkeyEngine,
-  {
-    acceptEvictions,
-    backpressureCpu,
-    enableSlotStats,
-    memoryReserve,
-    mode,
-    pauseMax
-  }: SlotsConfig["rebalancer"]
+  { acceptEvictions, backpressureCpu, enableSlotStats, memoryReserve, mode, pauseMax }: SlotsConfig["rebalancer"]
 ) {
   return {
     ...(yield* valkeyConnection(engine.engine, engine.path.join("."))),

@@ -27,9 +27,7 @@ export const whySlot = (wanted: WantedSlot) => Effect.flatMap(findSlot(wanted), 
 export const pinSlot = Effect.fnUntraced(function* (wanted: WantedSlot, name: Option.Option<string>) {
   const slot = yield* findSlot(wanted)
   const payload = Option.isSome(name) ? { node: yield* nodeId(name.value) } : {}
-  const report = yield* askOverrides(SlotPinsApi, (agent) =>
-    agent.steering.pinSlot({ params: { slot }, payload })
-  )
+  const report = yield* askOverrides(SlotPinsApi, (agent) => agent.steering.pinSlot({ params: { slot }, payload }))
   yield* printReport(OverridesReport, report, () =>
     report.pins
       .filter((pin) => slotOfPin(pin) === slot)
@@ -49,9 +47,7 @@ export const unpinSlot = Effect.fnUntraced(function* (wanted: WantedSlot) {
 const findSlot = Effect.fnUntraced(function* ({ isKey, slot: text }: WantedSlot) {
   if (isKey || !/^-?\d+$/.test(text)) {
     const { slot, tag } = keySlot(text)
-    yield* note(
-      printable(`key ${text} is in slot ${slot}${tag === undefined ? "" : `, by its hash tag {${tag}}`}`)
-    )
+    yield* note(printable(`key ${text} is in slot ${slot}${tag === undefined ? "" : `, by its hash tag {${tag}}`}`))
     return slot
   }
   const slot = Number(text)

@@ -10,9 +10,7 @@ export const agentMarks = (topology: Topology, drains: Drains): Marks => {
   const draining = drainingShards(topology, drains)
   const takenOver = new Set(drained.flatMap((name) => shardsTakenOver(topology, drains, name)))
   const names = [...new Set([...topology.members.map(({ id }) => id), ...drained])].toSorted()
-  const namings = names.flatMap((name) =>
-    serversNamed(topology, name).map(({ server }) => ({ name, server }))
-  )
+  const namings = names.flatMap((name) => serversNamed(topology, name).map(({ server }) => ({ name, server })))
   const namingsOf = Map.groupBy(namings, ({ server }) => server)
   return {
     ofShard: (shard) => ({ isDraining: draining.has(shard.id), isTakenOver: takenOver.has(shard) }),

@@ -28,8 +28,9 @@ export const withOrders = (snapshot: ClusterSnapshot, { draining, pins }: Assump
 }
 
 /**
- * Which moves of a plan are still wanted. A move that serves a drain or a pin is wanted while that holds. Any other move served a balance that
- * was computed for the assumptions as a whole, so it ends with any change of them, and with a new pause.
+ * Which moves of a plan are still wanted. A move that serves a drain or a pin is wanted while that holds. Any other
+ * move served a balance that was computed for the assumptions as a whole, so it ends with any change of them, and with
+ * a new pause.
  */
 export const stillWanted = (planned: Assumptions, now: Assumptions): ((move: PlannedMove) => boolean) => {
   const isUnchanged =

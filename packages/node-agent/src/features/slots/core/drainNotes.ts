@@ -3,12 +3,7 @@ import { listed } from "@coterie/election/rules"
 import type { Decided } from "@coterie/rebalancer/core/decided"
 import { type Client, makePrimary } from "@coterie/rebalancer/core/valkeyCommands"
 
-import {
-  primaryIn,
-  type Server,
-  type Shard,
-  type Topology
-} from "../../../engines/valkey/health/core/topology.ts"
+import { primaryIn, type Server, type Shard, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { serversNamed } from "./serverNames.ts"
 import { drainingShards, type Drains, shardsDrainedBy } from "./shardDrains.ts"
 
@@ -39,7 +34,10 @@ export const drainNotes = (topology: Topology, drains: Drains, about: Subject): 
   ]
 }
 
-/** What an undrained replica is now. It is offered slots only if it lost its shard by a drain, or its primary can do without it. */
+/**
+ * What an undrained replica is now. It is offered slots only if it lost its shard by a drain, or its primary can do
+ * without it.
+ */
 export const undrainNotes = (
   topology: Topology,
   { record }: Pick<Decided, "record">,
@@ -65,8 +63,7 @@ const hasLostItsShard = (record: Decided["record"], server: Server, primary: Ser
 /** Says so if the name is that of a replica, whose primary an explanation is then about. */
 export const replicaNotes = (topology: Topology, name: string): ReadonlyArray<string> =>
   replicasNamed(topology, name).map(
-    ({ primary, subject }) =>
-      `${subject} is a replica of ${primary.address}, so the rest is about that primary`
+    ({ primary, subject }) => `${subject} is a replica of ${primary.address}, so the rest is about that primary`
   )
 
 /** The shards that can take the slots when these are emptied too. */
@@ -88,9 +85,7 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
   const [become, load] = replicas.length === 0 ? ["becomes a replica", "loads"] : ["become replicas", "load"]
   const isNamed = serversNamed(topology, name).some(({ server }) => server === primary)
   return [
-    ...(isNamed
-      ? []
-      : [`${primary.address} has taken over the shard of ${name}, so the drain continues there`]),
+    ...(isNamed ? [] : [`${primary.address} has taken over the shard of ${name}, so the drain continues there`]),
     `without slots, ${listed([primary.address, ...replicas])} ${become} of the primary that took the last slot and ${load} its whole dataset (unless cluster-allow-replica-migration is no)`
   ]
 }
@@ -98,9 +93,7 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
 /** A failover needs the votes of most primaries, and the one that failed counts among them. */
 const primariesLeft = (count: number): string => {
   const left = count === 1 ? "1 primary remains" : `${count} primaries remain`
-  return count < 3
-    ? `${left}; with fewer than 3, no replica takes over automatically when a primary fails`
-    : left
+  return count < 3 ? `${left}; with fewer than 3, no replica takes over automatically when a primary fails` : left
 }
 
 const failOverInstead = (shard: Shard, { fitReplicas }: Subject): string => {
@@ -110,8 +103,7 @@ const failOverInstead = (shard: Shard, { fitReplicas }: Subject): string => {
     : `to take only this server out and keep its shard, fail over first: coterie leader ${(primaryIn(shard) ?? heir).address} --transfer ${heir.address}`
 }
 
-const replicasIn = ({ servers = [] }: Shard): ReadonlyArray<Server> =>
-  servers.filter(({ role }) => role === "replica")
+const replicasIn = ({ servers = [] }: Shard): ReadonlyArray<Server> => servers.filter(({ role }) => role === "replica")
 
 const replicasNamed = (topology: Topology, name: string) =>
   serversNamed(topology, name).flatMap(({ server, shard }) => {

@@ -2,7 +2,10 @@
 import type { Plan } from "@coterie/rebalancer/core/planner/plan"
 import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
 
-/** One sentence if primaries stay above their limit of memory with every move done; otherwise none. It ends with `remedy`. */
+/**
+ * One sentence if primaries stay above their limit of memory with every move done; otherwise none. It ends with
+ * `remedy`.
+ */
 export const explainFullPrimaries = (
   snapshot: ClusterSnapshot,
   { moves }: Plan,
@@ -22,7 +25,5 @@ export const explainFullPrimaries = (
     .map(({ id }) => id)
   return full.length === 0
     ? []
-    : [
-        `no slot may move to ${full.toSorted().join(" or ")}, whose memory is full up to the reserve: ${remedy}`
-      ]
+    : [`no slot may move to ${full.toSorted().join(" or ")}, whose memory is full up to the reserve: ${remedy}`]
 }

@@ -2,10 +2,7 @@
 import type { ClusterSnapshot } from "@coterie/rebalancer"
 
 /** Plans share load, not slots, so a cluster at rest has nothing to share. */
-export const idleNotes = ({
-  nodes,
-  shards
-}: Pick<ClusterSnapshot, "nodes" | "shards">): ReadonlyArray<string> => {
+export const idleNotes = ({ nodes, shards }: Pick<ClusterSnapshot, "nodes" | "shards">): ReadonlyArray<string> => {
   if (shards.load.some((amount) => amount > 0)) return []
   const owners = new Set(shards.replicas)
   return nodes

@@ -3,7 +3,10 @@
 /** Slots of a cluster: 0 to 16383. */
 export const slotCount = 16_384
 
-/** The key's slot, and its hash tag: the text in the first braces, which is hashed instead of the key unless it is empty. */
+/**
+ * The key's slot, and its hash tag: the text in the first braces, which is hashed instead of the key unless it is
+ * empty.
+ */
 export const keySlot = (key: string): { readonly slot: number; readonly tag: string | undefined } => {
   const tag = /^[^{]*\{([^}]+)\}/.exec(key)?.[1]
   return { slot: crc16(new TextEncoder().encode(tag ?? key)) % slotCount, tag }

@@ -41,8 +41,7 @@ const movesBlocked = rule({
       "Do what the finding says. The agents then try again by themselves; repeating `coterie drain` makes them try at once."
   },
   // It has no subject, so it stays one problem although its cause may name another server each time.
-  detect: ({ blockedMoves }: SlotFacts) =>
-    blockedMoves === undefined ? [] : [{ members: [], text: blockedMoves }],
+  detect: ({ blockedMoves }: SlotFacts) => (blockedMoves === undefined ? [] : [{ members: [], text: blockedMoves }]),
   summary
 })
 
@@ -90,8 +89,7 @@ const largeKey = rule({
     seen: "Large keys are detected only when a migration carries them.",
     remedy: "Find the key with `valkey-cli --memkeys`, and split it."
   },
-  detect: ({ largeKeySlots }: SlotFacts) =>
-    largeKeyNotes(largeKeySlots).map((text) => ({ members: [], text })),
+  detect: ({ largeKeySlots }: SlotFacts) => largeKeyNotes(largeKeySlots).map((text) => ({ members: [], text })),
   summary
 })
 

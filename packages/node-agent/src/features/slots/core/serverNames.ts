@@ -4,8 +4,8 @@ import { type PlacedServer, serversIn, type Topology } from "../../../engines/va
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 
 /**
- * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier release does not name
- * its server, so it is taken to belong to the servers on its host.
+ * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier
+ * release does not name its server, so it is taken to belong to the servers on its host.
  */
 export const serversNamed = ({ members, shards }: Topology, name: string): ReadonlyArray<PlacedServer> => {
   const all = serversIn(shards)

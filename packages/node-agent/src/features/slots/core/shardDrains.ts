@@ -1,15 +1,11 @@
 /**
  * Which shards of a Valkey Cluster a drain empties.
  *
- * A drain names a node but empties a shard, so it records the shard's servers and goes on at whichever of them is the primary. A server
- * leaves the record when it follows another primary. Otherwise a later failover to it would empty the shard that took the slots.
+ * A drain names a node but empties a shard, so it records the shard's servers and goes on at whichever of them is the
+ * primary. A server leaves the record when it follows another primary. Otherwise a later failover to it would empty the
+ * shard that took the slots.
  */
-import {
-  primaryIn,
-  serversIn,
-  type Shard,
-  type Topology
-} from "../../../engines/valkey/health/core/topology.ts"
+import { primaryIn, serversIn, type Shard, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { serversNamed } from "./serverNames.ts"
 
 /** The drains among the operators' decisions. */
@@ -20,11 +16,12 @@ export interface Drains {
 
 /** The servers that a drain covers; undefined when the node is not drained, or the drain has no record yet. */
 export const recordedServers = (drains: Drains, name: string): ReadonlyArray<string> | undefined =>
-  drains.drained.includes(name)
-    ? drains.drainedServers?.find(({ node }) => node === name)?.servers
-    : undefined
+  drains.drained.includes(name) ? drains.drainedServers?.find(({ node }) => node === name)?.servers : undefined
 
-/** The drained names that mean the same server as this name: its agent, its address, or an address that it had when it was drained. */
+/**
+ * The drained names that mean the same server as this name: its agent, its address, or an address that it had when it
+ * was drained.
+ */
 export const drainedNames = (topology: Topology, drains: Drains, name: string): ReadonlyArray<string> => {
   const idsOf = (named: string) => serversNamed(topology, named).map(({ server }) => server.id)
   const own = idsOf(name)
@@ -39,9 +36,7 @@ export const shardsDrainedBy = (topology: Topology, drains: Drains, name: string
   const own = shardsLedAt(topology, name)
   const recorded = recordedServers(drains, name)
   if (recorded === undefined) return own
-  return topology.shards.filter(
-    (shard) => isLedByOneOf(shard, recorded) || (own.includes(shard) && shard.slots === 0)
-  )
+  return topology.shards.filter((shard) => isLedByOneOf(shard, recorded) || (own.includes(shard) && shard.slots === 0))
 }
 
 /** The shards that a drained replica has taken over. No operator asked to empty them, so their slots stay. */
@@ -60,21 +55,13 @@ export const shardsToDrain = (topology: Topology, drains: Drains, name: string):
 ]
 
 /** The servers that such an order records; undefined when the name leads to no server. */
-export const serversToDrain = (
-  topology: Topology,
-  drains: Drains,
-  name: string
-): ReadonlyArray<string> | undefined =>
+export const serversToDrain = (topology: Topology, drains: Drains, name: string): ReadonlyArray<string> | undefined =>
   serversNamed(topology, name).length === 0
     ? undefined
     : serversIn(shardsToDrain(topology, drains, name)).map(({ server }) => server.id)
 
 /** The record of a drain as it should be now; undefined when it needs no change. */
-export const updatedServers = (
-  topology: Topology,
-  drains: Drains,
-  name: string
-): ReadonlyArray<string> | undefined => {
+export const updatedServers = (topology: Topology, drains: Drains, name: string): ReadonlyArray<string> | undefined => {
   const recorded = recordedServers(drains, name)
   if (recorded === undefined) return serversToDrain(topology, drains, name)
   const next = new Set(recorded)
@@ -89,7 +76,10 @@ export const updatedServers = (
 const shardsLedAt = (topology: Topology, name: string): ReadonlyArray<Shard> =>
   serversNamed(topology, name).flatMap(({ server, shard }) => (primaryIn(shard) === server ? [shard] : []))
 
-/** While roles change, a shard can list two primaries. Both must be covered, so that a drain never spreads to the receiver. */
+/**
+ * While roles change, a shard can list two primaries. Both must be covered, so that a drain never spreads to the
+ * receiver.
+ */
 const isLedByOneOf = (shard: Shard, ids: ReadonlyArray<string>): boolean => {
   const primary = primaryIn(shard)
   const others = (shard.servers ?? []).filter(({ isOnline, role }) => role === "primary" && isOnline)

@@ -1,10 +1,5 @@
 /** Slots that operators keep on a shard, as pins among their decisions. */
-import {
-  type PlacedServer,
-  type Server,
-  serversIn,
-  type Shard
-} from "../../../engines/valkey/health/core/topology.ts"
+import { type PlacedServer, type Server, serversIn, type Shard } from "../../../engines/valkey/health/core/topology.ts"
 import { type Pin, slotOfPin } from "../../drain/core/pins.ts"
 
 const idLength = 8
@@ -12,8 +7,8 @@ const idLength = 8
 const addressLengthMax = 119
 
 /**
- * How a pin names a server, such as `10.0.0.1:6379#3f2a9c1b`: the address is for people, and the start of the node id finds the server
- * after it has got another address. Redis has no id of a shard that lasts.
+ * How a pin names a server, such as `10.0.0.1:6379#3f2a9c1b`: the address is for people, and the start of the node id
+ * finds the server after it has got another address. Redis has no id of a shard that lasts.
  */
 export const pinTarget = ({ address, id }: Server): string =>
   `${address.slice(0, addressLengthMax)}#${id.slice(0, idLength)}`
@@ -29,10 +24,7 @@ const findPinTarget = (shards: ReadonlyArray<Shard>, target: string): PlacedServ
 }
 
 /** The id of the shard that each pinned slot is to be on. A pin stays with the shard over failovers. */
-export const pinnedSlots = (
-  shards: ReadonlyArray<Shard>,
-  pins: ReadonlyArray<Pin>
-): ReadonlyMap<number, string> =>
+export const pinnedSlots = (shards: ReadonlyArray<Shard>, pins: ReadonlyArray<Pin>): ReadonlyMap<number, string> =>
   new Map(
     slotPins(pins).flatMap(({ node, shard: slot }) => {
       const found = findPinTarget(shards, node)
@@ -44,5 +36,4 @@ export const pinnedSlots = (
 export const lostPins = (shards: ReadonlyArray<Shard>, pins: ReadonlyArray<Pin>): ReadonlyArray<Pin> =>
   slotPins(pins).filter(({ node }) => findPinTarget(shards, node) === undefined)
 
-const slotPins = (pins: ReadonlyArray<Pin>): ReadonlyArray<Pin> =>
-  pins.filter((pin) => slotOfPin(pin) !== undefined)
+const slotPins = (pins: ReadonlyArray<Pin>): ReadonlyArray<Pin> => pins.filter((pin) => slotOfPin(pin) !== undefined)

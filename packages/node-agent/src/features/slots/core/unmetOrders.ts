@@ -13,9 +13,7 @@ export const findUnmetOrder = (snapshot: ClusterSnapshot, { moves }: Plan): Unme
   // A plan has no move for a slot that is on its way, and that says nothing about room.
   if (pending.length > 0) return undefined
   const ownerOf = (slot: number) => nodes[shards.replicas[slot] ?? -1]
-  const draining = nodes.filter(
-    ({ condition }, node) => condition === "draining" && shards.replicas.includes(node)
-  )
+  const draining = nodes.filter(({ condition }, node) => condition === "draining" && shards.replicas.includes(node))
   if (draining.length > 0) {
     const isMoving = moves.some(({ cause }) => cause === "draining")
     return isMoving ? undefined : { _tag: "drain", shards: new Set(draining.map(({ id }) => id)) }

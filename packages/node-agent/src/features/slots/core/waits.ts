@@ -3,7 +3,10 @@ import type { Readiness } from "@coterie/rebalancer/engine/valkey"
 
 import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 
-/** One thing that a primary is waiting for, or that could not be checked. Agents exchange these: add only optional fields. */
+/**
+ * One thing that a primary is waiting for, or that could not be checked. Agents exchange these: add only optional
+ * fields.
+ */
 export interface Wait {
   /** The address of the primary; absent for what could not be checked. */
   readonly primary?: string | undefined
@@ -14,8 +17,8 @@ export interface Wait {
 }
 
 /**
- * An empty primary that cannot serve is a problem. The other waits are part of adding a replica or of a rolling upgrade, so they are notes.
- * A shard that is being drained waits for nothing.
+ * An empty primary that cannot serve is a problem. The other waits are part of adding a replica or of a rolling
+ * upgrade, so they are notes. A shard that is being drained waits for nothing.
  */
 export const waitsIn = (
   { unchecked, waits }: Readiness,
@@ -34,9 +37,7 @@ export const waitsIn = (
 ]
 
 /** The sentences of the problems, and those of the notes. */
-export const waitSentences = (
-  waits: ReadonlyArray<Wait>
-): Record<"notes" | "problems", ReadonlyArray<string>> => ({
+export const waitSentences = (waits: ReadonlyArray<Wait>): Record<"notes" | "problems", ReadonlyArray<string>> => ({
   problems: waits.filter(({ isProblem }) => isProblem).map(({ sentence }) => sentence),
   notes: waits.filter(({ isProblem }) => !isProblem).map(({ sentence }) => sentence)
 })

@@ -14,13 +14,7 @@ import { clusterState } from "../clusterHealth.ts"
 import { drainNotes, remainingShards, replicaNotes, undrainNotes } from "../core/drainNotes.ts"
 import { slotCount } from "../core/keySlot.ts"
 import { serversNamed } from "../core/serverNames.ts"
-import {
-  drainedNames,
-  drainingShards,
-  type Drains,
-  serversToDrain,
-  shardsToDrain
-} from "../core/shardDrains.ts"
+import { drainedNames, drainingShards, type Drains, serversToDrain, shardsToDrain } from "../core/shardDrains.ts"
 import { pinTarget } from "../core/slotPins.ts"
 import { Slots } from "../Slots.ts"
 
@@ -64,7 +58,10 @@ export const drainOutlook = Effect.fnUntraced(function* (drains: Drains, name: s
   }
 })
 
-/** What would keep the node's slots from leaving. In mode `advise` the operator may move them by hand, so nothing blocks. */
+/**
+ * What would keep the node's slots from leaving. In mode `advise` the operator may move them by hand, so nothing
+ * blocks.
+ */
 export const drainPrecheck = Effect.fnUntraced(
   function* (drains: Drains, name: string) {
     const slots = yield* Slots
@@ -81,13 +78,14 @@ export const drainPrecheck = Effect.fnUntraced(
 
 const sayBlocker = ({ problem, remedy }: Blocker): string => `${problem}: ${remedy}`
 
-/** A drain that is under way is never refused: its data counts twice while it moves, and its workloads say why it is stuck. */
+/**
+ * A drain that is under way is never refused: its data counts twice while it moves, and its workloads say why it is
+ * stuck.
+ */
 const drainRefusal = Effect.fnUntraced(function* (topology: Topology, drains: Drains, name: string) {
   const slots = yield* Slots
   const draining = drainingShards(topology, drains)
-  const added = shardsToDrain(topology, drains, name).filter(
-    ({ id, slots }) => slots > 0 && !draining.has(id)
-  )
+  const added = shardsToDrain(topology, drains, name).filter(({ id, slots }) => slots > 0 && !draining.has(id))
   if (added.length > 0 && remainingShards(topology, drains, added).length === 0)
     return "no other primary could take the slots; add a primary, or undrain one"
   // While a primary does not answer, its room is unknown. Each job checks it again.
@@ -108,8 +106,7 @@ export const drainedAs = (drains: Drains, name: string) =>
 export const undrainOutlook = Effect.fnUntraced(function* (decided: Decided, name: string) {
   const topology = yield* Effect.orElseSucceed(currentTopology, () => undefined)
   return (
-    topology &&
-    undrainNotes(topology, decided, { name, client: yield* serverClient, fitReplicas: yield* fitReplicas })
+    topology && undrainNotes(topology, decided, { name, client: yield* serverClient, fitReplicas: yield* fitReplicas })
   )
 })
 
@@ -149,7 +146,10 @@ export const pinNotes = (slot: number) =>
         .map(({ node }) => `operators pinned it to the shard of ${node}, until coterie unpin slot ${slot}`)
   )
 
-/** The address of the primary in the shard of an agent or a server, with a note if that is a replica. Any other name stays as it is. */
+/**
+ * The address of the primary in the shard of an agent or a server, with a note if that is a replica. Any other name
+ * stays as it is.
+ */
 export const primaryNamed = (name: string) =>
   Effect.match(currentTopology, {
     onFailure: () => ({ primary: name, notes: [] }),

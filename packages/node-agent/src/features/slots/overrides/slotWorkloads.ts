@@ -12,7 +12,10 @@ import { type Drains, recordedServers, shardsDrainedBy, shardsTakenOver } from "
 import { unknownSlots } from "../core/unknownSlots.ts"
 import { Slots } from "../Slots.ts"
 
-/** If this agent cannot count the slots, the result is a workload without a count, so that the node is not considered empty. */
+/**
+ * If this agent cannot count the slots, the result is a workload without a count, so that the node is not considered
+ * empty.
+ */
 export const slotWorkloads = Effect.fnUntraced(function* (
   drains: Drains,
   name: string
@@ -27,13 +30,9 @@ export const slotWorkloads = Effect.fnUntraced(function* (
   const topology = { shards: shards.success, members }
   const isListed = serversNamed(topology, name).length > 0
   if (!isListed && topology.shards.every(({ slots }) => slots === 0))
-    return unknownSlots(
-      `the server of ${membership.self} belongs to no cluster with slots; ask another agent`
-    )
+    return unknownSlots(`the server of ${membership.self} belongs to no cluster with slots; ask another agent`)
   if (!isListed && server !== undefined && recordedServers(drains, name) === undefined)
-    return unknownSlots(
-      `the cluster does not list the server of ${name} (${server}); start it, or correct backend.url`
-    )
+    return unknownSlots(`the cluster does not list the server of ${name} (${server}); start it, or correct backend.url`)
   const emptied = shardsDrainedBy(topology, drains, name).filter(({ slots }) => slots > 0)
   const takenOver = shardsTakenOver(topology, drains, name)
   const stays = `${name} became a primary after it was drained; coterie drain ${name} moves its slots`
@@ -57,8 +56,7 @@ const hindrance = Effect.fnUntraced(function* ({
   const membership = yield* Membership
   if (decisions === undefined || election === undefined)
     return {
-      stays:
-        "slots leave a drained node only if the agents can store drains; coterie drain says why they cannot"
+      stays: "slots leave a drained node only if the agents can store drains; coterie drain says why they cannot"
     }
   const problem = yield* problems.current
   if (problem?.isStuck === true) return { stays: problem.sentence }
@@ -67,8 +65,7 @@ const hindrance = Effect.fnUntraced(function* ({
     const where = settings().mode === "act" ? ` on ${leader}, which leads the agents` : ""
     return { stays: `rebalancer.mode is advise${where}: coterie rebalance apply moves the slots` }
   }
-  if (leader === undefined)
-    return { waitsFor: "the agents have no leader; coterie status says what to start" }
+  if (leader === undefined) return { waitsFor: "the agents have no leader; coterie status says what to start" }
   const labels = (yield* membership.members).find(({ id }) => id === leader)?.metadata
   if (labels?.[serverLabel] === undefined)
     return {

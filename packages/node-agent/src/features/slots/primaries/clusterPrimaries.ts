@@ -25,7 +25,10 @@ interface Parts {
   readonly health: EngineHealth["Service"]
 }
 
-/** Failovers and slot migrations exclude each other through one connection, so this returns `undefined` until `Slots` has started. */
+/**
+ * Failovers and slot migrations exclude each other through one connection, so this returns `undefined` until `Slots`
+ * has started.
+ */
 export const clusterPrimaries = Effect.fnUntraced(function* (host: PrimariesHost) {
   const slots = Option.getOrUndefined(yield* Effect.serviceOption(Slots))
   if (slots === undefined) return undefined
@@ -51,10 +54,7 @@ const readingOf = (parts: Parts, shards: ReadonlyArray<ShardRoles>): PrimariesRe
     check: () => failover.check(shard.replicas),
     failOver: (to) => failOver(parts, shard, to)
   })
-  const wantedOf = (
-    { reason, replica: { name, passedOver }, shard }: Promotion,
-    index: number
-  ): WantedFailover => ({
+  const wantedOf = ({ reason, replica: { name, passedOver }, shard }: Promotion, index: number): WantedFailover => ({
     group: groupOf(shard),
     to: name,
     reason,
@@ -79,11 +79,7 @@ const readingOf = (parts: Parts, shards: ReadonlyArray<ShardRoles>): PrimariesRe
   }
 }
 
-const failOver = Effect.fnUntraced(function* (
-  { failover, roles, settings }: Parts,
-  shard: ShardRoles,
-  to: string
-) {
+const failOver = Effect.fnUntraced(function* ({ failover, roles, settings }: Parts, shard: ShardRoles, to: string) {
   const replica = shard.replicas.find(({ name }) => name === to)
   if (replica === undefined) return yield* Effect.die(`${to} is not a replica of shard ${shard.name}`)
   yield* failover.promote(replica, shard.primary)
@@ -94,8 +90,6 @@ const failOver = Effect.fnUntraced(function* (
   return {
     leader: to,
     term: after.find(({ primary }) => primary.id === replica.id)?.epoch,
-    note:
-      next &&
-      `the agents will promote ${next.replica.name}, because ${next.reason}; coterie pause prevents that`
+    note: next && `the agents will promote ${next.replica.name}, because ${next.reason}; coterie pause prevents that`
   }
 })

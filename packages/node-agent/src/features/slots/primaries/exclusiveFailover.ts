@@ -8,7 +8,10 @@ import { NotPromoted } from "../../../runtime/engines/EnginePrimaries.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import type { Role } from "./core/shardRoles.ts"
 
-/** Whether an agent is moving slots or failing a shard over. An operator can ask any agent for that, not only the leader. */
+/**
+ * Whether an agent is moving slots or failing a shard over. An operator can ask any agent for that, not only the
+ * leader.
+ */
 const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean })
 
 /** Answers the other agents until the scope closes. */
@@ -33,7 +36,10 @@ export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: Valkey
   return {
     /** Says why no failover may start now. */
     obstacle,
-    /** Checks all replicas, because any of them may be the best by the time of the failover. Returns what could not be checked. */
+    /**
+     * Checks all replicas, because any of them may be the best by the time of the failover. Returns what could not be
+     * checked.
+     */
     check: Effect.fnUntraced(function* (replicas: ReadonlyArray<Role>) {
       const { blockers, unchecked } = yield* engine.checkRights(replicas.map(({ address }) => address))
       const [blocker] = blockers

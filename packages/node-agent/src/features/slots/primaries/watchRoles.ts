@@ -47,9 +47,7 @@ export const watchRoles = Effect.fnUntraced(function* (
   })
   const fresh = inOrder
     .withPermits(1)(Effect.flatMap(servers.freshSurvey, learn))
-    .pipe(
-      Effect.mapError(({ message }) => new EngineUnavailable({ detail: `${message}; ${servers.remedy}` }))
-    )
+    .pipe(Effect.mapError(({ message }) => new EngineUnavailable({ detail: `${message}; ${servers.remedy}` })))
   const { get: recently } = yield* makeSteadyCache(fresh, "1 second")
 
   // A survey queries every server, so we take one only when a single server's list shows a change.

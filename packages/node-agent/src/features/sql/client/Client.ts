@@ -69,10 +69,12 @@ export const openClient = Effect.fnUntraced(function* (startEngine: StartEngine,
     cancel: Effect.flatMap(ScopedRef.get(current), ({ cancel }) => cancel),
     /** Notes the read level for `restart`. */
     noteLevel: Effect.gen(function* () {
-      if (!isInTransaction)
-        level = literal((yield* query(`SHOW ${levelSetting}`)).results[0]?.rows[0]?.[0] ?? "")
+      if (!isInTransaction) level = literal((yield* query(`SHOW ${levelSetting}`)).results[0]?.rows[0]?.[0] ?? "")
     }),
-    /** Replaces the engine. An open transaction goes on as a failed one, so that its further changes are not stored one by one. */
+    /**
+     * Replaces the engine. An open transaction goes on as a failed one, so that its further changes are not stored one
+     * by one.
+     */
     restart: Effect.gen(function* () {
       const wasInTransaction = isInTransaction
       yield* ScopedRef.set(current, open)

@@ -13,10 +13,7 @@ import type { Outcome } from "./Client.ts"
 export type Format = "csv" | "json" | "table"
 
 /** Prints the results and the notices, and leaves the error to the caller. */
-export const printOutcome = Effect.fnUntraced(function* (
-  { error, notices, results }: Outcome,
-  format: Format
-) {
+export const printOutcome = Effect.fnUntraced(function* ({ error, notices, results }: Outcome, format: Format) {
   // After an error, a line such as DRAIN would claim a change that was rolled back.
   const keptUntil =
     error === undefined ? results.length : results.findLastIndex(({ command }) => command === "COMMIT") + 1
@@ -42,10 +39,7 @@ const textOf = (result: StatementResult, format: Format): string => {
 }
 
 /** The error with its SQLSTATE, the line that it points at, and the exit code that fits. */
-export const failureOf = (
-  { code, detail, hint, message, position }: SqlProblem,
-  source?: Piece
-): CliFailure => {
+export const failureOf = ({ code, detail, hint, message, position }: SqlProblem, source?: Piece): CliFailure => {
   const lines = [
     `ERROR ${code}: ${message}`,
     ...(position === undefined || source === undefined ? [] : pointAt(source, position)),

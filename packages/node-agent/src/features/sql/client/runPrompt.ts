@@ -20,11 +20,7 @@ const help = `\\dt lists the tables, \\d TABLE shows its columns, \\q quits. Sta
   SET ${levelSetting} = 'strong' | 'bounded_staleness:<seconds>' | 'eventual';`
 
 /** Reads and runs statements until `\q` or the end of the input. */
-export const runPrompt = Effect.fnUntraced(function* (
-  client: Client,
-  tables: ReadonlyArray<Table>,
-  format: Format
-) {
+export const runPrompt = Effect.fnUntraced(function* (client: Client, tables: ReadonlyArray<Table>, format: Format) {
   const terminal = yield* openTerminal(tables)
   const lines: AsyncIterator<string, undefined> = terminal[Symbol.asyncIterator]()
   const fork = yield* FiberSet.makeRuntime()
@@ -48,17 +44,11 @@ export const runPrompt = Effect.fnUntraced(function* (
   for (;;) {
     prompt()
     const { value: line } = yield* Effect.promise(() => lines.next())
-    if (
-      line === undefined ||
-      /^\s*\\q\s*$/.test(line) ||
-      (unfinished === "" && /^\s*(exit|quit)[\s;]*$/.test(line))
-    )
+    if (line === undefined || /^\s*\\q\s*$/.test(line) || (unfinished === "" && /^\s*(exit|quit)[\s;]*$/.test(line)))
       break
     isBusy = true
     if (unfinished === "" && /^\s*(\\|help\b)/.test(line))
-      yield* describeQuery(line) === undefined
-        ? note(help)
-        : runAll(client, [{ text: line, line: 1 }], format)
+      yield* describeQuery(line) === undefined ? note(help) : runAll(client, [{ text: line, line: 1 }], format)
     else {
       const { complete, rest } = cutScript({ text: `${unfinished}${line}\n`, line: 1 })
       unfinished = rest.text
@@ -93,9 +83,7 @@ const openTerminal = (tables: ReadonlyArray<Table>) => {
     return [words.filter((word) => word.startsWith(begun)).toSorted(), begun]
   }
   return Effect.acquireRelease(
-    Effect.sync(() =>
-      createInterface({ input: process.stdin, output: process.stderr, completer, historySize: 1000 })
-    ),
+    Effect.sync(() => createInterface({ input: process.stdin, output: process.stderr, completer, historySize: 1000 })),
     (terminal) => Effect.sync(() => terminal.close())
   )
 }

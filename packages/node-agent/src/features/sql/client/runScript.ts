@@ -6,7 +6,10 @@ import { cutScript, describeQuery, type Piece } from "../core/script.ts"
 import type { Client } from "./Client.ts"
 import { failureOf, type Format, printOutcome } from "./printOutcome.ts"
 
-/** Runs one query and prints its outcome. Fails with `CliFailure` for an error in it, and with `SqlError` when the engine is lost. */
+/**
+ * Runs one query and prints its outcome. Fails with `CliFailure` for an error in it, and with `SqlError` when the
+ * engine is lost.
+ */
 export const runQuery = Effect.fnUntraced(function* (client: Client, piece: Piece, format: Format) {
   const outcome = yield* client.query(describeQuery(piece.text) ?? piece.text)
   yield* printOutcome(outcome, format)
@@ -14,14 +17,9 @@ export const runQuery = Effect.fnUntraced(function* (client: Client, piece: Piec
 })
 
 /** Runs the queries in order. A transaction that is left open is an error, because its changes are dropped. */
-export const runQueries = Effect.fnUntraced(function* (
-  client: Client,
-  pieces: ReadonlyArray<Piece>,
-  format: Format
-) {
+export const runQueries = Effect.fnUntraced(function* (client: Client, pieces: ReadonlyArray<Piece>, format: Format) {
   for (const piece of pieces) yield* runQuery(client, piece, format)
-  if (client.isInTransaction())
-    return yield* usageError("the transaction was rolled back, because it has no COMMIT")
+  if (client.isInTransaction()) return yield* usageError("the transaction was rolled back, because it has no COMMIT")
 })
 
 /** The statements of a file, each by itself as in psql. The last one needs no semicolon. */

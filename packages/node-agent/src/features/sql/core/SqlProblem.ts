@@ -1,6 +1,9 @@
 /** What the console reports to a client, in PostgreSQL's terms. */
 
-/** The SQLSTATE codes that the console itself reports. Scripts match them, and docs/reference/tables.md lists those of a commit. */
+/**
+ * The SQLSTATE codes that the console itself reports. Scripts match them, and docs/reference/tables.md lists those of a
+ * commit.
+ */
 export const sqlState = {
   warning: "01000",
   protocolViolation: "08P01",

@@ -18,7 +18,10 @@ export interface Expected {
 /** Collects bytes until they make a message. */
 export interface Framer {
   push(chunk: Buffer): void
-  /** The next message; undefined until it is complete. A wrong header is reported at once, and the stream is of no use after it. */
+  /**
+   * The next message; undefined until it is complete. A wrong header is reported at once, and the stream is of no use
+   * after it.
+   */
   next(expected: Expected): Message | SqlProblem | undefined
 }
 
@@ -42,8 +45,7 @@ export const makeFramer = (): Framer => {
       if (!has(headerBytes)) return undefined
       const type = head.toString("latin1", 0, headerBytes - 4)
       const bytes = head.readUInt32BE(headerBytes - 4) - 4
-      if (types?.includes(type) === false)
-        return violation(`unexpected message of type ${JSON.stringify(type)}`)
+      if (types?.includes(type) === false) return violation(`unexpected message of type ${JSON.stringify(type)}`)
       if (bytes < 0) return violation("invalid length of a message")
       if (bytes > bytesMax) return tooLarge(bytes, bytesMax)
       if (!has(headerBytes + bytes)) return undefined
@@ -57,9 +59,7 @@ export const makeFramer = (): Framer => {
 
 /** Messages as they go on the wire. */
 export const encodeMessages = (messages: ReadonlyArray<Message>): Buffer =>
-  Buffer.concat(
-    messages.flatMap(({ body, type }) => [Buffer.from(type, "latin1"), int32(body.length + 4), body])
-  )
+  Buffer.concat(messages.flatMap(({ body, type }) => [Buffer.from(type, "latin1"), int32(body.length + 4), body]))
 
 /** Four bytes, the most significant first. */
 export const int32 = (value: number): Buffer => {

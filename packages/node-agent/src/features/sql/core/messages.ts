@@ -1,4 +1,7 @@
-/** The few messages of PostgreSQL's protocol that the console reads or writes itself. It passes all others on as they are. */
+/**
+ * The few messages of PostgreSQL's protocol that the console reads or writes itself. It passes all others on as they
+ * are.
+ */
 import { int32, type Message, violation } from "./framing.ts"
 import type { SqlProblem } from "./SqlProblem.ts"
 
@@ -29,11 +32,7 @@ export const problemMessage = (
     P: position
   })
   const type = severity === "ERROR" || severity === "FATAL" ? "E" : "N"
-  return stringsMessage(
-    type,
-    ...fields.flatMap(([key, value]) => (value === undefined ? [] : `${key}${value}`)),
-    ""
-  )
+  return stringsMessage(type, ...fields.flatMap(([key, value]) => (value === undefined ? [] : `${key}${value}`)), "")
 }
 
 /** What an error or a notice says. */
@@ -53,12 +52,13 @@ export const problemIn = ({ body }: Message): SqlProblem & { readonly severity: 
 export const withPosition = ({ body, type }: Message, translate: (position: number) => number): Message =>
   stringsMessage(
     type,
-    ...stringsOf(body).map((field) =>
-      field.startsWith("P") ? `P${translate(Number(field.slice(1)))}` : field
-    )
+    ...stringsOf(body).map((field) => (field.startsWith("P") ? `P${translate(Number(field.slice(1)))}` : field))
   )
 
-/** The SQL of a Query or a Parse, and the same message with other SQL. Undefined for any other message, and for one that is cut short. */
+/**
+ * The SQL of a Query or a Parse, and the same message with other SQL. Undefined for any other message, and for one that
+ * is cut short.
+ */
 export const queryIn = ({
   body,
   type
@@ -94,13 +94,7 @@ const cancelCode = 80_877_102
 const encryptionCodes: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
 
 /** Parameters of a startup that are no settings, or that the console does not change: it always speaks UTF-8. */
-const ignored: ReadonlySet<string> = new Set([
-  "user",
-  "database",
-  "options",
-  "replication",
-  "client_encoding"
-])
+const ignored: ReadonlySet<string> = new Set(["user", "database", "options", "replication", "client_encoding"])
 
 /** Reads a client's first message. */
 export const openingOf = ({ body }: Message): Opening | SqlProblem => {
@@ -123,9 +117,7 @@ export const openingOf = ({ body }: Message): Opening | SqlProblem => {
   ])
   return {
     _tag: "Startup",
-    settings: new Map(
-      [...options, ...pairs].filter(([name]) => !ignored.has(name) && !name.startsWith("_pq_."))
-    ),
+    settings: new Map([...options, ...pairs].filter(([name]) => !ignored.has(name) && !name.startsWith("_pq_."))),
     negotiation: code === protocolVersion && extensions.length === 0 ? [] : [{ type: "v", body: declined }]
   }
 }

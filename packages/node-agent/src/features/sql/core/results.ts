@@ -63,7 +63,10 @@ const typeIds = { boolean: 16, json: 114, jsonb: 3802, textArray: 1009, timestam
 const isNumber = (text: string, typeId: number | undefined): boolean =>
   numberTypes.has(typeId ?? 0) && /^-?\d/.test(text)
 
-/** The result as one line of JSON. Numbers keep all their digits. A second column of a name gets a suffix, such as `id_2`. */
+/**
+ * The result as one line of JSON. Numbers keep all their digits. A second column of a name gets a suffix, such as
+ * `id_2`.
+ */
 export const jsonLineOf = ({ columns = [], command, copied, rows }: StatementResult): string => {
   const names = new Set<string>()
   for (const { name } of columns) {
@@ -73,8 +76,7 @@ export const jsonLineOf = ({ columns = [], command, copied, rows }: StatementRes
   }
   const keys = [...names].map((name) => JSON.stringify(name))
   const objects = rows.map(
-    (row) =>
-      `{${row.map((value, index) => `${keys[index]}:${jsonOf(value, columns[index]?.typeId)}`).join(",")}}`
+    (row) => `{${row.map((value, index) => `${keys[index]}:${jsonOf(value, columns[index]?.typeId)}`).join(",")}}`
   )
   const copy = copied === "" ? "" : `,"copied":${JSON.stringify(copied)}`
   return `{"schema":"sql/v1","command":${JSON.stringify(command)},"columns":[${keys.join(",")}],"rows":[${objects.join(",")}]${copy}}`
@@ -107,9 +109,7 @@ export const csvLinesOf = ({ columns = [], rows }: StatementResult): ReadonlyArr
   columns.map(({ name }) => csvText(name)).join(","),
   ...rows.map((row) =>
     row
-      .map((value, index) =>
-        value === null ? "" : isNumber(value, columns[index]?.typeId) ? value : csvText(value)
-      )
+      .map((value, index) => (value === null ? "" : isNumber(value, columns[index]?.typeId) ? value : csvText(value)))
       .join(",")
   )
 ]

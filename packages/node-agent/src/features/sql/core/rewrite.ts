@@ -50,17 +50,17 @@ export const rewrite = (original: string, checkLevel: CheckLevel): Rewritten | S
   return { text: text + original.slice(done), originalPosition }
 }
 
-/** Why a setting of the console cannot have this value; undefined if it can, and for the settings that PostgreSQL checks. */
+/**
+ * Why a setting of the console cannot have this value; undefined if it can, and for the settings that PostgreSQL
+ * checks.
+ */
 export const settingProblem = (
   name: string,
   value: string | undefined,
   checkLevel: CheckLevel
 ): SqlProblem | undefined => {
   // PGlite accepts other encodings, and then fails at the first character that it has to convert.
-  if (
-    name === "client_encoding" &&
-    !/^(utf8|unicode|sqlascii)$/i.test(value?.replaceAll(/[\W_]/g, "") ?? "utf8")
-  )
+  if (name === "client_encoding" && !/^(utf8|unicode|sqlascii)$/i.test(value?.replaceAll(/[\W_]/g, "") ?? "utf8"))
     return { code: sqlState.notSupported, message: `client_encoding "${value}" is not supported; use UTF8` }
   if (name.startsWith("coterie.") && name !== levelSetting)
     return {
@@ -115,8 +115,7 @@ const text = (operand: Operand): string => `coterie.as_text(${operand})`
 const number = (operand: Operand): string => `${operand}::numeric`
 
 /** The default is that of `coterie pause`. */
-const millis = (duration: Operand = "'2h'"): string =>
-  `round(1000 * extract(epoch FROM ${duration}::interval))`
+const millis = (duration: Operand = "'2h'"): string => `round(1000 * extract(epoch FROM ${duration}::interval))`
 
 const fieldsOf = (pinned: Pinned): Readonly<Record<string, string>> => {
   switch (pinned.kind) {
@@ -130,8 +129,6 @@ const fieldsOf = (pinned: Pinned): Readonly<Record<string, string>> => {
 }
 
 const change = (action: string, fields: Readonly<Record<string, boolean | string>>): string => {
-  const pairs = Object.entries({ action: literal(action), ...fields }).map(
-    ([name, value]) => `'${name}', ${value}`
-  )
+  const pairs = Object.entries({ action: literal(action), ...fields }).map(([name, value]) => `'${name}', ${value}`)
   return `CALL coterie.change(jsonb_build_object(${pairs.join(", ")}))`
 }

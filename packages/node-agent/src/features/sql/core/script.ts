@@ -7,11 +7,11 @@ export interface Piece {
   readonly line: number
 }
 
-/** The statements that are complete, and what follows the last of them; its text is empty if that is only blanks and comments. */
-export const cutScript = ({
-  line,
-  text
-}: Piece): { readonly complete: ReadonlyArray<Piece>; readonly rest: Piece } => {
+/**
+ * The statements that are complete, and what follows the last of them; its text is empty if that is only blanks and
+ * comments.
+ */
+export const cutScript = ({ line, text }: Piece): { readonly complete: ReadonlyArray<Piece>; readonly rest: Piece } => {
   const complete: Array<Piece> = []
   let [at, atLine] = [0, line]
   const pieceOf = (start: number, end: number): Piece => {

@@ -1,9 +1,10 @@
 /**
- * The database of a connection. It stores no rows: each table inherits those of a foreign table, which reads a file under /coterie, and the
- * engine's process asks the console for the content of such a file when it is opened. So a query loads exactly the tables that it reads.
+ * The database of a connection. It stores no rows: each table inherits those of a foreign table, which reads a file
+ * under /coterie, and the engine's process asks the console for the content of such a file when it is opened. So a
+ * query loads exactly the tables that it reads.
  *
- * A transaction's changes wait in `coterie.pending`, and a deferred trigger hands them to the console. PostgreSQL thus decides what BEGIN,
- * savepoints, errors and ROLLBACK mean for them.
+ * A transaction's changes wait in `coterie.pending`, and a deferred trigger hands them to the console. PostgreSQL thus
+ * decides what BEGIN, savepoints, errors and ROLLBACK mean for them.
  */
 import { identifier, literal } from "./tokens.ts"
 
@@ -59,9 +60,7 @@ const tableSql = ({ columns, comment, name }: TableShape): ReadonlyArray<string>
       OPTIONS (filename ${literal(`/coterie/tables/${name}`)}, format 'csv')`,
     `GRANT SELECT ON ${table} TO PUBLIC`,
     `COMMENT ON TABLE ${table} IS ${literal(comment)}`,
-    ...columns.map(
-      (column) => `COMMENT ON COLUMN ${table}.${identifier(column.name)} IS ${literal(column.comment)}`
-    )
+    ...columns.map((column) => `COMMENT ON COLUMN ${table}.${identifier(column.name)} IS ${literal(column.comment)}`)
   ]
 }
 

@@ -55,8 +55,7 @@ const syntaxError = (
   { semicolon }: StatementTokens,
   { expected, token = semicolon }: Failure
 ): SqlProblem => {
-  const where =
-    token === undefined ? "at end of input" : `at or near "${token.text.slice(0, 40).toWellFormed()}"`
+  const where = token === undefined ? "at end of input" : `at or near "${token.text.slice(0, 40).toWellFormed()}"`
   const what = token?.kind === "unterminated" ? "the quote or comment is not closed" : `expected ${expected}`
   return {
     code: sqlState.syntaxError,
@@ -78,10 +77,7 @@ const readers = new Map<string, (reader: Reader) => Statement | undefined>([
   ["unpin", (reader) => readUnpin(reader)],
   ["pause", (reader) => readPause(reader)],
   ["resume", () => ({ _tag: "Resume" })],
-  [
-    "set",
-    (reader) => (reader.takes("constraints") ? earlyCommit(reader, "SET CONSTRAINTS") : readSet(reader))
-  ],
+  ["set", (reader) => (reader.takes("constraints") ? earlyCommit(reader, "SET CONSTRAINTS") : readSet(reader))],
   [
     "prepare",
     (reader) =>
@@ -122,8 +118,7 @@ const readUnpin = (reader: Reader): Statement => {
 }
 
 const readPinned = (reader: Reader, ...condition: ReadonlyArray<string>): readonly [Pinned, boolean] => {
-  const kind =
-    ["group", "shard", "slot"].find((word) => reader.takes(word)) ?? reader.fail("GROUP, SHARD or SLOT")
+  const kind = ["group", "shard", "slot"].find((word) => reader.takes(word)) ?? reader.fail("GROUP, SHARD or SLOT")
   const hasCondition = readIf(reader, ...condition)
   if (kind === "group") return [{ kind, group: readName(reader, "a group") }, hasCondition]
   const number = readValue(reader, `the number of a ${kind}`)

@@ -9,12 +9,10 @@ interface TypedField {
 export const tableFile = (
   columns: ReadonlyArray<TypedField>,
   rows: ReadonlyArray<Readonly<Record<string, unknown>>>
-): string =>
-  rows.map((row) => `${columns.map(({ field, type }) => cellOf(row[field], type)).join(",")}\n`).join("")
+): string => rows.map((row) => `${columns.map(({ field, type }) => cellOf(row[field], type)).join(",")}\n`).join("")
 
 /** JSON that PostgreSQL accepts. */
-export const jsonText = (value: unknown): string =>
-  JSON.stringify(value, (_, inner: unknown) => storableJson(inner))
+export const jsonText = (value: unknown): string => JSON.stringify(value, (_, inner: unknown) => storableJson(inner))
 
 const storableJson = (value: unknown): unknown => {
   if (typeof value === "string") return storable(value)

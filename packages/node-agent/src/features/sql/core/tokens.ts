@@ -1,4 +1,7 @@
-/** Cuts SQL into tokens and statements by PostgreSQL's lexical rules, as far as they decide where a comment, a quote or a statement ends. */
+/**
+ * Cuts SQL into tokens and statements by PostgreSQL's lexical rules, as far as they decide where a comment, a quote or
+ * a statement ends.
+ */
 
 /** A token of the text from `start` to before `end`. An `unterminated` quote or comment reaches to the end of the text. */
 export interface Token {

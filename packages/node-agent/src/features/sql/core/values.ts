@@ -1,6 +1,7 @@
 /**
- * Reads a value of the console's statements in the forms in which drivers write one: a literal, a parameter or NULL, with any sign, parentheses
- * and casts. For example, psycopg writes `'0:05:00'::interval`, JDBC `('3'::int4)`, and SQLAlchemy `$1::VARCHAR`.
+ * Reads a value of the console's statements in the forms in which drivers write one: a literal, a parameter or NULL,
+ * with any sign, parentheses and casts. For example, psycopg writes `'0:05:00'::interval`, JDBC `('3'::int4)`, and
+ * SQLAlchemy `$1::VARCHAR`.
  */
 import type { Reader } from "./reader.ts"
 

@@ -1,13 +1,13 @@
 /**
  * The console's end of a child process that runs PostgreSQL.
  *
- * | to the child | from the child |
- * | --- | --- |
- * | `M` make a database with these statements | `S` its snapshot |
- * | `L` load this snapshot | `Z` ready for the next message |
- * | `Q` run these bytes of a client | `O` bytes for the client, `A` a question, and at last `Z` |
- * | `D` make this value the default of this setting | `Z` |
- * | `R` the answer to a question, or `F` for a failure | |
+ * | to the child                                       | from the child                                            |
+ * | -------------------------------------------------- | --------------------------------------------------------- |
+ * | `M` make a database with these statements          | `S` its snapshot                                          |
+ * | `L` load this snapshot                             | `Z` ready for the next message                            |
+ * | `Q` run these bytes of a client                    | `O` bytes for the client, `A` a question, and at last `Z` |
+ * | `D` make this value the default of this setting    | `Z`                                                       |
+ * | `R` the answer to a question, or `F` for a failure |                                                           |
  */
 import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
@@ -29,7 +29,10 @@ export interface Engine {
   readonly receive: Effect.Effect<Message, SqlError>
 }
 
-/** The directory of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use the package. */
+/**
+ * The directory of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use
+ * the package.
+ */
 export const pgliteFolder = (): string =>
   ["pglite", "../../../program/pglite"]
     .map((copy) => join(import.meta.dirname, copy))
@@ -56,11 +59,7 @@ export const spawnEngine = Effect.fnUntraced(function* (
     `--allow-fs-read=${script}`,
     `--allow-fs-read=${folder}`
   ]
-  const { args, executable } = nodeCommand(
-    script,
-    [JSON.stringify({ ...options, pgliteFolder: folder })],
-    flags
-  )
+  const { args, executable } = nodeCommand(script, [JSON.stringify({ ...options, pgliteFolder: folder })], flags)
   const child = yield* Effect.acquireRelease(
     // The environment stays here, because it may hold the token. So does the current directory: if that is gone, no thread can start.
     Effect.sync(() => spawn(executable, args, { env: {}, cwd: "/" })),
@@ -81,10 +80,6 @@ export const spawnEngine = Effect.fnUntraced(function* (
   const read = messageReader(child.stdout)
   return {
     send: (type, body) => Effect.sync(() => void child.stdin.write(encodeMessages([{ type, body }]))),
-    receive: Effect.filterOrElse(
-      read({ types: "AOSZ", bytesMax: 2 ** 31 }),
-      Predicate.isNotUndefined,
-      () => ended
-    )
+    receive: Effect.filterOrElse(read({ types: "AOSZ", bytesMax: 2 ** 31 }), Predicate.isNotUndefined, () => ended)
   }
 })

@@ -1,8 +1,10 @@
 /**
- * The child process that runs PostgreSQL for one connection. It has no token, and may read only its own files, so it imports nothing of ours.
+ * The child process that runs PostgreSQL for one connection. It has no token, and may read only its own files, so it
+ * imports nothing of ours.
  *
- * It exchanges messages with the console over its standard input and output, framed as PostgreSQL's are. Reads and writes block, because
- * PostgreSQL asks the console in the middle of a query. `Engine.ts` is the other end, and explains the types of message.
+ * It exchanges messages with the console over its standard input and output, framed as PostgreSQL's are. Reads and
+ * writes block, because PostgreSQL asks the console in the middle of a query. `Engine.ts` is the other end, and
+ * explains the types of message.
  */
 import { readSync, writeSync } from "node:fs"
 import { join } from "node:path"
@@ -36,9 +38,7 @@ interface Postgres {
     mkdev(path: string, device: number): void
   }
   readonly _GetConfigOption: (name: number, isMissingOk: number, isRestricted: number) => number
-  readonly _SetConfigOption: (
-    ...words: [name: number, value: number, context: number, source: number]
-  ) => void
+  readonly _SetConfigOption: (...words: [name: number, value: number, context: number, source: number]) => void
   stringToUTF8OnStack(text: string): number
   UTF8ToString(pointer: number): string
   stackSave(): number

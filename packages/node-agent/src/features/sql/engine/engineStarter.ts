@@ -1,4 +1,7 @@
-/** Starts engines from a snapshot of the empty database. Making the snapshot takes seconds, so it is kept in the user's cache directory. */
+/**
+ * Starts engines from a snapshot of the empty database. Making the snapshot takes seconds, so it is kept in the user's
+ * cache directory.
+ */
 import { createHash } from "node:crypto"
 import { readFileSync, statSync } from "node:fs"
 import { mkdir, rename, rm, writeFile } from "node:fs/promises"
@@ -44,9 +47,7 @@ export const engineStarter = Effect.fnUntraced(function* (
     () => undefined
   )
   const snapshot = cached ?? (yield* Effect.tap(Effect.scoped(make), (made) => keepSnapshot(setup, made)))
-  const start: StartEngine = Effect.tap(spawn, (engine) =>
-    Effect.andThen(engine.send("L", snapshot), engine.receive)
-  )
+  const start: StartEngine = Effect.tap(spawn, (engine) => Effect.andThen(engine.send("L", snapshot), engine.receive))
   return { start }
 })
 

@@ -10,10 +10,7 @@ import type { Session } from "../session/Session.ts"
 import { SqlError } from "../SqlError.ts"
 
 /** Returns the messages of the engine, which report the new values. Fails for a setting that SET would refuse. */
-export const applySettings = Effect.fnUntraced(function* (
-  session: Session,
-  settings: ReadonlyMap<string, string>
-) {
+export const applySettings = Effect.fnUntraced(function* (session: Session, settings: ReadonlyMap<string, string>) {
   const messages: Array<Message> = []
   const query = (text: string) =>
     session.run(stringsMessage("Q", text), (more) => {

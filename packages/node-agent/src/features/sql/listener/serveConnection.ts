@@ -17,7 +17,10 @@ import { applySettings } from "./applySettings.ts"
 export interface Listener extends SessionOptions {
   readonly password: string
   readonly takeEngine: StartEngine
-  /** The clients that have logged in, by the key that cancels their query. One has no session while its engine is starting. */
+  /**
+   * The clients that have logged in, by the key that cancels their query. One has no session while its engine is
+   * starting.
+   */
   readonly sessions: Map<string, Session | undefined>
 }
 
@@ -43,8 +46,7 @@ const clientOf = (socket: Socket) => {
   return {
     read: messageReader(socket),
     write,
-    send: (messages: ReadonlyArray<Message>) =>
-      messages.length === 0 ? Effect.void : write(encodeMessages(messages)),
+    send: (messages: ReadonlyArray<Message>) => (messages.length === 0 ? Effect.void : write(encodeMessages(messages))),
     /** Waits until the client closes, because closing a socket with unread bytes would discard the error on its way. */
     finish: Effect.callback<void>((resume) => {
       if (socket.closed) return resume(Effect.void)
@@ -59,10 +61,7 @@ export const serveConnection = (socket: Socket, listener: Listener) => {
   const client = clientOf(socket)
   return Effect.scoped(converse(client, listener)).pipe(
     Effect.catch(({ problem }) =>
-      Effect.timeoutOption(
-        Effect.andThen(client.send([problemMessage("FATAL", problem)]), client.finish),
-        "2 seconds"
-      )
+      Effect.timeoutOption(Effect.andThen(client.send([problemMessage("FATAL", problem)]), client.finish), "2 seconds")
     ),
     Effect.ensuring(Effect.sync(() => socket.destroy()))
   )
@@ -117,8 +116,7 @@ const logIn = Effect.fnUntraced(function* (client: Client, { password, sessions 
     if (first === undefined) return undefined
     const opening = openingOf(first)
     if ("code" in opening) return yield* new SqlError({ problem: opening })
-    if (opening._tag === "Cancel")
-      return yield* Effect.as(sessions.get(opening.key)?.cancel ?? Effect.void, undefined)
+    if (opening._tag === "Cancel") return yield* Effect.as(sessions.get(opening.key)?.cancel ?? Effect.void, undefined)
     if (opening._tag === "Encryption") {
       yield* client.write(Buffer.from("N"))
       continue

@@ -1,4 +1,7 @@
-/** One client's conversation with its own engine. It rewrites the console's statements, answers the engine's questions and keeps the deadline. */
+/**
+ * One client's conversation with its own engine. It rewrites the console's statements, answers the engine's questions
+ * and keeps the deadline.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Duration, Effect } from "effect"
 
@@ -23,9 +26,15 @@ import { type Emit, syncBeforeQuery } from "./syncBeforeQuery.ts"
 
 /** A connection to the console. */
 export interface Session {
-  /** Runs a client's message to its end. An error of a statement is emitted; a failure means that the engine is of no more use. */
+  /**
+   * Runs a client's message to its end. An error of a statement is emitted; a failure means that the engine is of no
+   * more use.
+   */
   run(message: Message, emit: Emit): Effect.Effect<void, SqlError, Asking>
-  /** Sets a setting, and the value that RESET returns to. It needs an open transaction, and an invalid value ends the engine. */
+  /**
+   * Sets a setting, and the value that RESET returns to. It needs an open transaction, and an invalid value ends the
+   * engine.
+   */
   setDefault(name: string, value: string): Effect.Effect<void, SqlError>
   /** Fails the `run` that is in progress, if there is one. */
   readonly cancel: Effect.Effect<void>
@@ -159,10 +168,7 @@ const forClient = (message: Message, exchange: Exchange): Message => {
   if (message.type !== "E") return message
   const { originalPosition, problem } = exchange
   // A DO block may have caught the error about the file, and failed later for another reason.
-  if (
-    problem !== undefined &&
-    (originalPosition === undefined || problemIn(message).message.includes("/coterie/"))
-  )
+  if (problem !== undefined && (originalPosition === undefined || problemIn(message).message.includes("/coterie/")))
     return problemMessage("ERROR", problem)
   return originalPosition === undefined ? message : withPosition(message, originalPosition)
 }

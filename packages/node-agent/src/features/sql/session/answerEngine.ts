@@ -1,4 +1,7 @@
-/** Answers what PostgreSQL asks in the middle of a statement: the rows of a table, where a key goes, and to check or commit changes. */
+/**
+ * Answers what PostgreSQL asks in the middle of a statement: the rows of a table, where a key goes, and to check or
+ * commit changes.
+ */
 import { stalenessMillisOf } from "@coterie/election"
 import { Effect, Schema } from "effect"
 
@@ -44,7 +47,10 @@ const decodeQuestion = Schema.decodeEffect(Schema.fromJsonString(Question))
 
 const nothing = Buffer.from("null")
 
-/** For one connection. It keeps the rows that a statement has read, or a transaction above READ COMMITTED, so that they do not change under it. */
+/**
+ * For one connection. It keeps the rows that a statement has read, or a transaction above READ COMMITTED, so that they
+ * do not change under it.
+ */
 export const makeAnswerer = ({ cache, catalog }: Sources) => {
   const seen = new Map<string, Buffer>()
   let isRepeatable = false

@@ -16,16 +16,14 @@ export const Proposal = Schema.Struct({
   isReadOnly: Schema.Boolean
 })
 
-/** Returns the name of the statement, such as `DRAIN`. The agent checks the rest at the commit, when it sees all changes. */
-export const checkChange = Effect.fnUntraced(function* ({
-  change,
-  isReadOnly,
-  pending
-}: typeof Proposal.Type) {
+/**
+ * Returns the name of the statement, such as `DRAIN`. The agent checks the rest at the commit, when it sees all
+ * changes.
+ */
+export const checkChange = Effect.fnUntraced(function* ({ change, isReadOnly, pending }: typeof Proposal.Type) {
   if (!Schema.is(Change)(change)) return yield* sqlError(sqlState.invalidValue, whatIsWrong(change))
   const name = change.action.toUpperCase()
-  if (isReadOnly)
-    return yield* sqlError(sqlState.readOnly, `cannot execute ${name} in a read-only transaction`)
+  if (isReadOnly) return yield* sqlError(sqlState.readOnly, `cannot execute ${name} in a read-only transaction`)
   if (pending >= changesMax)
     return yield* sqlError(sqlState.limitExceeded, `a transaction may have ${changesMax} changes at most`)
   return name
@@ -126,12 +124,8 @@ const outcomeOf = (
 const undeclaredOutcome = ({ reason, response }: HttpClientError.HttpClientError) => {
   if (response?.status === 404)
     return () =>
-      sqlError(
-        sqlState.notSupported,
-        "this agent cannot store several changes together; is it of an older release?"
-      )
-  if (response !== undefined)
-    return response.status >= 400 && response.status < 500 ? fromCliFailure : undefined
+      sqlError(sqlState.notSupported, "this agent cannot store several changes together; is it of an older release?")
+  if (response !== undefined) return response.status >= 400 && response.status < 500 ? fromCliFailure : undefined
   // Without a connection, nothing was sent.
   return Predicate.hasProperty(reason.cause, "syscall") &&
     ["connect", "getaddrinfo"].includes(String(reason.cause.syscall))

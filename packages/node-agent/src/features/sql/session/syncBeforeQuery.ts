@@ -1,6 +1,7 @@
 /**
- * A client may send a Query after an Execute, without a Sync between them. The engine then never ends the Execute's implicit transaction, and
- * would lose its changes silently. So the console sends that Sync itself, unless that would commit changes without those of the Query.
+ * A client may send a Query after an Execute, without a Sync between them. The engine then never ends the Execute's
+ * implicit transaction, and would lose its changes silently. So the console sends that Sync itself, unless that would
+ * commit changes without those of the Query.
  */
 import { Effect } from "effect"
 
@@ -16,8 +17,7 @@ const changeTag = /^(DRAIN|UNDRAIN|PIN|UNPIN|PAUSE|RESUME)$/
 
 const needsSync: SqlProblem = {
   code: sqlState.notSupported,
-  message:
-    "a simple query cannot follow changes that no Sync has ended; send Sync first, or BEGIN before them"
+  message: "a simple query cannot follow changes that no Sync has ended; send Sync first, or BEGIN before them"
 }
 
 /** Wraps the function that runs a message. Its third argument refuses a query. */

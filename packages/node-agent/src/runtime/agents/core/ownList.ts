@@ -20,11 +20,17 @@ interface Recovery {
 interface MovedVotes {
   /** How many voters there should be. */
   readonly wanted: number
-  /** Agents that have lost their vote. Whatever their configuration says, they regain it only while there are fewer voters. */
+  /**
+   * Agents that have lost their vote. Whatever their configuration says, they regain it only while there are fewer
+   * voters.
+   */
   readonly former: ReadonlyArray<string>
 }
 
-/** The agents' peers and voters. Version 0 is the list of a configuration. Without an election by votes there are no voters. */
+/**
+ * The agents' peers and voters. Version 0 is the list of a configuration. Without an election by votes there are no
+ * voters.
+ */
 export interface AgentList extends VoterList {
   readonly peers: ReadonlyArray<Peer>
   readonly recovery?: Recovery | undefined
@@ -43,7 +49,10 @@ export interface KeptList {
   readonly list?: AgentList | undefined
   /** `coterie replace` has given this agent a vote, though its configuration does not. An edit of the voters ends that. */
   readonly isAppointed?: boolean | undefined
-  /** The leader has chosen this agent for the vote of a failed one. That alone gives it no claim to a vote, because the move may be called off. */
+  /**
+   * The leader has chosen this agent for the vote of a failed one. That alone gives it no claim to a vote, because the
+   * move may be called off.
+   */
   readonly isSpare?: boolean | undefined
 }
 
@@ -70,11 +79,9 @@ export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters
 export const hasVacancy = ({ moved, voters }: AgentList): boolean => voters.length < (moved?.wanted ?? 0)
 
 /** A vote that returns to its zone is added before another is removed. */
-export const hasSurplus = ({ moved, voters }: AgentList): boolean =>
-  voters.length > (moved?.wanted ?? Infinity)
+export const hasSurplus = ({ moved, voters }: AgentList): boolean => voters.length > (moved?.wanted ?? Infinity)
 
-export const isFormerVoter = ({ moved }: AgentList, id: string): boolean =>
-  moved?.former.includes(id) === true
+export const isFormerVoter = ({ moved }: AgentList, id: string): boolean => moved?.former.includes(id) === true
 
 /** Fencing tokens below this one belong to leaders from before a recovery. */
 export const termFloor = ({ list }: OwnList): number => list.recovery?.term ?? 0
@@ -86,36 +93,33 @@ export const stillLost = (list: AgentList): ReadonlyArray<string> =>
     : list.recovery.lost.filter((id) => !voterIds(list).includes(id))
 
 /** The voters, and the lost voters whose votes no other agent has taken yet. */
-export const currentAndLostVoters = (list: AgentList): ReadonlyArray<string> => [
-  ...voterIds(list),
-  ...stillLost(list)
-]
+export const currentAndLostVoters = (list: AgentList): ReadonlyArray<string> => [...voterIds(list), ...stillLost(list)]
 
 /** Whether a node's replacement gets a vote. */
-export const leavesVote = (list: AgentList, node: string): boolean =>
-  currentAndLostVoters(list).includes(node)
+export const leavesVote = (list: AgentList, node: string): boolean => currentAndLostVoters(list).includes(node)
 
 const haveSameVoters = (one: AgentList, other: AgentList): boolean =>
   voterIds(one).toSorted().join(" ") === voterIds(other).toSorted().join(" ")
 
 /** The peers of the first list that the second lacks, or has at another address. */
 const onlyIn = (one: AgentList, other: AgentList): ReadonlyArray<Peer> =>
-  one.peers.filter(
-    ({ address, id }) => !other.peers.some((peer) => peer.id === id && peer.address === address)
-  )
+  one.peers.filter(({ address, id }) => !other.peers.some((peer) => peer.id === id && peer.address === address))
 
 const votersOnlyIn = (one: AgentList, other: AgentList): number =>
   voterIds(one).filter((id) => !voterIds(other).includes(id)).length
 
-/** After an automatic move, nobody has updated the files. An edit of such a file could name a majority that does not overlap with the real one. */
+/**
+ * After an automatic move, nobody has updated the files. An edit of such a file could name a majority that does not
+ * overlap with the real one.
+ */
 export const isUnsafeEdit = ({ configured: before, list }: KeptList, configured: AgentList): boolean =>
   list?.moved !== undefined &&
   !haveSameVoters(before, configured) &&
   votersOnlyIn(list, configured) + votersOnlyIn(configured, list) > 1
 
 /**
- * At the start: what was edited in the configuration applies. Its voters replace the stored ones only if they were edited themselves, so that a
- * new address in an old file does not bring old voters back.
+ * At the start: what was edited in the configuration applies. Its voters replace the stored ones only if they were
+ * edited themselves, so that a new address in an old file does not bring old voters back.
  */
 export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
   const { configured: before, list } = kept
@@ -128,11 +132,9 @@ export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
     ...(kept.isAppointed === true && { isAppointed: votersStay }),
     ...(kept.isSpare === true && { isSpare: votersStay })
   }
-  if (list === undefined || !(votersStay || haveSameVoters(list, configured)))
-    return { ...edited, list: undefined }
+  if (list === undefined || !(votersStay || haveSameVoters(list, configured))) return { ...edited, list: undefined }
   const isEdited = (id: string) =>
-    added.some((peer) => peer.id === id) ||
-    (removed.some((peer) => peer.id === id) && !voterIds(list).includes(id))
+    added.some((peer) => peer.id === id) || (removed.some((peer) => peer.id === id) && !voterIds(list).includes(id))
   return {
     ...edited,
     list: { ...list, peers: [...list.peers.filter(({ id }) => !isEdited(id)), ...added] }
@@ -155,7 +157,10 @@ export const ownList = (
 export const wantsVote = ({ configured, self }: OwnPart, isAppointed: boolean): boolean =>
   isAppointed || voterIds(configured).includes(self)
 
-/** Whether the agent must ask the leader for a change: to be listed, to get the vote that it is meant to have, or to give one up. */
+/**
+ * Whether the agent must ask the leader for a change: to be listed, to get the vote that it is meant to have, or to
+ * give one up.
+ */
 export const needsChange = (
   part: OwnPart,
   { list, version, votes }: OwnList,
@@ -167,7 +172,5 @@ export const needsChange = (
   if (!votes && voterIds(list).includes(part.self)) return true
   const isMissing = listsAll && !list.peers.some(({ id }) => id === part.self)
   const wants = wantsVote(part, isAppointed)
-  return (
-    isMissing || (votes ? !wants && !isSpare : wants && (hasVacancy(list) || !isFormerVoter(list, part.self)))
-  )
+  return isMissing || (votes ? !wants && !isSpare : wants && (hasVacancy(list) || !isFormerVoter(list, part.self)))
 }

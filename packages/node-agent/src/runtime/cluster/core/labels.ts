@@ -1,6 +1,9 @@
 /** Labels that agents give themselves. */
 
-/** The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it holds the address. */
+/**
+ * The label in which an agent names the node id of the server at its `backend.url`. Until that server has answered, it
+ * holds the address.
+ */
 export const serverLabel = "coterie/server"
 
 /** The value of `serverLabel` for an agent that belongs to no server. It matches no server in earlier releases either. */

@@ -10,8 +10,8 @@ export interface Said {
 export const nothingSaid: Said = { isIntroduced: false, drains: false }
 
 /**
- * Whether the change is an event of its own. First labels and the label of a drain are not: the start and the drain have their own events. A new
- * state or process always is, even if the labels changed with it.
+ * Whether the change is an event of its own. First labels and the label of a drain are not: the start and the drain
+ * have their own events. A new state or process always is, even if the labels changed with it.
  */
 export const isMemberNews = (
   { kind, reason }: { readonly kind: string; readonly reason: string },

@@ -1,6 +1,6 @@
 /**
- * Decides when a starting node has joined on SWIM. A refused node stays outside until a member admits it. As a cluster of one it would
- * look ready, and a rolling restart would then lock out the next node too.
+ * Decides when a starting node has joined on SWIM. A refused node stays outside until a member admits it. As a cluster
+ * of one it would look ready, and a rolling restart would then lock out the next node too.
  */
 
 /** What is seen of SWIM at one round. */
@@ -25,11 +25,7 @@ export interface StartupJoin {
 export const notJoined: StartupJoin = { isJoined: false, wasRefused: false, quietRounds: 0 }
 
 /** The state one round later. A first node that gets no answer for enough rounds forms its own cluster. */
-export const watchJoin = (
-  before: StartupJoin,
-  observation: JoinObservation,
-  quietRoundsMax: number
-): StartupJoin => {
+export const watchJoin = (before: StartupJoin, observation: JoinObservation, quietRoundsMax: number): StartupJoin => {
   const { hasCompany, isJoining, lastJoin } = observation
   const wasRefused = before.wasRefused || lastJoin === "refused" || lastJoin === "name_conflict"
   const quietRounds = lastJoin === "no_answer" ? before.quietRounds + 1 : 0

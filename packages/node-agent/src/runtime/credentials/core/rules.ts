@@ -20,8 +20,7 @@ const certificateExpires = rule({
       level: expiry.level,
       expiry
     })),
-  summary: ({ expiry }, { agent }) =>
-    describeExpiry(`the certificate ${expiry.file} of agent ${agent}`, expiry),
+  summary: ({ expiry }, { agent }) => describeExpiry(`the certificate ${expiry.file} of agent ${agent}`, expiry),
   remedy: ({ expiry }) =>
     expiry.isOfCa
       ? "replace the CA: add the new one to every CA file before you issue certificates from it"

@@ -2,10 +2,8 @@
 import { listed, rule } from "@coterie/election/rules"
 
 /** The agents' election may take this long: votes on loan expire, and then a bid needs a few heartbeats. */
-export const electionMillis = (times: {
-  readonly leaseMillis: number
-  readonly heartbeatMillis: number
-}): number => times.leaseMillis + 3 * times.heartbeatMillis
+export const electionMillis = (times: { readonly leaseMillis: number; readonly heartbeatMillis: number }): number =>
+  times.leaseMillis + 3 * times.heartbeatMillis
 
 /** The agents have no leader: for want of a majority, or for longer than an election takes. */
 export interface NoLeader {

@@ -24,9 +24,7 @@ export const agentsBeside = (
 ): ReadonlyArray<KnownAgent> => {
   const names = namesOf(member)
   const observing = new Set(names.flatMap((name) => seen?.agents.get(name) ?? []))
-  const known = agents.filter(
-    ({ id, metadata }) => observing.has(id) || names.includes(metadata[serverLabel] ?? "")
-  )
+  const known = agents.filter(({ id, metadata }) => observing.has(id) || names.includes(metadata[serverLabel] ?? ""))
   return known.length > 0 ? known : agents.filter(({ id }) => id === member.name)
 }
 
@@ -43,8 +41,7 @@ export const withAgents = (
     const beside = agentsBeside(member, agents, seen)
     // A name of one member must not select another one.
     const ids = beside.map(({ id }) => id).filter((id) => !taken.has(id))
-    const zone =
-      member.zone ?? (beside[0] ?? onItsHost({ id: name, address: host ?? address }))?.metadata["zone"]
+    const zone = member.zone ?? (beside[0] ?? onItsHost({ id: name, address: host ?? address }))?.metadata["zone"]
     return {
       ...member,
       ...(zone !== undefined && { zone }),

@@ -34,10 +34,7 @@ export interface StopAnswer extends StopVerdict {
 }
 
 /** Takes each name for a node if there is one of that name, else for a host or a zone. */
-export const selectionOf = (
-  { members }: Pick<EngineReading, "members">,
-  names: ReadonlyArray<string>
-): Selection => {
+export const selectionOf = ({ members }: Pick<EngineReading, "members">, names: ReadonlyArray<string>): Selection => {
   const domains = failureDomains({ members })
   const byKind = Object.groupBy(names, (name) =>
     members.some((member) => isCalled(member, name))
@@ -62,9 +59,7 @@ export const answerStop = (
   const all = joinHosts(engines.flatMap(({ reading }) => reading.members))
   const { selected, unknown } = selectMembers(all, selection)
   // A partial view may lack the very members that were named.
-  const partial = engines.flatMap(({ reading }) =>
-    findingsOf(reading).filter(({ impairs }) => impairs === "view")
-  )
+  const partial = engines.flatMap(({ reading }) => findingsOf(reading).filter(({ impairs }) => impairs === "view"))
   if (unknown.length > 0 && partial.length > 0)
     return {
       isOk: false,
@@ -72,8 +67,7 @@ export const answerStop = (
       reasons: partial.map(({ summary }) => summary),
       notes: []
     }
-  if (unknown.length > 0)
-    return { mistake: `the engine has no ${listed(unknown, "or")}; ${whatThereIs(all)}` }
+  if (unknown.length > 0) return { mistake: `the engine has no ${listed(unknown, "or")}; ${whatThereIs(all)}` }
   if (selected.length === 0) return { mistake: `name a node, a host or a zone; ${whatThereIs(all)}` }
   // Each engine may have its own name for a host.
   const hosts = selection.hosts.flatMap((name) => onHost(all, name, selection.resolved).flatMap(hostNamesOf))
@@ -118,8 +112,7 @@ const judge = (
   const judged = waiveIgnored(acceptsUnchecked ? waiveUnread(reading) : reading, ignored)
   const { isOk, notes, reasons } = okToStop(judged, [...members, ...restarting, ...drained])
   const turns = restarting.map(
-    (name) =>
-      `${name} has its turn in a restart, so it counts as stopped until it is back or the restart is cancelled`
+    (name) => `${name} has its turn in a restart, so it counts as stopped until it is back or the restart is cancelled`
   )
   if (drained.length > 0)
     turns.push(
@@ -149,10 +142,7 @@ const unplaced = ({ members }: EngineReading, { hosts, zones }: Selection): Read
     })
 
 /** The names of the selected members, and the entries of the selection that match no member. */
-const selectMembers = (
-  members: ReadonlyArray<EngineMember>,
-  { hosts, nodes, resolved, zones }: Selection
-) => {
+const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, resolved, zones }: Selection) => {
   const entries = [
     ...nodes.map((name) => ({
       entry: `node ${name}`,
@@ -186,11 +176,5 @@ const onHost = (
 /** Whether operators may mean the member by this name. */
 export const isCalled = (member: EngineMember, given: string): boolean => {
   const { address, aliases = [], name } = member
-  return [
-    name,
-    address,
-    address?.replace(/^\w+:\/\//, ""),
-    ...aliases,
-    ...resolvedAddressesOf(member)
-  ].includes(given)
+  return [name, address, address?.replace(/^\w+:\/\//, ""), ...aliases, ...resolvedAddressesOf(member)].includes(given)
 }

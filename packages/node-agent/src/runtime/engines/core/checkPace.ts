@@ -1,21 +1,25 @@
-/** How often an agent reads its engines in the background. A reading asks every member about every group, so it is rare while all is well. */
+/**
+ * How often an agent reads its engines in the background. A reading asks every member about every group, so it is rare
+ * while all is well.
+ */
 
 /** What a reading costs, and what the last one found. */
 export interface CheckState {
   readonly heartbeatMillis: number
   readonly groups: number
   readonly agents: number
-  /** `observed`: the agents watch its groups anyway, and a change there causes a reading. `borrowed`: the agent has no engine. */
+  /**
+   * `observed`: the agents watch its groups anyway, and a change there causes a reading. `borrowed`: the agent has no
+   * engine.
+   */
   readonly engine: "observed" | "unobserved" | "borrowed"
   /** A finding is a problem, or may become one. */
   readonly isUnwell: boolean
 }
 
 /** A problem counts when it lasts this long: an election or a transfer is shorter. */
-export const confirmMillis = ({
-  groups,
-  heartbeatMillis
-}: Pick<CheckState, "groups" | "heartbeatMillis">): number => Math.max(2 * heartbeatMillis, 20 * groups)
+export const confirmMillis = ({ groups, heartbeatMillis }: Pick<CheckState, "groups" | "heartbeatMillis">): number =>
+  Math.max(2 * heartbeatMillis, 20 * groups)
 
 /** The longest time between two readings. */
 export const restMillis = (state: CheckState): number => {

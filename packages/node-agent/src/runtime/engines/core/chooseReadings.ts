@@ -1,4 +1,7 @@
-/** Chooses the reading of each engine: this agent's own, else another agent's, else the quick one from the observed groups. */
+/**
+ * Chooses the reading of each engine: this agent's own, else another agent's, else the quick one from the observed
+ * groups.
+ */
 import type { EngineReading } from "@coterie/election"
 
 import { unreadable } from "./rules/reading.ts"
@@ -42,9 +45,7 @@ const sharesMember = (one: EngineReading, other: EngineReading): boolean =>
 const isOf = (seen: GroupsSeen, own: ReadonlyArray<OwnReading>, { name, reading }: NamedReading): boolean => {
   const local = own.find((engine) => engine.name === seen.name)
   // Two engines may give their members the same names.
-  return local !== undefined && local.failure === undefined
-    ? name === seen.name
-    : sharesMember(seen.reading, reading)
+  return local !== undefined && local.failure === undefined ? name === seen.name : sharesMember(seen.reading, reading)
 }
 
 /** The engines that were read. */
@@ -52,10 +53,7 @@ export const successesOf = (own: ReadonlyArray<OwnReading>): ReadonlyArray<Named
   own.flatMap(({ label, name, reading }) => (reading === undefined ? [] : [{ name, label, reading }]))
 
 /** The agents that may have a reading of an engine that this agent cannot read. */
-export const lendersFor = (
-  own: ReadonlyArray<OwnReading>,
-  seen: ReadonlyArray<GroupsSeen>
-): ReadonlyArray<string> =>
+export const lendersFor = (own: ReadonlyArray<OwnReading>, seen: ReadonlyArray<GroupsSeen>): ReadonlyArray<string> =>
   seen
     .filter(({ name }) => !own.some((engine) => engine.name === name && engine.failure === undefined))
     .filter((groups) => !successesOf(own).some((known) => isOf(groups, own, known)))

@@ -52,7 +52,10 @@ const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLos
   return { ...domain, stops: stopped.map(titleOf), loses: lost.map(titleOf) }
 }
 
-/** Whether this is a note that the reading shows only part of a cluster, which is too little for an "ok". A single server has no copies that could fail unseen. */
+/**
+ * Whether this is a note that the reading shows only part of a cluster, which is too little for an "ok". A single
+ * server has no copies that could fail unseen.
+ */
 export const leavesVerdictOpen = (
   { impairs, level, problemAfterMillis }: Finding,
   { members }: EngineReading

@@ -1,4 +1,7 @@
-/** The handovers that paused writes and failed. Each agent publishes its own in a label, so that the next elected agent does not repeat them. */
+/**
+ * The handovers that paused writes and failed. Each agent publishes its own in a label, so that the next elected agent
+ * does not repeat them.
+ */
 import type { ReplicaGroup } from "@coterie/election"
 
 /** Its value lists them, the newest first. */

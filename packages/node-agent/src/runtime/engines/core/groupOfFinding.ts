@@ -3,7 +3,10 @@ import type { Finding, ReplicaGroup } from "@coterie/election"
 
 import { titleOf } from "./leadership.ts"
 
-/** In a reading of several groups, each subject begins with its group. A name may have a colon, so the longest name that fits counts. */
+/**
+ * In a reading of several groups, each subject begins with its group. A name may have a colon, so the longest name that
+ * fits counts.
+ */
 export const groupOfFinding = (
   { subject = "" }: Finding,
   groups: ReadonlyArray<ReplicaGroup>

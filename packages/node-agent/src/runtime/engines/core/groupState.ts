@@ -13,8 +13,7 @@ export const groupsThat = (state: GroupState, facts: SharedFacts): ReadonlyArray
 
 const stateOf = (group: ReplicaGroup, { silent }: SharedFacts): GroupState => {
   const { copies, leader, rule } = group
-  const isUnread =
-    leader === undefined && rule === "quorum" && copies.every(({ member }) => silent.has(member))
+  const isUnread = leader === undefined && rule === "quorum" && copies.every(({ member }) => silent.has(member))
   if (isUnread && survives({ ...group, leader: "" }, new Set())) return "unread"
   if (copies.length > 0 && rule !== "vote" && copies.every(({ state }) => state === "down")) return "noCopy"
   if (rule === "promotion")

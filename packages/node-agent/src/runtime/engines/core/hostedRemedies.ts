@@ -7,9 +7,7 @@ import { tlsRemedy } from "../../../core/explainTls.ts"
 /** For a replica whose port is closed. `discard` is refused unless its group has a quorum. */
 export const hostedStart = (name: string, { groups }: EngineReading): string => {
   const start = `start its machine and its agent; if they are running, read the log of ${name} there`
-  const group = groups.find(({ copies }) =>
-    copies.some(({ member, state }) => member === name && state === "down")
-  )
+  const group = groups.find(({ copies }) => copies.some(({ member, state }) => member === name && state === "down"))
   return group?.leader === undefined
     ? start
     : `${start}, or rebuild it with ${shellLine(["coterie", "group", "discard", driverIdOf(group), name])}`
@@ -25,9 +23,7 @@ interface Commands {
 const applyProfiles = "run coterie reload at each agent, and then coterie restart"
 
 /** By code; the first match counts. Undefined keeps the usual remedy. */
-const remedies: ReadonlyArray<
-  readonly [RegExp, (commands: Commands, finding: Finding) => string | undefined]
-> = [
+const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Finding) => string | undefined]> = [
   [
     /^group\.no(Quorum|Copy)$|\.isolated$/,
     ({ recover }) =>
@@ -81,10 +77,7 @@ export const withHostedRemedies = (
   findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, groups))
 
 const withRemedy = (finding: Finding, groups: EngineReading["groups"]): Finding => {
-  const remedy = remedies.find(([codes]) => codes.test(finding.code))?.[1](
-    commandsFor(finding, groups),
-    finding
-  )
+  const remedy = remedies.find(([codes]) => codes.test(finding.code))?.[1](commandsFor(finding, groups), finding)
   const { command: _command, ...rest } = finding
   return remedy === undefined ? finding : { ...rest, remedy }
 }
@@ -101,5 +94,4 @@ const commandsFor = ({ members }: Finding, groups: EngineReading["groups"]): Com
   }
 }
 
-const onlyOf = (names: ReadonlyArray<string>): string | undefined =>
-  names.length === 1 ? names[0] : undefined
+const onlyOf = (names: ReadonlyArray<string>): string | undefined => (names.length === 1 ? names[0] : undefined)

@@ -1,10 +1,16 @@
-/** A host is one host under all its names and addresses. Two addresses are different hosts, unless one name resolves to both. */
+/**
+ * A host is one host under all its names and addresses. Two addresses are different hosts, unless one name resolves to
+ * both.
+ */
 import type { EngineMember } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { hostOf } from "../../../core/hostOf.ts"
 
-/** The form in which hosts are compared, and which ssh accepts: in lower case, and IPv6 in its short form without brackets. */
+/**
+ * The form in which hosts are compared, and which ssh accepts: in lower case, and IPv6 in its short form without
+ * brackets.
+ */
 export const plainHost = (host: string): string => {
   const bare = host.replace(/^\[(.*)\]$/, "$1").toLowerCase()
   return bare.includes(":") ? (hostOf(`[${bare}]`)?.slice(1, -1) ?? bare) : bare
@@ -22,24 +28,19 @@ export const hostNamesOf = (member: EngineMember): ReadonlyArray<string> =>
   [advertisedHost(member) ?? [], member.hostAddresses ?? []].flat().map(plainHost)
 
 /** HOST:PORT for each address that the member's host name has resolved to. */
-export const resolvedAddressesOf = ({
-  address = "",
-  hostAddresses = []
-}: EngineMember): ReadonlyArray<string> => {
+export const resolvedAddressesOf = ({ address = "", hostAddresses = [] }: EngineMember): ReadonlyArray<string> => {
   const port = /:(\d+)\/?$/.exec(address)?.[1]
-  return port === undefined
-    ? []
-    : hostAddresses.map((host) => `${host.includes(":") ? `[${host}]` : host}:${port}`)
+  return port === undefined ? [] : hostAddresses.map((host) => `${host.includes(":") ? `[${host}]` : host}:${port}`)
 }
 
-/** The members, with a `canonicalHost` for each one whose host another member spells differently. A name is preferred to an address. */
+/**
+ * The members, with a `canonicalHost` for each one whose host another member spells differently. A name is preferred to
+ * an address.
+ */
 export const joinHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const sharers = new Map<string, ReadonlySet<EngineMember>>()
   for (const member of members) {
-    const joined = new Set([
-      member,
-      ...hostNamesOf(member).flatMap((name) => Array.from(sharers.get(name) ?? []))
-    ])
+    const joined = new Set([member, ...hostNamesOf(member).flatMap((name) => Array.from(sharers.get(name) ?? []))])
     for (const name of [...joined].flatMap(hostNamesOf)) sharers.set(name, joined)
   }
   return members.map((member) => {
@@ -52,8 +53,8 @@ export const joinHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<E
 }
 
 /**
- * The members with what their hosts' names have resolved to. Debian resolves a machine's own name to 127.0.1.1, so a loopback address also
- * stands for those of this machine's `ownAddresses` that members use.
+ * The members with what their hosts' names have resolved to. Debian resolves a machine's own name to 127.0.1.1, so a
+ * loopback address also stands for those of this machine's `ownAddresses` that members use.
  */
 export const withHostAddresses = (
   members: ReadonlyArray<EngineMember>,
@@ -76,9 +77,7 @@ export const withHostAddresses = (
 export const unresolvedHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<string> => {
   // The name of a stopped container does not resolve.
   const names = members
-    .filter(
-      ({ hostAddresses, isReachedByPeers }) => hostAddresses?.length === 0 && isReachedByPeers !== false
-    )
+    .filter(({ hostAddresses, isReachedByPeers }) => hostAddresses?.length === 0 && isReachedByPeers !== false)
     .flatMap((member) => advertisedHost(member) ?? [])
   const addresses = members.flatMap((member) => advertisedHost(member) ?? []).filter(isAddress)
   return names.length === 0 || addresses.length === 0

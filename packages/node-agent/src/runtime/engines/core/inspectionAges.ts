@@ -9,12 +9,11 @@ export type Observed = ReadonlyMap<string, { readonly text: string; readonly sin
 /** An inspection takes about a dozen requests for each group, so the pause grows with the node's groups. */
 const [restMillisPerGroup, restMillisMax] = [2500, 200_000]
 
-/** A group has changed if it has another leader, other members or other alarms, or if a member has stopped or begun to respond. */
-export const withObserved = (
-  before: Observed,
-  seen: ReadonlyArray<GroupsSeen>,
-  nowMillis: number
-): Observed =>
+/**
+ * A group has changed if it has another leader, other members or other alarms, or if a member has stopped or begun to
+ * respond.
+ */
+export const withObserved = (before: Observed, seen: ReadonlyArray<GroupsSeen>, nowMillis: number): Observed =>
   new Map(
     seen.flatMap(({ alarms, reading }) =>
       reading.groups.map((group) => {
@@ -25,11 +24,11 @@ export const withObserved = (
     )
   )
 
-/** The groups that another living agent inspects in turn, because it runs beside their leader. This agent inspects them only after a change. */
-export const inspectedElsewhere = (
-  seen: ReadonlyArray<GroupsSeen>,
-  others: ReadonlySet<string>
-): ReadonlySet<string> =>
+/**
+ * The groups that another living agent inspects in turn, because it runs beside their leader. This agent inspects them
+ * only after a change.
+ */
+export const inspectedElsewhere = (seen: ReadonlyArray<GroupsSeen>, others: ReadonlySet<string>): ReadonlySet<string> =>
   new Set(
     seen.flatMap(({ agents, reading }) =>
       reading.groups.flatMap((group) => {

@@ -3,12 +3,11 @@ import { driverIdOf, whyPassedOver } from "@coterie/election/rules"
 import { isCalled } from "./answerStop.ts"
 import type { NamedReading } from "./chooseReadings.ts"
 
-/** Why the target may not lead the group with this id. The caller has just seen that it responds and keeps up, and the readings are older. */
-export const lastingFault = (
-  engines: ReadonlyArray<NamedReading>,
-  id: string,
-  target: string
-): string | undefined =>
+/**
+ * Why the target may not lead the group with this id. The caller has just seen that it responds and keeps up, and the
+ * readings are older.
+ */
+export const lastingFault = (engines: ReadonlyArray<NamedReading>, id: string, target: string): string | undefined =>
   engines.flatMap(({ name, reading }) => {
     const group = reading.groups.find((one) => [driverIdOf(one), `${name}/${driverIdOf(one)}`].includes(id))
     const member = reading.members.find((one) => isCalled(one, target))?.name ?? target

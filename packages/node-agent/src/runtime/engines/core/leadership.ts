@@ -4,7 +4,10 @@ import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 /** Such as "stream ORDERS". It identifies the group in a reading; sentences use `groupName`. */
 export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
 
-/** The reading as it would be after these handovers. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
+/**
+ * The reading as it would be after these handovers. A primary's vote passes to its successor, and a fault of its own no
+ * longer fails clients.
+ */
 export const afterHandOvers = (
   reading: EngineReading,
   moves: ReadonlyArray<{ readonly group: ReplicaGroup; readonly to: string }>
@@ -22,8 +25,7 @@ export const afterHandOvers = (
   }
   const findingAfter = (finding: Finding): Finding => {
     const { impairs, level, members } = finding
-    const isOwnFault =
-      level === "outage" && impairs === "copy" && members.length === 1 && heirs.has(members[0])
+    const isOwnFault = level === "outage" && impairs === "copy" && members.length === 1 && heirs.has(members[0])
     return isOwnFault ? { ...finding, level: "problem" } : finding
   }
   return { ...reading, groups: reading.groups.map(groupAfter), findings: reading.findings.map(findingAfter) }
@@ -40,7 +42,5 @@ export const preferredTo = ({ copies, leader }: ReplicaGroup, member: string): R
 /** Whether the member has a better rank than every other copy, so that an engine which chooses by rank takes it. */
 export const ranksFirst = ({ copies }: ReplicaGroup, member: string): boolean => {
   const own = copies.find((copy) => copy.member === member)?.rank ?? Infinity
-  return (
-    own < Math.min(...copies.map((copy) => (copy.member === member ? Infinity : (copy.rank ?? Infinity))))
-  )
+  return own < Math.min(...copies.map((copy) => (copy.member === member ? Infinity : (copy.rank ?? Infinity))))
 }

@@ -5,10 +5,7 @@ import { possibleSuccessors, whyMayNotLead } from "@coterie/election/rules"
 import { handoverOf, unreadFacts } from "./unreadFacts.ts"
 
 /** The members that would not follow the next primary, the present one included. */
-export const lostFollowers = (
-  { findings }: EngineReading,
-  { copies, rule }: ReplicaGroup
-): ReadonlyArray<string> =>
+export const lostFollowers = ({ findings }: EngineReading, { copies, rule }: ReplicaGroup): ReadonlyArray<string> =>
   findings
     .filter(({ blocksRejoin, level }) => rule === "promotion" && blocksRejoin === true && level !== "note")
     .filter(({ members }) => copies.some(({ member }) => members.includes(member)))

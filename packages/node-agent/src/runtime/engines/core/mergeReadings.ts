@@ -9,16 +9,14 @@ import { titleOf } from "./leadership.ts"
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>
   members.filter(
     ({ isReachedByPeers, silence }) =>
-      silence !== undefined &&
-      isReachedByPeers !== false &&
-      !["loading", "otherCluster"].includes(silence.cause)
+      silence !== undefined && isReachedByPeers !== false && !["loading", "otherCluster"].includes(silence.cause)
   )
 
-/** `theirs` holds, by member, the reading of the agent beside it. A member that answers there is taken from there, with its copies and findings. */
-export const mergeReadings = (
-  own: EngineReading,
-  theirs: ReadonlyMap<string, EngineReading>
-): EngineReading => {
+/**
+ * `theirs` holds, by member, the reading of the agent beside it. A member that answers there is taken from there, with
+ * its copies and findings.
+ */
+export const mergeReadings = (own: EngineReading, theirs: ReadonlyMap<string, EngineReading>): EngineReading => {
   const sources = new Map(
     [...theirs].flatMap(([name, reading]) => {
       const member = reading.members.find((one) => one.name === name && one.silence === undefined)
@@ -34,18 +32,14 @@ export const mergeReadings = (
   // One reading may have several findings with one key, so each key is taken whole from the first reading that has it.
   const findings = [...sources].reduce((known, [name, source]) => {
     const keys = new Set(known.map(findingKey))
-    return known.concat(
-      source.findings.filter((one) => one.members.includes(name) && !keys.has(findingKey(one)))
-    )
+    return known.concat(source.findings.filter((one) => one.members.includes(name) && !keys.has(findingKey(one))))
   }, own.findings)
   // We cannot know what is unread at a member that we don't reach.
   const marked = [...sources.values()].flatMap(({ unchecked }) =>
     unchecked.filter(({ blocks }) => blocks !== undefined)
   )
   return {
-    members: joinHosts(
-      own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))
-    ),
+    members: joinHosts(own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))),
     groups: firstOfEach([...own.groups, ...elsewhere], titleOf).map((group) =>
       mergeGroup(group, (member) => sources.get(member)?.groups.get(titleOf(group)))
     ),
@@ -66,12 +60,8 @@ const withOwnAddresses = (theirs: EngineMember | undefined, own: EngineMember): 
 const firstOfEach = <A>(all: ReadonlyArray<A>, keyOf: (one: A) => string): ReadonlyArray<A> =>
   [...Map.groupBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1))
 
-const mergeGroup = (
-  own: ReplicaGroup,
-  seenBy: (member: string) => ReplicaGroup | undefined
-): ReplicaGroup => {
-  const leader =
-    own.leader ?? own.copies.map(({ member }) => seenBy(member)?.leader).find((name) => name !== undefined)
+const mergeGroup = (own: ReplicaGroup, seenBy: (member: string) => ReplicaGroup | undefined): ReplicaGroup => {
+  const leader = own.leader ?? own.copies.map(({ member }) => seenBy(member)?.leader).find((name) => name !== undefined)
   const copies = own.copies.map((ours): ReplicaCopy => {
     const source = seenBy(ours.member) ?? own
     const copy = source.copies.find(({ member }) => member === ours.member) ?? ours

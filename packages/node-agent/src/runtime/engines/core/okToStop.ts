@@ -1,11 +1,12 @@
 /**
- * Whether members may stop now: only if everything stays available, each remaining copy is caught up and can stand in, and the members can come
- * back without harm. `check --without`, `ok-to-stop` and `restart` all ask this function.
+ * Whether members may stop now: only if everything stays available, each remaining copy is caught up and can stand in,
+ * and the members can come back without harm. `check --without`, `ok-to-stop` and `restart` all ask this function.
  *
- * A member that is down counts as a missing vote, and two members that cannot reach each other count as one. A member that announces a wrong
- * address still votes, but one that clients can reach must keep running. If a member cannot take over from the others, only that member may stop.
- * A member that runs but does not answer in time makes the answer no, unless the other members show that it keeps up. So does an unread fact on which
- * the stop depends, even for the `excused` groups.
+ * A member that is down counts as a missing vote, and two members that cannot reach each other count as one. A member
+ * that announces a wrong address still votes, but one that clients can reach must keep running. If a member cannot take
+ * over from the others, only that member may stop. A member that runs but does not answer in time makes the answer no,
+ * unless the other members show that it keeps up. So does an unread fact on which the stop depends, even for the
+ * `excused` groups.
  */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 import { applyRules, possibleSuccessors, resolve, whyMayNotLead } from "@coterie/election/rules"
@@ -36,7 +37,10 @@ export interface StopVerdict {
   readonly notes: ReadonlyArray<string>
 }
 
-/** Decides whether the named members may stop together. `excused` lists the groups whose downtime the operator has accepted. */
+/**
+ * Decides whether the named members may stop together. `excused` lists the groups whose downtime the operator has
+ * accepted.
+ */
 export const okToStop = (
   reading: EngineReading,
   members: ReadonlyArray<string>,
@@ -67,14 +71,12 @@ export const okToStop = (
       !isElsewhere(finding)
   )
   const rejoining = rejoinFaults(reading, affected, gone)
-  const outages = resolve(
-    findings.filter(({ atStop }) => atStop !== "safe" && atStop !== "tolerated")
-  ).findings.filter((finding) => finding.level === "outage" && !endsByFailOver(finding, led))
+  const outages = resolve(findings.filter(({ atStop }) => atStop !== "safe" && atStop !== "tolerated")).findings.filter(
+    (finding) => finding.level === "outage" && !endsByFailOver(finding, led)
+  )
   const reasons = [
     ...(stopped.length === 0 ? lastAddresses(reading, gone) : stoppages(reading, stopped, gone)),
-    ...findings
-      .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
-      .map(({ summary }) => summary),
+    ...findings.filter(({ impairs, level }) => impairs === "view" && level !== "outage").map(({ summary }) => summary),
     ...outages.map((finding) => `there is an outage already: ${asReason(finding)}`),
     ...brokenLinks(
       reading,
@@ -82,10 +84,7 @@ export const okToStop = (
       gone
     ),
     // Without a leader, nobody knows which copies lag.
-    ...laggards(
-      outages.length === 0 ? affected : affected.filter(({ leader }) => leader !== undefined),
-      gone
-    ),
+    ...laggards(outages.length === 0 ? affected : affected.filter(({ leader }) => leader !== undefined), gone),
     ...impairedCopies(reading, affected, gone),
     ...emptiedReplicas(led.filter((group) => survives(group, gone))),
     ...unsafeStops(reading, gone),
@@ -95,8 +94,7 @@ export const okToStop = (
   // The reasons above say more about a successor that lags or is faulty.
   if (reasons.length === 0) reasons.push(...unfitSuccessors(reading, led, gone))
   if (reasons.length > 0) return { isOk: false, reasons, notes: [] }
-  const pauses =
-    led.length === 0 ? [] : [`writes to ${groupNames(led)} will pause or fail until another member leads`]
+  const pauses = led.length === 0 ? [] : [`writes to ${groupNames(led)} will pause or fail until another member leads`]
   return { isOk: true, reasons, notes: [...pauses, ...rejoining.map(({ summary }) => summary)] }
 }
 

@@ -30,7 +30,10 @@ export interface SharedFacts extends RemedyOptions {
   readonly silent: ReadonlySet<string>
   /** The members that have no connection to some other member. */
   readonly unlinked: ReadonlySet<string>
-  /** The members of the outages that only the engine can see, such as a leader that cannot commit; undefined if there is none. */
+  /**
+   * The members of the outages that only the engine can see, such as a leader that cannot commit; undefined if there is
+   * none.
+   */
   readonly failing: ReadonlySet<string> | undefined
 }
 

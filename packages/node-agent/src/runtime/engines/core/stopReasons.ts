@@ -19,9 +19,7 @@ export const stoppages = (
     // A copy that is cut off from this leader may follow the next one.
     return gone.has(group.leader ?? "") ? "may stop" : "would stop"
   })
-  return [...byOutcome].map(
-    ([outcome, same]) => `${groupNames(same)} ${outcome}${whyStopped(reading, same, gone)}`
-  )
+  return [...byOutcome].map(([outcome, same]) => `${groupNames(same)} ${outcome}${whyStopped(reading, same, gone)}`)
 }
 
 /** A member still votes while the address that it announces fails, but clients need one that works. */
@@ -41,7 +39,10 @@ export const lastAddresses = (
     : []
 }
 
-/** Such a finding first names the member that lacks links. While another end remains, it does not count towards a majority. The link may still work in one direction, hence "may". */
+/**
+ * Such a finding first names the member that lacks links. While another end remains, it does not count towards a
+ * majority. The link may still work in one direction, hence "may".
+ */
 export const brokenLinks = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,
@@ -63,17 +64,18 @@ export const brokenLinks = (
     })
 
 /**
- * The copies on which the group depends. It does not depend on a replica that can never lead, unless writes need that replica, or the
- * group has no other way to replace its primary than an operator who promotes it.
+ * The copies on which the group depends. It does not depend on a replica that can never lead, unless writes need that
+ * replica, or the group has no other way to replace its primary than an operator who promotes it.
  */
 const standIns = ({ copies, copiesMin = 1, leader, rule }: ReplicaGroup): ReadonlyArray<ReplicaCopy> => {
-  const able = copies.filter(
-    ({ canLead, member, rank }) => canLead || rank !== undefined || member === leader
-  )
+  const able = copies.filter(({ canLead, member, rank }) => canLead || rank !== undefined || member === leader)
   return copiesMin > 1 || (rule === "promotion" && able.length < 2) ? copies : able
 }
 
-/** An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a sound copy remains. */
+/**
+ * An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a
+ * sound copy remains.
+ */
 export const impairedCopies = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,
@@ -96,17 +98,11 @@ export const impairedCopies = (
 }
 
 /** Names the members that would have kept these groups going, or else what the groups would lack. */
-const whyStopped = (
-  reading: EngineReading,
-  groups: ReadonlyArray<ReplicaGroup>,
-  gone: ReadonlySet<string>
-): string => {
+const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): string => {
   const down = groups
     .filter((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))
     .flatMap(({ copies, copiesMin = 1 }) =>
-      copies.filter(
-        ({ canLead, member, state }) => state === "down" && !gone.has(member) && (canLead || copiesMin > 1)
-      )
+      copies.filter(({ canLead, member, state }) => state === "down" && !gone.has(member) && (canLead || copiesMin > 1))
     )
   if (down.length > 0) return `, because ${absence(reading, down)}`
   const needed = Math.min(...groups.map(({ copiesMin = 1 }) => copiesMin))
@@ -141,10 +137,7 @@ const voteComplaints: Complaints = {
 }
 
 /** The remaining copies that are not caught up. */
-export const laggards = (
-  groups: ReadonlyArray<ReplicaGroup>,
-  gone: ReadonlySet<string>
-): ReadonlyArray<string> => {
+export const laggards = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): ReadonlyArray<string> => {
   const found = groups.flatMap((group) =>
     standIns(group)
       .filter(({ member }) => !gone.has(member))
@@ -165,9 +158,7 @@ export const emptiedReplicas = (led: ReadonlyArray<ReplicaGroup>): ReadonlyArray
     .filter(
       ({ copies, leader, rule }) =>
         rule === "promotion" &&
-        copies.some(
-          ({ isVolatile, member, state }) => member === leader && isVolatile === true && state !== "down"
-        )
+        copies.some(({ isVolatile, member, state }) => member === leader && isVolatile === true && state !== "down")
     )
     .map(
       (group) =>
@@ -175,10 +166,7 @@ export const emptiedReplicas = (led: ReadonlyArray<ReplicaGroup>): ReadonlyArray
     )
 
 /** The findings that make the stop or the next start of one of these members harmful. */
-export const unsafeStops = (
-  { findings, groups }: EngineReading,
-  gone: ReadonlySet<string>
-): ReadonlyArray<string> => {
+export const unsafeStops = ({ findings, groups }: EngineReading, gone: ReadonlySet<string>): ReadonlyArray<string> => {
   const isUnsafe = ({ atStop }: Finding, member: string) =>
     atStop === "unsafe" || (atStop === "unsafeAsLeader" && groups.some(({ leader }) => leader === member))
   return findings
@@ -186,7 +174,10 @@ export const unsafeStops = (
     .map((finding) => asReason(finding, [finding.summary, finding.remedy ?? []].flat().join("; ")))
 }
 
-/** The findings about members that would not find together again: a member that stops, or one that would need a new connection to follow. */
+/**
+ * The findings about members that would not find together again: a member that stops, or one that would need a new
+ * connection to follow.
+ */
 export const rejoinFaults = (
   { findings, members }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,

@@ -19,25 +19,33 @@ export interface FailureDomain {
   readonly members: ReadonlyArray<string>
 }
 
-/** Whether all that is known comes from members that reach no majority. It no longer holds once another agent has read a further member. */
+/**
+ * Whether all that is known comes from members that reach no majority. It no longer holds once another agent has read a
+ * further member.
+ */
 export const isPartialView = ({ findings, members }: EngineReading): boolean =>
   findings.some(
     (finding) =>
       finding.impairs === "view" &&
       finding.level !== "note" &&
-      members.filter(({ name, silence }) => silence === undefined && finding.members.includes(name)).length <=
-        1
+      members.filter(({ name, silence }) => silence === undefined && finding.members.includes(name)).length <= 1
   )
 
 /** The copies that vote, or that may be promoted. */
 export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =>
   copies.filter(({ canLead }) => canLead)
 
-/** Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a majority. */
+/**
+ * Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a
+ * majority.
+ */
 export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
   state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
 
-/** Whether the copy leads, or gets its writes from the leader itself. After a planned handover, its source may be the leader. */
+/**
+ * Whether the copy leads, or gets its writes from the leader itself. After a planned handover, its source may be the
+ * leader.
+ */
 export const isDirect = ({ leader }: ReplicaGroup, { member, source = leader }: ReplicaCopy): boolean =>
   member === leader || source === leader
 
@@ -47,9 +55,7 @@ export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolea
   if (group.rule === "promotion")
     return (
       remaining.filter((copy) => isDirect(group, copy)).length >= (group.copiesMin ?? 1) &&
-      remaining.some(
-        ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
-      )
+      remaining.some(({ canLead, member, state }) => member === group.leader || (canLead && state === "current"))
     )
   const needed = Math.max(quorumSize(votersOf(group).length), group.votesMin ?? 0)
   return remaining.filter(({ canLead }) => canLead).length >= needed
@@ -61,9 +67,7 @@ export const lossOf = (groups: ReadonlyArray<ReplicaGroup>, members: ReadonlyArr
   const stopped = groups.filter((group) => group.copies.length > 0 && !survives(group, gone))
   return {
     stopped,
-    lost: stopped.filter(
-      ({ copies, rule }) => rule !== "vote" && copies.every(({ member }) => gone.has(member))
-    )
+    lost: stopped.filter(({ copies, rule }) => rule !== "vote" && copies.every(({ member }) => gone.has(member)))
   }
 }
 
@@ -91,8 +95,7 @@ export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string => {
   return [...Map.groupBy(groups, ({ kind }) => kind)]
     .toSorted(([a], [b]) => byName(a, b))
     .map(
-      ([kind, same]) =>
-        `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name).toSorted(byName))}`
+      ([kind, same]) => `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name).toSorted(byName))}`
     )
     .join(" and ")
 }

@@ -1,4 +1,7 @@
-/** Unknown means no: a step is refused while a fact on which it depends is unread. The drivers mark these facts, in `Unchecked.blocks`. */
+/**
+ * Unknown means no: a step is refused while a fact on which it depends is unread. The drivers mark these facts, in
+ * `Unchecked.blocks`.
+ */
 import type { EngineReading, ReplicaGroup, Unchecked } from "@coterie/election"
 
 /** The kinds of step that a command would take, each with the members that it concerns. */

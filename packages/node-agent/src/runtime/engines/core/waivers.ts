@@ -1,4 +1,7 @@
-/** What `--ignore CODE` does to a stop. It never waives the loss of a majority or of data: the rules mark what it may waive. */
+/**
+ * What `--ignore CODE` does to a stop. It never waives the loss of a majority or of data: the rules mark what it may
+ * waive.
+ */
 import type { EngineReading, Finding } from "@coterie/election"
 
 /** Whether the finding can hold up a stop or a handover. */
@@ -8,8 +11,7 @@ const bearsOnStops = ({ atStop, blocksRejoin, impairs, level }: Finding): boolea
   (atStop === undefined ? level === "outage" : atStop.startsWith("unsafe"))
 
 /** Whether `--ignore` may set the finding aside. */
-export const mayBeIgnored = (finding: Finding): boolean =>
-  finding.isWaivable === true || !bearsOnStops(finding)
+export const mayBeIgnored = (finding: Finding): boolean => finding.isWaivable === true || !bearsOnStops(finding)
 
 /** Whether the operator has accepted the finding, and may do so. */
 export const isWaived = (finding: Finding, ignored: ReadonlyArray<string>): boolean =>

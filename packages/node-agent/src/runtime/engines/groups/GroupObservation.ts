@@ -1,4 +1,7 @@
-/** One group, as one engine node shows it. Agents exchange it and recordings hold it, so a later version may only add optional fields. */
+/**
+ * One group, as one engine node shows it. Agents exchange it and recordings hold it, so a later version may only add
+ * optional fields.
+ */
 import type { GroupStatus } from "@coterie/election"
 import { Schema } from "effect"
 

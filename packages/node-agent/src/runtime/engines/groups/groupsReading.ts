@@ -1,11 +1,8 @@
-/** The quick reading of an engine, made from its observed groups. It shows who responds and who leads, and is the only reading of an engine without `inspect`. */
-import {
-  type EngineMember,
-  type EngineReading,
-  type MemberSilence,
-  silenceOf,
-  type Unchecked
-} from "@coterie/election"
+/**
+ * The quick reading of an engine, made from its observed groups. It shows who responds and who leads, and is the only
+ * reading of an engine without `inspect`.
+ */
+import { type EngineMember, type EngineReading, type MemberSilence, silenceOf, type Unchecked } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { hostOf } from "../../../core/hostOf.ts"
@@ -40,10 +37,8 @@ const uncheckedOf = (views: ReadonlyArray<GroupView>): ReadonlyArray<Unchecked> 
 }
 
 /** The problems that the shared rules find in these groups alone, one sentence each. */
-export const judgeGroups = (
-  views: ReadonlyArray<GroupView>,
-  muted: ReadonlyArray<string>
-): ReadonlyArray<string> => sentencesOf(diagnose(groupsReading(views), { muted }).findings).problems
+export const judgeGroups = (views: ReadonlyArray<GroupView>, muted: ReadonlyArray<string>): ReadonlyArray<string> =>
+  sentencesOf(diagnose(groupsReading(views), { muted }).findings).problems
 
 export const replicasById = (views: ReadonlyArray<GroupView>) =>
   Map.groupBy(

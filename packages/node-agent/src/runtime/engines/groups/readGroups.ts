@@ -67,8 +67,8 @@ const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
   )
 
 /**
- * The replicas that the group's `reachability` calls unreachable, each with the reason. A driver with `inspect` is not asked: its reading tells
- * that, and more.
+ * The replicas that the group's `reachability` calls unreachable, each with the reason. A driver with `inspect` is not
+ * asked: its reading tells that, and more.
  */
 export const unreachableReplicas = (
   groups: ConsensusGroups["Service"],

@@ -28,8 +28,8 @@ export const append = <E>(ring: EventRing<E>, event: E): void => {
 }
 
 /**
- * Up to `most` events after `afterId`. `missed` is set if the next event is no longer retained, or if `afterId` is from another run of
- * the node.
+ * Up to `most` events after `afterId`. `missed` is set if the next event is no longer retained, or if `afterId` is from
+ * another run of the node.
  */
 export const eventsAfter = <E>(
   ring: EventRing<E>,

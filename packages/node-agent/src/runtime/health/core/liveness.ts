@@ -18,8 +18,8 @@ export interface LoopObservation {
 }
 
 /**
- * Starts watching a loop that makes a step each interval. The loop may be silent for three intervals or the permitted event loop lag,
- * whichever is longer, plus `stepMillisMax`: the time that one step may wait for another system.
+ * Starts watching a loop that makes a step each interval. The loop may be silent for three intervals or the permitted
+ * event loop lag, whichever is longer, plus `stepMillisMax`: the time that one step may wait for another system.
  */
 export const watchLoop = (
   name: string,

@@ -1,4 +1,7 @@
-/** One cause, such as a dead machine, can lie behind many findings. Programs get all of them, and people read only the cause. */
+/**
+ * One cause, such as a dead machine, can lie behind many findings. Programs get all of them, and people read only the
+ * cause.
+ */
 import type { Finding } from "@coterie/election"
 import { findingKey, resolve } from "@coterie/election/rules"
 
@@ -6,7 +9,10 @@ import { sentenceOf } from "./sentencesOf.ts"
 
 type Related = Finding & { readonly role?: string | undefined }
 
-/** As `resolve`, but a finding that one of the `causes` explains is marked instead of dropped. A cause replaces a finding with its code and subject. */
+/**
+ * As `resolve`, but a finding that one of the `causes` explains is marked instead of dropped. A cause replaces a
+ * finding with its code and subject.
+ */
 export const resolveWithCauses = (
   causes: ReadonlyArray<Finding>,
   found: ReadonlyArray<Finding>,

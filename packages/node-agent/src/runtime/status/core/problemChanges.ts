@@ -1,6 +1,6 @@
 /**
- * When a problem begins and ends. It lasts as long as the key of its finding. If its sentence changes meanwhile, as when another failure would now
- * stop a group, the new sentence is announced too, and all of them end together.
+ * When a problem begins and ends. It lasts as long as the key of its finding. If its sentence changes meanwhile, as
+ * when another failure would now stop a group, the new sentence is announced too, and all of them end together.
  */
 import type { Finding } from "@coterie/election"
 import { findingKey } from "@coterie/election/rules"
@@ -10,7 +10,10 @@ import { sentenceOf } from "./sentencesOf.ts"
 /** The result of one check. */
 export interface Checked {
   readonly findings: ReadonlyArray<Finding>
-  /** Whether a problem that is no longer among `findings` still holds, and is only hidden by another one. It then stays open. */
+  /**
+   * Whether a problem that is no longer among `findings` still holds, and is only hidden by another one. It then stays
+   * open.
+   */
   readonly isHidden?: ((open: Finding) => boolean) | undefined
 }
 

@@ -36,8 +36,7 @@ export const twoLeaders = rule({
     meaning:
       "Several agents act as the leader, so they may make conflicting moves. The strategy `quorum` does not rule that out. Under the others, the agents' configurations differ, or a state directory or the lease store has lost data.",
     seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s. Agents of release 1.1.0 and earlier don't respond.",
-    remedy:
-      "Use `election.strategy: voters` or `store`. Give all agents the same voters and election settings."
+    remedy: "Use `election.strategy: voters` or `store`. Give all agents the same voters and election settings."
   }
 })
 
@@ -69,8 +68,7 @@ export const notListed = rule({
   code: "agent.notListed",
   level: "problem",
   detect: (waiting: ReadonlyArray<string>) => waiting.map(about),
-  summary: ({ subject }) =>
-    `agent ${subject} is waiting for its place in the agents' list, or has been replaced`,
+  summary: ({ subject }) => `agent ${subject} is waiting for its place in the agents' list, or has been replaced`,
   remedy: ({ subject }) =>
     `if ${subject} was replaced or decommissioned, stop its agent and ask another one; if it keeps waiting, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${subject} is not running twice`,
   page: {
@@ -95,8 +93,7 @@ const stalls: Readonly<Record<string, { readonly summary: string; readonly remed
 export const stalled = rule({
   code: "agent.stalled",
   level: "problem",
-  detect: (checks: ReadonlyArray<LivenessCheck>) =>
-    checks.flatMap(({ name, ok }) => (ok ? [] : [about(name)])),
+  detect: (checks: ReadonlyArray<LivenessCheck>) => checks.flatMap(({ name, ok }) => (ok ? [] : [about(name)])),
   summary: ({ subject }) =>
     stalls[subject]?.summary ?? `the ${subject.replace("loop.", "")} loop of this agent makes no progress`,
   remedy: ({ subject }) => (subject in stalls ? stalls[subject]?.remedy : "restart the agent if that lasts"),
@@ -137,13 +134,8 @@ export const featureUnreadable = rule({
 export const featureProblem = rule({
   code: "feature.problem",
   level: "problem",
-  detect: ({
-    level,
-    sentences
-  }: {
-    readonly level: "note" | "problem"
-    readonly sentences: ReadonlyArray<string>
-  }) => sentences.map((subject) => ({ members: [], subject, level })),
+  detect: ({ level, sentences }: { readonly level: "note" | "problem"; readonly sentences: ReadonlyArray<string> }) =>
+    sentences.map((subject) => ({ members: [], subject, level })),
   summary: ({ subject }) => subject,
   page: {
     meaning: "A feature reports a problem or a note that has no code of its own.",

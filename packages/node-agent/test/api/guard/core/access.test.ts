@@ -1,12 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import {
-  type AccessRules,
-  type Asking,
-  neededRole,
-  refusalOf,
-  roles
-} from "../../../../src/api/guard/core/access.ts"
+import { type AccessRules, type Asking, neededRole, refusalOf, roles } from "../../../../src/api/guard/core/access.ts"
 
 const local: Asking = {
   method: "POST",
@@ -64,10 +58,7 @@ describe("a change", () => {
       assert.isUndefined(reasonOf({ ...local, route }, open), route)
       assert.strictEqual(reasonOf({ ...remote, route }, open), "forbidden", route)
       assert.strictEqual(reasonOf({ ...remote, route, token: "operator" }, withTokens), "forbidden", route)
-      assert.isUndefined(
-        reasonOf({ ...remote, route, token: "operator", isEncrypted: true }, withTokens),
-        route
-      )
+      assert.isUndefined(reasonOf({ ...remote, route, token: "operator", isEncrypted: true }, withTokens), route)
     }
   })
 })

@@ -1,4 +1,7 @@
-/** One real cluster of each make goes through one fault after another. Where a finding has a command, that command is the repair. */
+/**
+ * One real cluster of each make goes through one fault after another. Where a finding has a command, that command is
+ * the repair.
+ */
 import { execFile } from "node:child_process"
 import { mkdirSync, rmdirSync, rmSync } from "node:fs"
 import { connect } from "node:net"
@@ -110,8 +113,7 @@ for (const make of makes)
           const { command, primaries, replicas } = cluster
           const [[a, b, c], [ofA, ofB, ofC]] = [primaries, replicas]
           if (!a || !b || !c || !ofA || !ofB || !ofC) return assert.fail("three shards")
-          const set = (server: EngineNode, ...words: Array<string>) =>
-            command(server, "CONFIG", "SET", ...words)
+          const set = (server: EngineNode, ...words: Array<string>) => command(server, "CONFIG", "SET", ...words)
           const idOf = (server: EngineNode) => Effect.map(command(server, "CLUSTER", "MYID"), String)
           yield* command(b, "SETRANGE", "c", "4000000", "x")
           yield* isWell
@@ -173,10 +175,7 @@ for (const make of makes)
 
           yield* set(ofA, "masteruser", "coterie", "masterauth", "wrong")
           yield* command(a, "CLIENT", "KILL", "TYPE", "replica")
-          assert.include(
-            (yield* finds("valkey.replicaNotInSync", ofA, "problem")).remedy,
-            "rejecting authentication"
-          )
+          assert.include((yield* finds("valkey.replicaNotInSync", ofA, "problem")).remedy, "rejecting authentication")
           yield* set(ofA, "masteruser", "", "masterauth", "")
 
           yield* set(ofC, "cluster-replica-no-failover", "yes")

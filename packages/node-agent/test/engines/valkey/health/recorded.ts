@@ -1,15 +1,11 @@
 /**
- * Surveys of healthy clusters, recorded on loopback and cut to the fields that the rules read, and ways to change them. The primaries are `a`,
- * `b` and `c` in the order of their slots, with the replicas `a2`, `b2` and `c2`. Each is moved to a host of that name.
+ * Surveys of healthy clusters, recorded on loopback and cut to the fields that the rules read, and ways to change them.
+ * The primaries are `a`, `b` and `c` in the order of their slots, with the replicas `a2`, `b2` and `c2`. Each is moved
+ * to a host of that name.
  */
 import { readFileSync } from "node:fs"
 
-import type {
-  ClusterNode,
-  ClusterSurvey,
-  ServerAnswer,
-  SurveyedServer
-} from "@coterie/rebalancer/engine/valkey"
+import type { ClusterNode, ClusterSurvey, ServerAnswer, SurveyedServer } from "@coterie/rebalancer/engine/valkey"
 import type { Types } from "effect"
 
 type Recording = Types.DeepMutable<ClusterSurvey>
@@ -26,10 +22,7 @@ export const recorded = (make: "valkey-9.1.0" | "redis-7.0.15" = "valkey-9.1.0")
         name: "abc"[index] + (role === "primary" ? "" : "2")
       }))
     )
-    .reduce(
-      (all, { address, id, name }) => all.replaceAll(id, name).replaceAll(address, `${name}:6379`),
-      text
-    )
+    .reduce((all, { address, id, name }) => all.replaceAll(id, name).replaceAll(address, `${name}:6379`), text)
   const survey = JSON.parse(renamed) as Recording
   for (const { answer, id } of survey.servers)
     if (id.endsWith("2")) Object.assign(answer.fields, { master_host: id[0], master_port: "6379" })
@@ -39,11 +32,7 @@ export const recorded = (make: "valkey-9.1.0" | "redis-7.0.15" = "valkey-9.1.0")
     for (const { answer } of survey.servers.filter((found) => at.length === 0 || at.includes(found.id)))
       for (const node of answer?.nodes ?? []) if (node.id === id) Object.assign(node, change)
   }
-  const says = (
-    id: string,
-    fields: Record<string, string>,
-    summary: Partial<ServerAnswer["summary"]> = {}
-  ) => {
+  const says = (id: string, fields: Record<string, string>, summary: Partial<ServerAnswer["summary"]> = {}) => {
     Object.assign(server(id).answer.fields, fields)
     Object.assign(server(id).answer.summary, summary)
   }

@@ -20,8 +20,7 @@ const facts: AgentsFacts = {
   seed: undefined
 }
 
-const problems = (change: Partial<AgentsFacts>) =>
-  agentBlockers({ ...facts, ...change }).map(({ problem }) => problem)
+const problems = (change: Partial<AgentsFacts>) => agentBlockers({ ...facts, ...change }).map(({ problem }) => problem)
 const verbs = (change: Partial<AgentsFacts>) =>
   agentEdits({ ...facts, ...change }).map((edit) => edit.split(" ", 2).join(" "))
 
@@ -34,9 +33,7 @@ it("a voter may leave only while the other listed voters are a majority", () => 
 })
 
 it("the only agent cannot take itself out", () => {
-  assert.deepStrictEqual(problems({ voters: [], staying: [] }), [
-    "n1 is the only agent, and cannot take itself out"
-  ])
+  assert.deepStrictEqual(problems({ voters: [], staying: [] }), ["n1 is the only agent, and cannot take itself out"])
 })
 
 it("the last address of the lease store stays, and any other is an edit", () => {

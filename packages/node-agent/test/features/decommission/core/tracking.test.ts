@@ -40,8 +40,5 @@ it("a repeated change is listed once", () => {
 
 it("the estimate leaves out the time that the operator took", () => {
   assert.isUndefined(after([0, {}], [1, { stepsLeft: 3, awaitsOperator: true }]).etaMs)
-  assert.strictEqual(
-    after([0, { awaitsOperator: true }], [600, { stepsLeft: 3 }], [602, { stepsLeft: 2 }]).etaMs,
-    4000
-  )
+  assert.strictEqual(after([0, { awaitsOperator: true }], [600, { stepsLeft: 3 }], [602, { stepsLeft: 2 }]).etaMs, 4000)
 })

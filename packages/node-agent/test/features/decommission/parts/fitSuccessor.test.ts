@@ -1,10 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import {
-  successorBlockers,
-  withFitSuccessor
-} from "../../../../src/features/decommission/parts/fitSuccessor.ts"
+import { successorBlockers, withFitSuccessor } from "../../../../src/features/decommission/parts/fitSuccessor.ts"
 import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
 
 const members = ["n1", "n2", "n3"].map((name) => ({

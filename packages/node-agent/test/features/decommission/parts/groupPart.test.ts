@@ -44,19 +44,17 @@ it.effect("refuses a step with an older token, and takes one of an earlier relea
   })
 )
 
-it.effect(
-  "refuses a deposed leader before its successor has sent a step, and records only real handovers",
-  () =>
-    Effect.gen(function* () {
-      const { noted, step } = delegateAt({ leader: "n2", term: 6 })
-      assert.match(yield* step(5), /^the step has the fencing token 5/)
-      const expired = Effect.provideService(step(6), LeaderLease, { check: Effect.fail("lost") } as never)
-      assert.strictEqual(yield* expired, "this agent no longer leads")
-      assert.isEmpty(noted)
-      yield* step(6)
-      assert.deepStrictEqual(
-        noted.map(({ cause, to }) => `${to} ${cause.kind}`),
-        ["n2 decommission"]
-      )
-    })
+it.effect("refuses a deposed leader before its successor has sent a step, and records only real handovers", () =>
+  Effect.gen(function* () {
+    const { noted, step } = delegateAt({ leader: "n2", term: 6 })
+    assert.match(yield* step(5), /^the step has the fencing token 5/)
+    const expired = Effect.provideService(step(6), LeaderLease, { check: Effect.fail("lost") } as never)
+    assert.strictEqual(yield* expired, "this agent no longer leads")
+    assert.isEmpty(noted)
+    yield* step(6)
+    assert.deepStrictEqual(
+      noted.map(({ cause, to }) => `${to} ${cause.kind}`),
+      ["n2 decommission"]
+    )
+  })
 )

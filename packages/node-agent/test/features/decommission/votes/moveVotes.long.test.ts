@@ -11,16 +11,10 @@ import { makeFleet, quickly, three, until } from "../../replicas/fleet.ts"
 /** Votes move only where this key is set. */
 const hostKey = defineFeature({ name: "hostKey", config: { replicas: { host: Schema.String } } })
 
-const platformOf = Effect.fnUntraced(function* (
-  ids: string[],
-  sections = {},
-  replaceAfter = "5s",
-  zones = {}
-) {
+const platformOf = Effect.fnUntraced(function* (ids: string[], sections = {}, replaceAfter = "5s", zones = {}) {
   const fleet = yield* makeFleet("learner", { host: "memory", replaceAfter }, true, three)
   fleet.state.profiles = {}
-  const start = (id, own = sections) =>
-    fleet.startAs(id, id in zones ? { zone: zones[id] } : {}, [hostKey], own)
+  const start = (id, own = sections) => fleet.startAs(id, id in zones ? { zone: zones[id] } : {}, [hostKey], own)
   yield* Effect.forEach(ids, (id) => start(id), { concurrency: 5 })
   yield* fleet.says("status", new RegExp(`on ${ids.length} nodes`))
   const election = (at) => Effect.map(fleet.request("/v1/status", { at }), (status) => status.election)

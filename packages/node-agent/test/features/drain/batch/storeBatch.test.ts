@@ -38,10 +38,7 @@ describe("a batch of changes", () => {
             { ...pause, ifNotExists: true }
           ])
           assert.deepInclude(kept.body, {
-            notes: [
-              "skipped: group orders is already pinned to r2",
-              "skipped: automatic moves are already paused"
-            ]
+            notes: ["skipped: group orders is already pinned to r2", "skipped: automatic moves are already paused"]
           })
           assert.deepInclude((yield* send("/v1/steering")).body, {
             version: 3,

@@ -18,10 +18,7 @@ it("the pin of a longer name is a decision that earlier releases accept", () => 
 })
 
 it("the stored form of a long name never changes", () => {
-  assert.strictEqual(
-    pinOf(long("1")).space,
-    "leader:aaaaaaaaaaaaaaaaaaaa~4a39fe16902cc816~zzzzzzzzzzzzzzzzzzz"
-  )
+  assert.strictEqual(pinOf(long("1")).space, "leader:aaaaaaaaaaaaaaaaaaaa~4a39fe16902cc816~zzzzzzzzzzzzzzzzzzz")
 })
 
 it("long names that differ only in the middle have pins of their own", () => {

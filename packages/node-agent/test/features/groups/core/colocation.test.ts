@@ -5,17 +5,13 @@ import { observation } from "./observations.ts"
 
 describe("agents beside one replica", () => {
   it("are none where each has its own", () => {
-    assert.deepStrictEqual(
-      doubledIn([observation("a1", "n1"), observation("a2", "n2"), observation("a3", "n3")]),
-      []
-    )
+    assert.deepStrictEqual(doubledIn([observation("a1", "n1"), observation("a2", "n2"), observation("a3", "n3")]), [])
   })
 
   it("leave it to the agent of the replica's name, in any case", () => {
-    assert.deepStrictEqual(
-      doubledIn([observation("a1", "n2"), observation("N2", "n2"), observation("n1", "n1")]),
-      [{ replica: "n2", decides: "N2", idle: ["a1"] }]
-    )
+    assert.deepStrictEqual(doubledIn([observation("a1", "n2"), observation("N2", "n2"), observation("n1", "n1")]), [
+      { replica: "n2", decides: "N2", idle: ["a1"] }
+    ])
   })
 
   it("leave it to the agent on the replica's host, where names tell nothing", () => {

@@ -12,9 +12,7 @@ import { blind, gone, replica, observation, situation } from "./observations.ts"
 const all = [observation("n1"), observation("n2"), observation("n3")]
 const leaderless = (agent: string) => ({
   ...observation(agent),
-  groups: observation(agent).groups.map(({ leader: _leader, ...group }) =>
-    Object.assign(group, { electing: true })
-  )
+  groups: observation(agent).groups.map(({ leader: _leader, ...group }) => Object.assign(group, { electing: true }))
 })
 const five = { voters: ["n1", "n2", "n3", "n4", "n5"].map(replica) }
 const twoGroups = (agent: string) => ({
@@ -53,10 +51,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "all are silent",
     situation([blind("n1"), blind("n2"), blind("n3")]),
-    [
-      "the cluster has no copy that serves: n1, n2 and n3 are down",
-      ...["n1", "n2", "n3"].map((id) => refuses(id))
-    ]
+    ["the cluster has no copy that serves: n1, n2 and n3 are down", ...["n1", "n2", "n3"].map((id) => refuses(id))]
   ],
   [
     "nobody leads, though all answer",
@@ -102,9 +97,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       asked: { n3: true },
       away: [gone("n3", { instead: "N3 lives there, not n3" })]
     }),
-    [
-      "agent n3 is not at its address (N3 lives there, not n3); correct node.id there, or membership.peers here"
-    ]
+    ["agent n3 is not at its address (N3 lives there, not n3); correct node.id there, or membership.peers here"]
   ],
   [
     "a url is wrong from the start",
@@ -140,11 +133,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "a url names another store",
     situation(
-      [
-        observation("n1"),
-        observation("n2"),
-        observation("n3", "x1", { voters: [replica("x1")], leader: "x1" })
-      ],
+      [observation("n1"), observation("n2"), observation("n3", "x1", { voters: [replica("x1")], leader: "x1" })],
       {
         asked: { n3: true }
       }
@@ -214,10 +203,7 @@ describe("the verdict on a store", () => {
   })
 
   it("rests on a view that has each replica's position", () => {
-    const { groups } = situation([
-      observation("n1", "n1", { applied: 9 }),
-      observation("n2", "n2", { applied: 7 })
-    ])
+    const { groups } = situation([observation("n1", "n1", { applied: 9 }), observation("n2", "n2", { applied: 7 })])
     assert.deepStrictEqual(
       groups[0]?.replicas.map(({ position }) => position),
       [9, 7, undefined]

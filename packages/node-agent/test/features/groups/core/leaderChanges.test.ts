@@ -51,9 +51,7 @@ describe("news of the store's leaders", () => {
     assert.deepStrictEqual(news(first, led({ a: undefined })), [])
     const between = leadersOf(led({ a: undefined }), first)
     assert.deepStrictEqual(news(between, led({ a: "n1" })), [])
-    assert.deepStrictEqual(news(between, led({ a: "n2" })), [
-      "n2 leads group a, which n1 led before: elected"
-    ])
+    assert.deepStrictEqual(news(between, led({ a: "n2" })), ["n2 leads group a, which n1 led before: elected"])
   })
 
   it("are one for all groups that went the same way", () => {
@@ -94,10 +92,7 @@ describe("news after two changes between two observations", () => {
   it("name the leader in between, and the node that really drains", () => {
     assert.deepStrictEqual(news(before, now, [byDrain, byHand]), [first, second])
     assert.deepStrictEqual(news(before, now, [byDrain]), [second])
-    assert.deepStrictEqual(news(before, now, [byHand]), [
-      first,
-      "r1 leads group a, which r2 led before: elected"
-    ])
+    assert.deepStrictEqual(news(before, now, [byHand]), [first, "r1 leads group a, which r2 led before: elected"])
   })
 
   it("repeat no change that was seen", () => {

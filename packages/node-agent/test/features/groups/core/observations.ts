@@ -2,11 +2,7 @@
 import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
 import type { AgentObservation } from "../../../../src/features/groups/observe/Observation.ts"
 import { viewGroups } from "../../../../src/runtime/engines/groups/core/groupView.ts"
-import {
-  healthsIn,
-  type Healths,
-  replicaKey
-} from "../../../../src/runtime/engines/groups/core/replicaHealth.ts"
+import { healthsIn, type Healths, replicaKey } from "../../../../src/runtime/engines/groups/core/replicaHealth.ts"
 import type { GroupObservation } from "../../../../src/runtime/engines/groups/GroupObservation.ts"
 
 export const replica = (id: string) => ({ id, address: `${id}.example:4002` })
@@ -35,11 +31,7 @@ export const observation = (
 })
 
 /** What the agent sees while its engine node is silent. */
-export const blind = (
-  agent: string,
-  kind = "Unavailable",
-  group: Partial<GroupObservation> = {}
-): AgentObservation =>
+export const blind = (agent: string, kind = "Unavailable", group: Partial<GroupObservation> = {}): AgentObservation =>
   observation(agent, agent, {
     trouble: { kind, detail: kind === "TimedOut" ? "no answer within 2000 ms" : "connection refused" },
     ...group

@@ -30,10 +30,7 @@ describe("the target of a handover", () => {
   })
 
   it("that cannot lead is refused, and those that can are named", () => {
-    assert.deepStrictEqual(refused("n9"), [
-      "unknownMember",
-      "n9 has no replica of the cluster; choose n2 or n3"
-    ])
+    assert.deepStrictEqual(refused("n9"), ["unknownMember", "n9 has no replica of the cluster; choose n2 or n3"])
     assert.deepStrictEqual(refused("n4"), ["notEligible", "n4 has no vote in the cluster; choose n2 or n3"])
     assert.deepStrictEqual(refused("a2", ["a2"]), [
       "draining",

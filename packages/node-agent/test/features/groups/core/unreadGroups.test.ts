@@ -4,9 +4,7 @@ import { unreadGroups } from "../../../../src/features/groups/core/unreadGroups.
 import { blind, observation, situation } from "./observations.ts"
 
 const reasonsOf = (sights, { isAlive = true, unread = new Map() } = {}) =>
-  unreadGroups({ ...situation(sights), unread }, "n1", isAlive).map(
-    ({ stays, waitsFor }) => stays ?? waitsFor
-  )
+  unreadGroups({ ...situation(sights), unread }, "n1", isAlive).map(({ stays, waitsFor }) => stays ?? waitsFor)
 
 const cut = (agent) => ({ ...observation(agent), unlisted: "discovery skips 3 of 8 groups" })
 const unlisted = (kind) => ({ ...observation("n1"), groups: [], trouble: { kind, detail: "no list" } })

@@ -12,8 +12,7 @@ import { blind, observation } from "./observations.ts"
 const size = { heartbeatMillis: 1000, groups: 1, agents: 50 }
 const rest = (hasNewProblem: boolean) => restAfterCheck(size, { earlyChecks: 0, hasNewProblem })
 const hinting = { ...observation("n2"), hints: true }
-const ages = (isReadSingly) =>
-  [1, 45, 100, 1000].map((groups) => backgroundAgeMillis({ groups, isReadSingly }))
+const ages = (isReadSingly) => [1, 45, 100, 1000].map((groups) => backgroundAgeMillis({ groups, isReadSingly }))
 
 describe("the watch over the store", () => {
   it("looks at once after news, and confirms a trouble two heartbeats later", () => {

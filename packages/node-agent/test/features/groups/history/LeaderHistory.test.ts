@@ -18,9 +18,9 @@ const silent = { answer: () => Effect.void } as unknown as PeerCalls["Service"]
 /** An agent's history until `Scope.close`. */
 const open = Effect.fnUntraced(function* (path: string) {
   const scope = yield* Scope.make()
-  const history = yield* Effect.flatMap(openHistoryFile(path), (file) =>
-    makeLeaderHistory(silent, alone, file)
-  ).pipe(Scope.provide(scope))
+  const history = yield* Effect.flatMap(openHistoryFile(path), (file) => makeLeaderHistory(silent, alone, file)).pipe(
+    Scope.provide(scope)
+  )
   return { ...history, close: Scope.close(scope, Exit.void) }
 })
 

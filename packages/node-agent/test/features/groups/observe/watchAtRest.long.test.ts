@@ -1,4 +1,7 @@
-/** Twenty agents over SWIM, three of them beside an engine. They say little at rest, and still learn of each change soon. */
+/**
+ * Twenty agents over SWIM, three of them beside an engine. They say little at rest, and still learn of each change
+ * soon.
+ */
 import { ConsensusGroups, InMemoryGroups } from "@coterie/election"
 import { SwimTransport } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
@@ -78,11 +81,7 @@ it.effect(
       yield* pass(60)
       sent.packetsOfLeader = 0
       yield* pass(20)
-      assert.isBelow(
-        sent.packetsOfLeader / 20,
-        10,
-        "6 a second are pings, beats of voters, and their answers"
-      )
+      assert.isBelow(sent.packetsOfLeader / 20, 10, "6 a second are pings, beats of voters, and their answers")
 
       yield* world.kill("n3")
       const asked = yield* Effect.forkChild(
@@ -105,10 +104,6 @@ it.effect(
       yield* world.hang("n1")
       yield* pass(10)
       yield* allTold("n1 does not answer")
-    }).pipe(
-      Effect.scoped,
-      Effect.provideService(References.MinimumLogLevel, "None"),
-      Random.withSeed("rest")
-    ),
+    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"), Random.withSeed("rest")),
   60_000
 )

@@ -37,9 +37,7 @@ it.effect("ok-to-stop and leader --transfer refuse through an agent, until --acc
 
 it.effect("neither an operator nor placement gives a group to a replica whose data differs", () =>
   Effect.gen(function* () {
-    const findings = [
-      { code: "x.data", level: "problem", members: ["n1"], summary: "it differs", impairs: "copy" }
-    ]
+    const findings = [{ code: "x.data", level: "problem", members: ["n1"], summary: "it differs", impairs: "copy" }]
     const { looks, run, world } = yield* startFleet({
       locality: eager,
       engine: () => ({ inspect: () => Effect.succeed({ ...reading, findings, unchecked: [] }) })

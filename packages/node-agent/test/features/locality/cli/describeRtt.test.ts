@@ -29,15 +29,7 @@ describe("the means of zones", () => {
   it("are over the links between two zones and within one, in either direction", () => {
     const zones = { a1: "a", a2: "a", b1: "b", lost: undefined }
     assert.deepStrictEqual(
-      table(
-        report(
-          zones,
-          link("a1", "a2", 2),
-          link("a1", "b1", 80),
-          link("b1", "a2", 100),
-          link("a1", "lost", 9000)
-        )
-      ),
+      table(report(zones, link("a1", "a2", 2), link("a1", "b1", 80), link("b1", "a2", 100), link("a1", "lost", 9000))),
       ["FROM  a      b", "a     2.0ms  90ms", "b     90ms   -"]
     )
   })
@@ -55,12 +47,7 @@ describe("the means of zones", () => {
           link("b1", "c1", 60, guess)
         )
       ),
-      [
-        "FROM  a      b      c",
-        "a     -      80ms   40ms!",
-        "b     80ms   -      ~60ms",
-        "c     40ms!  ~60ms  -"
-      ]
+      ["FROM  a      b      c", "a     -      80ms   40ms!", "b     80ms   -      ~60ms", "c     40ms!  ~60ms  -"]
     )
   })
 

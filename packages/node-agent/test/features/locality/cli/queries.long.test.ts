@@ -80,10 +80,7 @@ describe("coterie rtt", () => {
         1,
         '"mars" is not a measured replica or address; known: far.memory:0, far, n1.memory:0, n1, n2.memory:0, n2'
       ])
-      assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far"])), [
-        2,
-        "expected two places, or --matrix"
-      ])
+      assert.deepStrictEqual(failureOf(yield* fleet.run(["rtt", "far"])), [2, "expected two places, or --matrix"])
     })
   )
 
@@ -114,20 +111,11 @@ describe("coterie locality plan", () => {
     Effect.gen(function* () {
       const fleet = yield* measured
       const rowOf = (...assumptions: ReadonlyArray<string>) =>
-        Effect.map(
-          fleet.run(["locality", "plan", ...assumptions.flatMap((text) => ["--if", text])]),
-          ({ out }) => out.split("\n")[1]?.split(/ {2,}/).slice(2)
+        Effect.map(fleet.run(["locality", "plan", ...assumptions.flatMap((text) => ["--if", text])]), ({ out }) =>
+          out.split("\n")[1]?.split(/ {2,}/).slice(2)
         )
-      assert.deepStrictEqual(yield* rowOf("zone remote +80ms"), [
-        "far at 336ms",
-        "n1 at 20ms",
-        "moves it to n1"
-      ])
-      assert.deepStrictEqual(yield* rowOf("n1-n2 400ms"), [
-        "far at 256ms",
-        "far at 256ms",
-        "stays, gainTooSmall"
-      ])
+      assert.deepStrictEqual(yield* rowOf("zone remote +80ms"), ["far at 336ms", "n1 at 20ms", "moves it to n1"])
+      assert.deepStrictEqual(yield* rowOf("n1-n2 400ms"), ["far at 256ms", "far at 256ms", "stays, gainTooSmall"])
       assert.deepStrictEqual(yield* rowOf("far down"), ["none", "n1 at 20ms", "waits for the election"])
       assert.deepStrictEqual(yield* rowOf("n1 down", "n2 down"), ["no quorum", "none", "waits for voters"])
     })
@@ -138,9 +126,7 @@ describe("coterie locality plan", () => {
       const fleet = yield* measured
       const { out } = yield* fleet.run(["locality", "plan", "--if", "n2 down"])
       assert.include(out, "db: losing far or n1 too would lose the quorum")
-      const json = JSON.parse(
-        (yield* fleet.run(["locality", "plan", "--if", "n2 down", "--json"])).out
-      ) as object
+      const json = JSON.parse((yield* fleet.run(["locality", "plan", "--if", "n2 down", "--json"])).out) as object
       assert.deepInclude(json, { schema: "locality-plan/v1", assumptions: ["n2 down"] })
       assert.nestedPropertyVal(json, "nodes.0.zone", "remote")
     })
@@ -148,9 +134,7 @@ describe("coterie locality plan", () => {
 
   it.effect("an assumption that cannot be read is a mistake that says where", () =>
     Effect.gen(function* () {
-      const [code, message] = failureOf(
-        yield* (yield* measured).run(["locality", "plan", "--if", "mars down"])
-      )
+      const [code, message] = failureOf(yield* (yield* measured).run(["locality", "plan", "--if", "mars down"]))
       assert.strictEqual(code, 2)
       assert.include(message, 'cannot use "mars" in the assumption "mars down"; expected a node')
     })
@@ -210,8 +194,7 @@ const draining = (fleet: Fleet, method: string) =>
   Effect.promise(() => fetch(`${fleet.url("far")}/health/drain`, { method }))
 const leaderOf = ({ world }: Fleet) => Effect.map(world.leadership("db"), ({ leader }) => leader)
 /** The evacuation goes on in the background: waits for it without letting time pass. */
-const settled = (fleet: Fleet) =>
-  Effect.suspend(() => fleet.blocks("far").locality?.evaluateNow ?? Effect.succeed([]))
+const settled = (fleet: Fleet) => Effect.suspend(() => fleet.blocks("far").locality?.evaluateNow ?? Effect.succeed([]))
 
 describe("a drain", () => {
   it.effect("hands the engine's leadership over at once, and takes none until it is cancelled", () =>

@@ -89,15 +89,13 @@ const cases: Readonly<Record<string, Case>> = {
   },
   cooldown: {
     options: acting,
-    before: ({ looks, world }) =>
-      looks(2).pipe(Effect.andThen(world.elect("db", "far")), Effect.andThen(looks(1))),
+    before: ({ looks, world }) => looks(2).pipe(Effect.andThen(world.elect("db", "far")), Effect.andThen(looks(1))),
     rule: "cooldown",
     says: ["would gain 236 ms per write at n1; blocked: cooldown, 6 min left"]
   },
   frozen: {
     options: { locality: { ...eager, cooldown: "0s" }, options: { ...oneRound, attemptsPerDay: 1 } },
-    before: ({ looks, world }) =>
-      looks(2).pipe(Effect.andThen(world.elect("db", "far")), Effect.andThen(looks(1))),
+    before: ({ looks, world }) => looks(2).pipe(Effect.andThen(world.elect("db", "far")), Effect.andThen(looks(1))),
     rule: "frozen",
     says: ["blocked: frozen", "24 h left"]
   },
@@ -171,15 +169,13 @@ const cases: Readonly<Record<string, Case>> = {
   },
   unchanged: {
     options: acting,
-    before: ({ world }) =>
-      Effect.andThen(world.script("db", { _tag: "Unchanged" }), TestClock.adjust("30 seconds")),
+    before: ({ world }) => Effect.andThen(world.script("db", { _tag: "Unchanged" }), TestClock.adjust("30 seconds")),
     rule: "unchanged",
     says: ["tried to move to n1", "the old leader kept it"]
   },
   unknown: {
     options: acting,
-    before: ({ world }) =>
-      Effect.andThen(world.script("db", { _tag: "Leaderless" }), TestClock.adjust("30 seconds")),
+    before: ({ world }) => Effect.andThen(world.script("db", { _tag: "Leaderless" }), TestClock.adjust("30 seconds")),
     rule: "unknown",
     says: ["no new leader was seen"]
   },
@@ -203,10 +199,7 @@ const cases: Readonly<Record<string, Case>> = {
     options: acting,
     node: "n1",
     before: ({ looks, world }) =>
-      Effect.andThen(
-        Effect.all([world.kill("far"), world.kill("n2"), world.elect("db", undefined)]),
-        looks(1)
-      ),
+      Effect.andThen(Effect.all([world.kill("far"), world.kill("n2"), world.elect("db", undefined)]), looks(1)),
     rule: "electing",
     says: ["why      no leader: ", "! group db has no quorum: far and n2 are unreachable"]
   },

@@ -29,8 +29,7 @@ it.effect("the handovers of a minute share one comparison of the data", () =>
   Effect.gen(function* () {
     let readings = 0
     const read = yield* readerWith({ thorough: Effect.sync(() => (readings++, [])) })
-    for (const group of ["g", "h", "i", "j"])
-      yield* Effect.andThen(read(group), TestClock.adjust("15 seconds"))
+    for (const group of ["g", "h", "i", "j"]) yield* Effect.andThen(read(group), TestClock.adjust("15 seconds"))
     assert.strictEqual(readings, 1)
   })
 )
@@ -42,8 +41,7 @@ it.effect("a drain of many groups compares the data less often than a drain of f
       const groups = Array.from({ length: count }, (_, index) => ({ kind: "group", name: `t${index}` }))
       const thorough = Effect.sync(() => (readings++, [{ name: "engine", reading: { groups, members: [] } }]))
       const read = yield* readerWith({ state: "Draining", thorough })
-      for (const group of ["g", "h", "i", "j"])
-        yield* Effect.andThen(read(group), TestClock.adjust("15 seconds"))
+      for (const group of ["g", "h", "i", "j"]) yield* Effect.andThen(read(group), TestClock.adjust("15 seconds"))
       return readings
     })
     assert.deepStrictEqual([yield* readingsFor(3), yield* readingsFor(1000)], [4, 1])

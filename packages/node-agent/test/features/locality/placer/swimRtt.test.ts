@@ -15,7 +15,10 @@ const nodes = ["n1", "n2", "n3"]
 const oneWayMillis = 10
 const address = (id: string) => `127.0.0.1:${id.slice(1)}`
 
-/** Agents on SWIM that measure over it, beside an engine that tells of other round trips; returns where the first is asked. */
+/**
+ * Agents on SWIM that measure over it, beside an engine that tells of other round trips; returns where the first is
+ * asked.
+ */
 const startAgents = Effect.gen(function* () {
   const network = yield* makeSwimMemoryNetwork
   network.delay(oneWayMillis)
@@ -58,8 +61,7 @@ describe("locality.probe: swim", () => {
         Effect.map(rtt("--json"), ({ out }) => (JSON.parse(out) as RttReport).links),
         {
           schedule: Schedule.spaced("500 millis"),
-          until: (told) =>
-            told.filter(({ estimated }) => !estimated).length === nodes.length * (nodes.length - 1)
+          until: (told) => told.filter(({ estimated }) => !estimated).length === nodes.length * (nodes.length - 1)
         }
       )
       for (const { from, p50Ms, to } of links) {
@@ -70,8 +72,7 @@ describe("locality.probe: swim", () => {
       assert.deepStrictEqual(header, ["FROM", ...nodes])
       for (const [row, [name, ...cells]] of rows.entries()) {
         assert.strictEqual(name, nodes[row])
-        for (const [column, cell] of cells.entries())
-          assert.match(cell, row === column ? /^-$/ : /^\d+(\.\d+)?ms/)
+        for (const [column, cell] of cells.entries()) assert.match(cell, row === column ? /^-$/ : /^\d+(\.\d+)?ms/)
       }
       assert.lengthOf(rows, nodes.length)
     }).pipe(Effect.provide(Logger.layer([])), withVirtualTime)

@@ -34,9 +34,7 @@ const replica = (id: string) => ({ group: "db", id, address: "10.9.9.9:4002" })
 
 const forged = Effect.map(Metric.snapshot, (all) =>
   all.flatMap((one) =>
-    one.type === "Counter" &&
-    one.id === "locality_echo_dropped_total" &&
-    one.attributes?.["reason"] === "forged"
+    one.type === "Counter" && one.id === "locality_echo_dropped_total" && one.attributes?.["reason"] === "forged"
       ? [Number(one.state.count)]
       : []
   )

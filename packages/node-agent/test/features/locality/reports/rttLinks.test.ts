@@ -34,10 +34,6 @@ describe("rttLinks", () => {
       linksOf({ a: { b: link(20), c: link(50, -1) }, b: { a: link(90) }, c: { a: link(50, 0, 2) } }),
       ["a-b asymmetric", "a-c unusable", "b-a asymmetric", "c-a unusable"]
     )
-    assert.deepStrictEqual(linksOf({ a: { b: link(20), c: link(50) } }), [
-      "a-b",
-      "a-c",
-      "b-c estimated unusable"
-    ])
+    assert.deepStrictEqual(linksOf({ a: { b: link(20), c: link(50) } }), ["a-b", "a-c", "b-c estimated unusable"])
   })
 })

@@ -8,10 +8,7 @@ const unread: LogEnds = new Map()
 
 /** A store whose leader has written so much by then. */
 const look = (seenAtMillis: number, applied: number) =>
-  situation([
-    { ...observation("n1", "n1", { applied }), seenAtMillis },
-    observation("n2", "n2", { applied: 1 })
-  ])
+  situation([{ ...observation("n1", "n1", { applied }), seenAtMillis }, observation("n2", "n2", { applied: 1 })])
 
 describe("what the planner of leaders reads", () => {
   it("is each group with its voters, and what a write costs by node where that is bounded", () => {

@@ -1,10 +1,6 @@
 import { assert, it } from "vitest"
 
-import {
-  afterFailure,
-  noFailures,
-  placementHold
-} from "../../../../src/features/primaries/core/placementHold.ts"
+import { afterFailure, noFailures, placementHold } from "../../../../src/features/primaries/core/placementHold.ts"
 
 const free = {
   mode: "act",
@@ -23,9 +19,7 @@ it.each([
   [{ quietMillis: 45_000 }, "the cooldown ends in 15s"],
   [{ backoffs: 2, quietMillis: 220_000 }, "the last attempt failed, and the next one is in 20s"],
   [{ backoffs: 50, quietMillis: 3_600_000 }, undefined]
-])("placement with %o waits for: %s", (change, hold) =>
-  assert.strictEqual(placementHold({ ...free, ...change }), hold)
-)
+])("placement with %o waits for: %s", (change, hold) => assert.strictEqual(placementHold({ ...free, ...change }), hold))
 
 it("backs off after a failover that paused writes, and after any attempt where placement is only a preference", () => {
   const kinds = ["blocked", "notNow", "denied", "timedOut", "unknown"] as const

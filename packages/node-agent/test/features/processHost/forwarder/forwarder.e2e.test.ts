@@ -102,11 +102,7 @@ it("opens a port only when told to, and ends its connections only in a drain or 
 })
 
 it("reopens a drained port at its deadline without an agent, unless a later route has closed it", async () => {
-  const [{ set, stop }, one, other] = [
-    await newNode().startAgent(),
-    await startReplica(),
-    await startReplica()
-  ]
+  const [{ set, stop }, one, other] = [await newNode().startAgent(), await startReplica(), await startReplica()]
   const drain = { action: "drain", reopenAfterMillis: 500 }
   await set(other.route, one.route)
   await set({ ...other.route, ...drain }, { ...one.route, ...drain })

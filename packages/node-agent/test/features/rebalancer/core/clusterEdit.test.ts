@@ -6,10 +6,11 @@ const known = ["10.0.0.1:6379", "10.0.0.2:6379"]
 
 describe("assumptions about a cluster", () => {
   it("add up", () => {
-    assert.deepStrictEqual(
-      readEdits(["add 2 nodes", "ADD 1", "drain 10.0.0.1:6379", "lose 10.0.0.2:6379"], known),
-      { add: 3, drain: ["10.0.0.1:6379"], lose: ["10.0.0.2:6379"] }
-    )
+    assert.deepStrictEqual(readEdits(["add 2 nodes", "ADD 1", "drain 10.0.0.1:6379", "lose 10.0.0.2:6379"], known), {
+      add: 3,
+      drain: ["10.0.0.1:6379"],
+      lose: ["10.0.0.2:6379"]
+    })
   })
 
   it.each(["add many", "add 0 nodes", "add 1001 nodes", "10.0.0.1:6379 down", ""])(

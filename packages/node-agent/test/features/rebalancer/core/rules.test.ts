@@ -18,9 +18,7 @@ describe("the findings about a user's shards", () => {
       move: { shard, source: "a", target: "b" },
       ageMillis
     }))
-    assert.deepStrictEqual(summariesOf({ runningMoves }), [
-      "still moving after 5 minutes: shard 1 from a to b"
-    ])
+    assert.deepStrictEqual(summariesOf({ runningMoves }), ["still moving after 5 minutes: shard 1 from a to b"])
   })
 
   it("name a node whose load is unknown", () => {
@@ -36,8 +34,6 @@ describe("the findings about a user's shards", () => {
   })
 
   it("leave out an election that has held back only one sweep", () => {
-    assert.isEmpty(
-      summariesOf({ hold: { reason: { _tag: "electing", group: "t1", detail: "" }, sweeps: 1 } })
-    )
+    assert.isEmpty(summariesOf({ hold: { reason: { _tag: "electing", group: "t1", detail: "" }, sweeps: 1 } }))
   })
 })

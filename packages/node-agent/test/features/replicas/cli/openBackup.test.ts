@@ -9,8 +9,7 @@ import { openBackup } from "../../../../src/features/replicas/cli/backupFile/ope
 import { describeName } from "../../../../src/runtime/backups/describeBackup.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
-const failureOf = <A, R>(work: Effect.Effect<A, Error, R>) =>
-  Effect.map(Effect.flip(work), ({ message }) => message)
+const failureOf = <A, R>(work: Effect.Effect<A, Error, R>) => Effect.map(Effect.flip(work), ({ message }) => message)
 
 /** The rows of the database that the command would send. */
 const rowsOf = Effect.fnUntraced(function* (path: string) {

@@ -95,9 +95,7 @@ it.effect("a difference is a finding until all voters agree, and never starts a 
 it.effect("a leader that differs from the other survivor is copied only once an operator has chosen it", () =>
   Effect.gen(function* () {
     const { on, request, run, says, start, state, steps, stop } = yield* platform
-    const [leader, ...followers] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
-      ({ node }) => node
-    )
+    const [leader, ...followers] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
     // Any node may have founded the group. Only n1 votes among the agents, so it must stay up, and gets the commands.
     const [other, dead] = followers[1] === "n1" ? followers.toReversed() : followers
     state.down.add(dead)
@@ -115,9 +113,7 @@ it.effect("a leader that differs from the other survivor is copied only once an 
 it.effect("a drain does not give up a voter that differs", () =>
   Effect.gen(function* () {
     const { layout, on, request, run, says, start, state } = yield* platform
-    const [leader, other, odd] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(
-      ({ node }) => node
-    )
+    const [leader, other, odd] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
     state.findings.acme = differing([on(odd)], [on(leader), on(other)])
     yield* says("status", /replicas\.differs/)
     yield* Effect.andThen(start("n4"), run(`drain ${odd}`))
@@ -187,23 +183,21 @@ it.effect("a damaged leader hands over and is rebuilt on its own machine, but on
   }).pipe(quickly)
 )
 
-it.effect(
-  "without a quorum, only a profile with requireLeader closes the port, and the address stays listed",
-  () =>
-    Effect.gen(function* () {
-      const { on, open, run, says } = yield* platform
-      on("n2").isRunning = on("n3").isRunning = false
-      yield* says("group show acme", /acme is unavailable[^]*n1\S+ is isolated/)
-      assert.strictEqual(open(), "n1")
-      on("n1").requireLeader = true
-      yield* soon(() => open() === "")
-      yield* Effect.sleep("20 seconds")
-      assert.strictEqual(open(), "")
-      assert.include(yield* run("group endpoints acme"), "n1")
-      Object.assign(on("n2"), { isRunning: true, exits: { count: 3, last: "SIGKILL" } })
-      yield* soon(() => open() === "n1 n2")
-      yield* says("status", /is unstable.*SIGKILL/)
-    }).pipe(quickly)
+it.effect("without a quorum, only a profile with requireLeader closes the port, and the address stays listed", () =>
+  Effect.gen(function* () {
+    const { on, open, run, says } = yield* platform
+    on("n2").isRunning = on("n3").isRunning = false
+    yield* says("group show acme", /acme is unavailable[^]*n1\S+ is isolated/)
+    assert.strictEqual(open(), "n1")
+    on("n1").requireLeader = true
+    yield* soon(() => open() === "")
+    yield* Effect.sleep("20 seconds")
+    assert.strictEqual(open(), "")
+    assert.include(yield* run("group endpoints acme"), "n1")
+    Object.assign(on("n2"), { isRunning: true, exits: { count: 3, last: "SIGKILL" } })
+    yield* soon(() => open() === "n1 n2")
+    yield* says("status", /is unstable.*SIGKILL/)
+  }).pipe(quickly)
 )
 
 it.effect("a backup that is dated in the future is listed last", () =>

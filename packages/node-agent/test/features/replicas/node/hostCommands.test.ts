@@ -62,12 +62,7 @@ it.effect("ignores orders that do not fit the stage of the move", () =>
     yield* Effect.all([order("Destroy", { name: "n4" }), learner, order("Prepare"), voter, ...tombstone])
     yield* Effect.all([learner, order("StopLearner"), learner, ...tombstone, voter, order("StopLearner")])
     yield* Effect.all([order("Prepare"), order("Finish"), voter, order("Destroy")])
-    assert.deepStrictEqual(steps(), [
-      "t1: prepare n4'",
-      "t1: start learner n4'",
-      "t1: stop n4'",
-      "t1: start voter n4'"
-    ])
+    assert.deepStrictEqual(steps(), ["t1: prepare n4'", "t1: start learner n4'", "t1: stop n4'", "t1: start voter n4'"])
   })
 )
 
@@ -114,8 +109,7 @@ it.effect("stops no replica when its move is cancelled, because it may have just
       const { boot, steps } = yield* makeNode
       const order = yield* boot
       yield* order("Prepare")
-      for (const step of role === "voter" ? ["learner", "voter"] : [role])
-        yield* order("Start", { role: step })
+      for (const step of role === "voter" ? ["learner", "voter"] : [role]) yield* order("Start", { role: step })
       const before = steps().length
       assert.strictEqual(yield* order("Cancel"), "ok")
       return steps().slice(before)

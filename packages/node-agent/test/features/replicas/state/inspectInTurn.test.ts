@@ -6,7 +6,10 @@ import { inspectInTurn } from "../../../../src/features/replicas/state/inspectIn
 
 const names = Array.from({ length: 20 }, (_, index) => `t${10 + index}`)
 
-/** Inspects twice at the same time. Each call of the driver takes `millis`, and fails if it selects `gone` or only groups that are `down`. */
+/**
+ * Inspects twice at the same time. Each call of the driver takes `millis`, and fails if it selects `gone` or only
+ * groups that are `down`.
+ */
 const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone, millis = 100 } = {}) {
   let [running, most, listed] = [0, 0, names]
   const inspect = Effect.fnUntraced(function* ({ groups }: { groups?: Array<string> }) {
@@ -28,9 +31,7 @@ const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone, millis = 10
       groups: up.map((name) => ({ name, kind: "group", copies: [] }))
     }
   })
-  const read = inspectInTurn(() => ({ inspect, groups: { list: Effect.sync(() => listed) } }))(
-    () => Duration.zero
-  )
+  const read = inspectInTurn(() => ({ inspect, groups: { list: Effect.sync(() => listed) } }))(() => Duration.zero)
   const both = yield* Effect.forkChild(Effect.all([read, read], { concurrency: 2 }))
   yield* TestClock.adjust("1 minute")
   const [{ findings, groups }] = yield* Fiber.join(both)

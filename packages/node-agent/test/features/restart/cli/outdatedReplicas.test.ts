@@ -4,8 +4,7 @@ import { dueReplicas, restartRefusal } from "../../../../src/features/restart/cl
 
 it("restarts a replica that is not outdated only if the operator has named it", () => {
   const replicas = ["hung", "outdated", "current"].map((name) => ({ name, answers: name !== "hung" }))
-  const due = (areNamed) =>
-    dueReplicas(replicas, [{ name: "outdated" }], undefined, areNamed).map(({ name }) => name)
+  const due = (areNamed) => dueReplicas(replicas, [{ name: "outdated" }], undefined, areNamed).map(({ name }) => name)
   assert.deepStrictEqual(due(true), ["hung", "outdated", "current"])
   assert.deepStrictEqual(due(false), ["outdated"])
 })

@@ -39,9 +39,7 @@ const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect
     request: requestOf(plainTerms, progress, view),
     view,
     progress
-  }).pipe(
-    Effect.match({ onSuccess: (done) => `restarted ${done.join()}`, onFailure: ({ detail }) => detail })
-  )
+  }).pipe(Effect.match({ onSuccess: (done) => `restarted ${done.join()}`, onFailure: ({ detail }) => detail }))
 }
 
 it.live("stops after a handover that may have lost writes, although the leader has moved", () =>

@@ -19,11 +19,7 @@ const viewOf = (runId: string, ...groups) => {
 /** The step after `n1` has restarted. The views are a second apart, and the first is from before the command. */
 const outcomeOf = (views, terms = {}) => {
   const [first] = views
-  const request = requestOf(
-    { ...plainTerms, allowsDowntime: true, ...terms },
-    { done: [], left: ["n1"] },
-    first
-  )
+  const request = requestOf({ ...plainTerms, allowsDowntime: true, ...terms }, { done: [], left: ["n1"] }, first)
   const { turn } = nextStep(request, first)
   const result = {
     before: first.nodes,
@@ -59,18 +55,12 @@ describe("a group's position", () => {
   it("may stay or rise, but not fall", () => {
     assert.strictEqual(after(stream(70), stream(70)), "EndTurn")
     assert.strictEqual(after(stream(70), stream(71)), "EndTurn")
-    assert.match(
-      after(stream(70), stream(69)),
-      /^Lost: .*stream ORDERS fell from 70 to 69 .*directory that n1/
-    )
+    assert.match(after(stream(70), stream(69)), /^Lost: .*stream ORDERS fell from 70 to 69 .*directory that n1/)
     assert.match(after(stream(70, replicated), stream(69, replicated)), /^Lost/)
   })
 
   it("is waited for while it cannot be read", () =>
-    assert.strictEqual(
-      after(stream(70), stream(undefined)),
-      "Wait: the last sequence of stream ORDERS cannot be read"
-    ))
+    assert.strictEqual(after(stream(70), stream(undefined)), "Wait: the last sequence of stream ORDERS cannot be read"))
 
   it("is not compared where --accept-loss has covered the group, and only there", () => {
     assert.strictEqual(withAcceptLoss({ isVolatile: true }), "EndTurn")

@@ -21,8 +21,8 @@ it("refuses a value that is unknown or an option, and one command for two nodes"
 })
 
 it("takes a command that cannot tell a host's nodes apart to stop the host, and runs it once there", () => {
-  const scopes = ["ssh {host} reboot", "ssh {host} restart {port}", "cycle {zone}", "echo ${host}"].map(
-    (line) => scopeOf(line.split(" "))
+  const scopes = ["ssh {host} reboot", "ssh {host} restart {port}", "cycle {zone}", "echo ${host}"].map((line) =>
+    scopeOf(line.split(" "))
   )
   assert.deepStrictEqual(scopes, ["host", "node", "zone", "node"])
   const neighbours = ["n1", "n2"].map((name) => ({ name, host: "h" }))

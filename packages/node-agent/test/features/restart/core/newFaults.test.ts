@@ -35,18 +35,13 @@ const lasting = (view) => [view, view, view]
 it("waits for a new problem to pass, and stops if it lasts", () => {
   const [well, full] = [viewOf(), viewOf([problem("n3")])]
   assert.deepStrictEqual(
-    [[full], [full, full, well], [full, well, full, full], lasting(full)].map((views) =>
-      stepAfter([well, ...views])
-    ),
+    [[full], [full, full, well], [full, well, full, full], lasting(full)].map((views) => stepAfter([well, ...views])),
     ["Wait", "Begin", "Wait", "Abort"]
   )
 })
 
 it("stops when a member has vanished", () =>
-  assert.strictEqual(
-    stepAfter([viewOf(), ...lasting(viewOf([], { members: members.slice(0, 3) }))]),
-    "Abort"
-  ))
+  assert.strictEqual(stepAfter([viewOf(), ...lasting(viewOf([], { members: members.slice(0, 3) }))]), "Abort"))
 
 it.each([
   ["Begin", "was there before", [problem("n3")], viewOf([problem("n3")])],
@@ -58,12 +53,7 @@ it.each([
     [problem("n1")],
     viewOf([problem("n3")], { groups: [{ ...group, leader: "n3" }] })
   ],
-  [
-    "Begin",
-    "any upgrade causes",
-    [],
-    viewOf([problem("n3", { level: "note", problemAfterMillis: 86_400_000 })])
-  ],
+  ["Begin", "any upgrade causes", [], viewOf([problem("n3", { level: "note", problemAfterMillis: 86_400_000 })])],
   ["Begin", "only clients cause", [], viewOf([problem("n3", { level: "outage", atStop: "tolerated" })])],
   ["Wait", "is a long sync", [], viewOf([problem("n3", { cause: "loading" })])]
 ])("the step is %s after a problem that %s", (step, _, before, after) =>

@@ -31,14 +31,7 @@ it("hands over the primary of a host whose replica was named, and lists only tha
 })
 
 it("restarts replicas before primaries", () =>
-  assert.deepStrictEqual(simulate(shards, Object.keys(shards.hosts)).done, [
-    "r1",
-    "r2",
-    "r3",
-    "p1",
-    "p2",
-    "p3"
-  ]))
+  assert.deepStrictEqual(simulate(shards, Object.keys(shards.hosts)).done, ["r1", "r2", "r3", "p1", "p2", "p3"]))
 
 const single = (name, leader, isVolatile): Group => ({
   name,
@@ -63,9 +56,7 @@ it("names every blocker before the first step, and takes each flag only for its 
 })
 
 it("promotes no replica that cannot stand in, and restarts that replica itself", () => {
-  const findings = [
-    { code: "x.user", level: "problem", members: ["r1"], summary: "no user", impairs: "copy" } as const
-  ]
+  const findings = [{ code: "x.user", level: "problem", members: ["r1"], summary: "no user", impairs: "copy" } as const]
   assert.include(simulate({ ...shards, findings }, ["p1"]).reasons, "r1 cannot stand in: no user")
   assert.strictEqual(simulate({ ...shards, findings }, ["r1"]).end, "Done")
 })
@@ -160,11 +151,7 @@ it("on any layout, either refuses before it acts, or restarts each node once, ha
       assert.deepStrictEqual([turns, handOverCount], [[], 0], said)
       continue
     }
-    assert.deepStrictEqual(
-      [end, isWell, done.toSorted(), turns.flat().toSorted()],
-      ["Done", true, names, names],
-      said
-    )
+    assert.deepStrictEqual([end, isWell, done.toSorted(), turns.flat().toSorted()], ["Done", true, names, names], said)
     const isAccepted = (harm: string) =>
       (terms.allowsDowntime && harm.startsWith("away")) || (terms.acceptsLoss && harm.startsWith("lost g"))
     assert.deepStrictEqual(
@@ -267,9 +254,7 @@ it("waits for a fact that becomes unreadable halfway", () => {
 })
 
 it("returns no leadership to a faulty copy, instead of refusing at the very end", () => {
-  const findings = [
-    { code: "x.disk", level: "problem", members: ["p1"], summary: "full", impairs: "copy" } as const
-  ]
+  const findings = [{ code: "x.disk", level: "problem", members: ["p1"], summary: "full", impairs: "copy" } as const]
   assert.include(simulate({ ...shards, findings }, ["p1"]), { end: "Done", handOverCount: 1 })
 })
 
@@ -290,10 +275,7 @@ it.each([
 })
 
 const stepWithUnfit = (isTemporary) =>
-  firstStep(
-    viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]),
-    ["p"]
-  )
+  firstStep(viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]), ["p"])
 
 it("waits for a successor whose unfitness ends by itself, and refuses any other", () => {
   assert.deepStrictEqual(stepWithUnfit(true), { _tag: "Wait", reasons: ["not ok to stop p: r is not ready"] })
@@ -301,9 +283,7 @@ it("waits for a successor whose unfitness ends by itself, and refuses any other"
 })
 
 it("calls a refused connection no fault until the node is overdue, and then says what check knows", () => {
-  const [before, down] = ["current", "down"].map((state) =>
-    viewWith([led("main", copy("p"), copy("r", { state }))])
-  )
+  const [before, down] = ["current", "down"].map((state) => viewWith([led("main", copy("p"), copy("r", { state }))]))
   const stepAfter = (atMillis) =>
     nextStep(
       {

@@ -43,8 +43,7 @@ export const simulate = (
   const isUp = (name) => now >= lives.get(name).upAt
   const isCurrent = (name) => now >= lives.get(name).currentAt
   const stateOf = (name) => (isCurrent(name) ? "current" : isUp(name) ? "behind" : "down")
-  const copyOf = (member, isVolatile?) =>
-    ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
+  const copyOf = (member, isVolatile?) => ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
 
   const view = (): View => {
     const primaries = groups.filter(({ rule }) => rule === "promotion").map(({ leader }) => copyOf(leader))
@@ -62,9 +61,7 @@ export const simulate = (
           leader,
           copies: copies.map((one) => copyOf(one, isVolatile))
         })),
-        ...(primaries.length === 0
-          ? []
-          : [{ kind: "vote", name: "of all", rule: "vote", copies: primaries } as const])
+        ...(primaries.length === 0 ? [] : [{ kind: "vote", name: "of all", rule: "vote", copies: primaries } as const])
       ],
       findings,
       unchecked

@@ -13,10 +13,7 @@ it.effect("a move that a new leader planned before it had loaded a pause is with
     // `Turns` waits until the leader has loaded what is stored.
     const whyNotNow = () => Effect.sync(() => void (decided = { ...decided, paused: { untilMillis: 1 } }))
     const placement = yield* Effect.provideContext(
-      orderedPlacement(
-        { read: Effect.succeed({ nodes: [] }) } as never,
-        { shards: Effect.succeed([]) } as never
-      ),
+      orderedPlacement({ read: Effect.succeed({ nodes: [] }) } as never, { shards: Effect.succeed([]) } as never),
       Context.make(Overrides, { latest: () => Effect.sync(() => decided) } as never).pipe(
         Context.add(Turns, { whyNotNow } as never),
         Context.add(Membership, { members: Effect.succeed([]) } as never)

@@ -64,9 +64,6 @@ describe("a cluster in which only a has room", () => {
   })
 
   it("says which primaries take no slots", () => {
-    assert.include(
-      explainFullPrimaries(snapshot, planShards(snapshot), "add one")[0],
-      "no slot may move to b or c"
-    )
+    assert.include(explainFullPrimaries(snapshot, planShards(snapshot), "add one")[0], "no slot may move to b or c")
   })
 })

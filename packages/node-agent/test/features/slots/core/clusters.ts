@@ -1,4 +1,7 @@
-/** Small clusters for the rules about drains and findings. A server's address is its id with a port; `a1` and `a2` share no host. */
+/**
+ * Small clusters for the rules about drains and findings. A server's address is its id with a port; `a1` and `a2` share
+ * no host.
+ */
 import type { AgentMember, Shard } from "../../../../src/engines/valkey/health/core/topology.ts"
 import { serverLabel } from "../../../../src/runtime/cluster/core/labels.ts"
 

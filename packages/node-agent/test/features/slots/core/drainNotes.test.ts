@@ -13,8 +13,7 @@ const afterUndrain = (subject: ReturnType<typeof about>, ...drains: ReadonlyArra
   return undrainNotes(topology, { record }, subject).join()
 }
 
-const advice = (...fit: ReadonlyArray<string>) =>
-  drainNotes(topology, { drained: [] }, about("a1", ...fit)).at(-1)
+const advice = (...fit: ReadonlyArray<string>) => drainNotes(topology, { drained: [] }, about("a1", ...fit)).at(-1)
 
 describe("the notes about a drain", () => {
   it("recommend a failover only to a replica that works", () => {

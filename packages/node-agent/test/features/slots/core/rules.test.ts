@@ -10,8 +10,7 @@ it("slots that stay for a large key are named, but not in the explanation of ano
   assert.isEmpty([...largeKeyNotes(ranges, 4000), ...largeKeyNotes([])])
 })
 
-const findingsWith = (facts) =>
-  applyRules(slotRules, { waits: [], largeKeySlots: [], lostPins: [], ...facts })
+const findingsWith = (facts) => applyRules(slotRules, { waits: [], largeKeySlots: [], lostPins: [], ...facts })
 const keysWith = (facts) => findingsWith(facts).map((finding) => findingKey(finding))
 const waitOf = (primary, isProblem = true) => ({
   primary,

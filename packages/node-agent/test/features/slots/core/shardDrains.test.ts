@@ -18,9 +18,7 @@ const drain = (node: string, servers?: ReadonlyArray<string>) => ({
   drained: [node],
   drainedServers: servers && [{ node, servers }]
 })
-const draining = (shards: ReadonlyArray<Shard>, drains: Drains) => [
-  ...drainingShards({ shards, members }, drains)
-]
+const draining = (shards: ReadonlyArray<Shard>, drains: Drains) => [...drainingShards({ shards, members }, drains)]
 
 const names = (drains: Drains, name: string) => drainedNames({ shards: before, members }, drains, name)
 
@@ -79,9 +77,6 @@ describe("a drain in a Valkey Cluster", () => {
 describe("a pin of a slot", () => {
   it("stays with its shard after a failover and a change of address", () => {
     const pins = [{ ...pinOfSlot(7), node: pinTarget({ ...before[0].servers[0], address: "gone:1" }) }]
-    assert.deepStrictEqual(
-      [...pinnedSlots([shard(10, "b1"), shard(10, "a2", "a1")], pins)],
-      [[7, "shard-a2"]]
-    )
+    assert.deepStrictEqual([...pinnedSlots([shard(10, "b1"), shard(10, "a2", "a1")], pins)], [[7, "shard-a2"]])
   })
 })

@@ -16,8 +16,7 @@ const open = Effect.fnUntraced(function* (obstacle?: string) {
   const slots = {
     cluster: { shards: Effect.succeed(survey.shards) },
     servers: { freshSurvey: Effect.succeed(survey), recentSurvey: Effect.succeed(survey) },
-    marksOf: () =>
-      Effect.succeed({ ofShard: () => ({}), ofServer: ({ id }) => ({ zone: zones[id], agents: [] }) }),
+    marksOf: () => Effect.succeed({ ofShard: () => ({}), ofServer: ({ id }) => ({ zone: zones[id], agents: [] }) }),
     failover: {
       obstacle: Effect.succeed(obstacle),
       promote: (replica, primary) => Effect.sync(() => promoted.push([replica.id, primary.id]))
@@ -37,28 +36,26 @@ const open = Effect.fnUntraced(function* (obstacle?: string) {
   return { primaries, promoted }
 })
 
-it.effect(
-  "a Cluster wants the failover that spreads its primaries, explains it, and promotes that replica",
-  () =>
-    Effect.gen(function* () {
-      const { primaries, promoted } = yield* open()
-      const reading = yield* primaries.fresh
-      const [wanted, ...more] = yield* reading.wanted
-      assert.isEmpty(more)
-      assert.include(wanted, {
-        to: "a2:6379",
-        veto: undefined,
-        command: "coterie leader a:6379 --transfer a2:6379"
-      })
-      assert.isUndefined(yield* wanted.obstacle)
-      const sentences = yield* reading.explain([{ ...wanted, waitsFor: "operators paused the agents" }])
-      assert.match(
-        sentences.get(wanted.group.name).join("\n"),
-        /a2:6379 should take over, because zone x.*paused the agents; by hand/
-      )
-      yield* wanted.group.failOver(wanted.to, { acceptsUnchecked: false })
-      assert.deepStrictEqual(promoted, [["a2", "a"]])
+it.effect("a Cluster wants the failover that spreads its primaries, explains it, and promotes that replica", () =>
+  Effect.gen(function* () {
+    const { primaries, promoted } = yield* open()
+    const reading = yield* primaries.fresh
+    const [wanted, ...more] = yield* reading.wanted
+    assert.isEmpty(more)
+    assert.include(wanted, {
+      to: "a2:6379",
+      veto: undefined,
+      command: "coterie leader a:6379 --transfer a2:6379"
     })
+    assert.isUndefined(yield* wanted.obstacle)
+    const sentences = yield* reading.explain([{ ...wanted, waitsFor: "operators paused the agents" }])
+    assert.match(
+      sentences.get(wanted.group.name).join("\n"),
+      /a2:6379 should take over, because zone x.*paused the agents; by hand/
+    )
+    yield* wanted.group.failOver(wanted.to, { acceptsUnchecked: false })
+    assert.deepStrictEqual(promoted, [["a2", "a"]])
+  })
 )
 
 it.effect("a wanted failover waits while slots move, and is dropped when its replica is about to stop", () =>

@@ -19,8 +19,7 @@ describe("the listener's framing", () => {
         const found = []
         for (let at = 0; at < bytes.length;) {
           framer.push(bytes.subarray(at, (at += Number(sizes.next().value))))
-          for (let next = framer.next(expected); next !== undefined; next = framer.next(expected))
-            found.push(next)
+          for (let next = framer.next(expected); next !== undefined; next = framer.next(expected)) found.push(next)
         }
         assert.deepEqual(
           found,

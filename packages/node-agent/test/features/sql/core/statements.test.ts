@@ -21,20 +21,14 @@ const examples = [
     "PIN GROUP IF NOT EXISTS $1 TO NODE $2",
     { _tag: "Pin", pinned: { kind: "group", group: "$1" }, node: "$2", ifNotExists: true }
   ],
-  [
-    "PIN SLOT 5 TO n1",
-    { _tag: "Pin", pinned: { kind: "slot", slot: "5" }, node: "'n1'", ifNotExists: false }
-  ],
+  ["PIN SLOT 5 TO n1", { _tag: "Pin", pinned: { kind: "slot", slot: "5" }, node: "'n1'", ifNotExists: false }],
   [
     "UNPIN SHARD IF EXISTS 3 OF rooms",
     { _tag: "Unpin", pinned: { kind: "shard", shard: "3", space: "'rooms'" }, ifExists: true }
   ],
   ["PAUSE IF NOT EXISTS FOR INTERVAL '1'", { _tag: "Pause", duration: "'1'", ifNotExists: true }],
   ["RESUME", { _tag: "Resume" }],
-  [
-    "SET LOCAL coterie.read_consistency TO Strong",
-    { _tag: "Set", name: "coterie.read_consistency", value: "strong" }
-  ]
+  ["SET LOCAL coterie.read_consistency TO Strong", { _tag: "Set", name: "coterie.read_consistency", value: "strong" }]
 ] as const
 
 const gap = fc.constantFrom(" ", "\n\t", "/* ; /* ' */ */", " -- ;'\n")
@@ -101,30 +95,19 @@ describe("the console's statements", () => {
     ["null", "NULL"],
     ["(NULL)"]
   ])("take the value %s as a driver writes it", (written, value = written) =>
-    assert.deepStrictEqual(
-      parse(`PIN SHARD ${written} OF ${written} TO ${written}; SHOW ROUTING ${written}`),
-      [
-        {
-          _tag: "Pin",
-          pinned: { kind: "shard", shard: value, space: value },
-          node: value,
-          ifNotExists: false
-        },
-        { _tag: "ShowRouting", key: value }
-      ]
-    )
+    assert.deepStrictEqual(parse(`PIN SHARD ${written} OF ${written} TO ${written}; SHOW ROUTING ${written}`), [
+      {
+        _tag: "Pin",
+        pinned: { kind: "shard", shard: value, space: value },
+        node: value,
+        ifNotExists: false
+      },
+      { _tag: "ShowRouting", key: value }
+    ])
   )
 
   it("take no expression as a value", () => {
-    for (const value of [
-      "(SELECT 1)",
-      "'a' || 'b'",
-      "('a'",
-      "'a'::",
-      "-'a'",
-      "10.0.0.1:6379",
-      "(".repeat(100_000)
-    ])
+    for (const value of ["(SELECT 1)", "'a' || 'b'", "('a'", "'a'::", "-'a'", "10.0.0.1:6379", "(".repeat(100_000)])
       assert.include(parse(`DRAIN NODE ${value}`), { code: "42601" }, value.slice(0, 20))
   })
 
@@ -180,8 +163,7 @@ describe("a rewritten query", () => {
     for (const text of ["SET NAMES 'LATIN1'", "set client_encoding to win1252"])
       assert.strictEqual(codeOf(text), "0A000", text)
     for (const value of ["'utf-8'", "UNICODE", "'SQL_ASCII'", "DEFAULT"])
-      for (const text of [`SET client_encoding=${value}`, `SET NAMES ${value}`])
-        assert.isUndefined(codeOf(text), text)
+      for (const text of [`SET client_encoding=${value}`, `SET NAMES ${value}`]) assert.isUndefined(codeOf(text), text)
   })
 
   it("is refused for a misspelt setting", () => {

@@ -25,9 +25,9 @@ const setUp = (more: object = {}) => {
   })
   const cache = makeTableCache()
   const read = (stalenessMillis: number) =>
-    Effect.flatMap(monotonicMillis, (beganMillis) =>
-      cache.read(table, { beganMillis, stalenessMillis })
-    ).pipe(Effect.provideContext(unused))
+    Effect.flatMap(monotonicMillis, (beganMillis) => cache.read(table, { beganMillis, stalenessMillis })).pipe(
+      Effect.provideContext(unused)
+    )
   return {
     agent,
     cache,

@@ -1,10 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import {
-  type JoinObservation,
-  notJoined,
-  watchJoin
-} from "../../../../src/runtime/cluster/core/startupJoin.ts"
+import { type JoinObservation, notJoined, watchJoin } from "../../../../src/runtime/cluster/core/startupJoin.ts"
 
 const alone = { hasCompany: false, isJoining: false }
 

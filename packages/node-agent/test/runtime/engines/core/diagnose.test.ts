@@ -8,9 +8,7 @@ import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.t
 const three = membersOn("a", "b", "c")
 const current = { n1: "current", n2: "current", n3: "current" } as const
 const silent = (members: ReadonlyArray<EngineMember>, cause: SilenceCause, ...names: ReadonlyArray<string>) =>
-  members.map((member) =>
-    names.includes(member.name) ? { ...member, silence: { cause, detail: "why" } } : member
-  )
+  members.map((member) => (names.includes(member.name) ? { ...member, silence: { cause, detail: "why" } } : member))
 const levelsAndCodes = (reading: EngineReading) =>
   diagnose(reading).findings.map(({ code, level }) => `${level} ${code}`)
 const sentences = (reading: EngineReading) => diagnose(reading).findings.map(sentenceOf).join("\n")
@@ -33,10 +31,7 @@ describe("diagnose", () => {
   it.for(SilenceCause.literals)("says to start a member only if nothing listens there: %s", (cause) => {
     const reading = readingOf(silent(three, cause, "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings, verdict } = diagnose(reading)
-    assert.deepStrictEqual(
-      [verdict, findings.map((one) => [one.members, one.cause])],
-      ["degraded", [[["n3"], cause]]]
-    )
+    assert.deepStrictEqual([verdict, findings.map((one) => [one.members, one.cause])], ["degraded", [[["n3"], cause]]])
     assert.strictEqual(sentences(reading).includes("start n3"), cause === "refused")
     assert.include(sentences(reading), "if another member fails, group db will stop")
   })
@@ -81,10 +76,9 @@ describe("diagnose", () => {
       summary: ""
     } as const
     const reading = readingOf(members, groupOf("db", copies, { leader: undefined }))
-    assert.deepStrictEqual(
-      levelsAndCodes({ ...reading, findings: [{ ...finding, members: ["n3", "n4", "n5"] }] }),
-      ["outage x.isolated"]
-    )
+    assert.deepStrictEqual(levelsAndCodes({ ...reading, findings: [{ ...finding, members: ["n3", "n4", "n5"] }] }), [
+      "outage x.isolated"
+    ])
   })
 
   it.for([
@@ -134,10 +128,7 @@ describe("diagnose", () => {
   })
 
   it("does not offer to remove a member that holds an only copy", () => {
-    const reading = readingOf(
-      silent(three, "refused", "n3"),
-      groupOf("db", { n3: "down" }, { leader: undefined })
-    )
+    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { n3: "down" }, { leader: undefined }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
     assert.strictEqual(
       findings.find(({ code }) => code === "member.silent")?.remedy,
@@ -149,10 +140,7 @@ describe("diagnose", () => {
     const members = silent(three, "refused", "n3").map(({ silence, ...member }) =>
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
     )
-    assert.include(
-      sentences(readingOf(members, groupOf("db", { ...current, n3: "down" }))),
-      "if it runs, check"
-    )
+    assert.include(sentences(readingOf(members, groupOf("db", { ...current, n3: "down" }))), "if it runs, check")
   })
 
   it("does not blame Coterie's certificates if the members refuse each other's", () => {
@@ -160,41 +148,25 @@ describe("diagnose", () => {
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
     )
     const { findings } = diagnose(readingOf(members, groupOf("db", { ...current, n3: "cutOff" })))
-    assert.strictEqual(
-      findings[0]?.remedy,
-      "correct the members' peer certificates, or the CA that they trust"
-    )
+    assert.strictEqual(findings[0]?.remedy, "correct the members' peer certificates, or the CA that they trust")
   })
 
   it("does not say to start a member that the others still reach", () => {
-    const members = silent(three, "refused", "n3").map((member) =>
-      Object.assign(member, { isReachedByPeers: true })
-    )
+    const members = silent(three, "refused", "n3").map((member) => Object.assign(member, { isReachedByPeers: true }))
     assert.notInclude(sentences(readingOf(members, groupOf("db", current))), "start")
   })
 
-  it.for(["timedOut", "unknown"] as const)(
-    "says that the others cannot reach a member either: %s",
-    (cause) => {
-      const members = silent(three, cause, "n3").map((member) =>
-        Object.assign(member, { isReachedByPeers: false })
-      )
-      assert.include(
-        sentences(readingOf(members, groupOf("db", current))),
-        "the other members cannot reach it"
-      )
-    }
-  )
+  it.for(["timedOut", "unknown"] as const)("says that the others cannot reach a member either: %s", (cause) => {
+    const members = silent(three, cause, "n3").map((member) => Object.assign(member, { isReachedByPeers: false }))
+    assert.include(sentences(readingOf(members, groupOf("db", current))), "the other members cannot reach it")
+  })
 
-  it.for(["otherCluster", "staleAddress"] as const)(
-    "advises no change of members without a quorum: %s",
-    (cause) => {
-      const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { recovery: "recover" })
-      const text = sentences(readingOf(silent(three, cause, "n2", "n3"), group))
-      assert.match(text, /n2 and n3 are (not taking part|unreachable); recover/)
-      assert.notMatch(text, /remove it|add it/)
-    }
-  )
+  it.for(["otherCluster", "staleAddress"] as const)("advises no change of members without a quorum: %s", (cause) => {
+    const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { recovery: "recover" })
+    const text = sentences(readingOf(silent(three, cause, "n2", "n3"), group))
+    assert.match(text, /n2 and n3 are (not taking part|unreachable); recover/)
+    assert.notMatch(text, /remove it|add it/)
+  })
 
   it("offers no forced recovery while the missing voters run", () => {
     const group = groupOf("db", { n1: "current", n2: "cutOff", n3: "cutOff" }, { recovery: "recover" })
@@ -203,15 +175,8 @@ describe("diagnose", () => {
 
   it("puts a lost quorum first, once for all groups that lost it", () => {
     const copies = { n1: "behind", n2: "down", n3: "down" } as const
-    const reading = readingOf(
-      silent(three, "refused", "n2", "n3"),
-      groupOf("a", copies),
-      groupOf("b", copies)
-    )
-    assert.strictEqual(
-      diagnose(reading).findings[0]?.summary,
-      "groups a and b have no quorum: n2 and n3 are down"
-    )
+    const reading = readingOf(silent(three, "refused", "n2", "n3"), groupOf("a", copies), groupOf("b", copies))
+    assert.strictEqual(diagnose(reading).findings[0]?.summary, "groups a and b have no quorum: n2 and n3 are down")
   })
 
   it("does not call a quorum lost while enough voters run without a leader", () => {
@@ -245,14 +210,8 @@ describe("diagnose", () => {
   })
 
   it("names data whose only copy is down", () => {
-    const reading = readingOf(
-      silent(three, "refused", "n3"),
-      groupOf("SOLO", { n3: "down" }, { kind: "stream" })
-    )
-    assert.strictEqual(
-      diagnose(reading).findings[0]?.summary,
-      "stream SOLO has no copy that serves: n3 is down"
-    )
+    const reading = readingOf(silent(three, "refused", "n3"), groupOf("SOLO", { n3: "down" }, { kind: "stream" }))
+    assert.strictEqual(diagnose(reading).findings[0]?.summary, "stream SOLO has no copy that serves: n3 is down")
   })
 
   it("turns a copy that stays behind into a problem", () => {
@@ -274,17 +233,12 @@ describe("diagnose", () => {
 
   it("calls a shard on one host a problem only if every shard could have a copy elsewhere", () => {
     assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "b", "c")), ["problem host.badLayout"])
-    assert.include(
-      sentences(shards("a", "a", "b", "c")),
-      "the loss of host a would lose every copy of shard 1"
-    )
+    assert.include(sentences(shards("a", "a", "b", "c")), "the loss of host a would lose every copy of shard 1")
     assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "a", "b")), ["note host.singlePointOfFailure"])
   })
 
   it("computes each host's loss from the present state", () => {
-    const { losses } = diagnose(
-      readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
-    )
+    const { losses } = diagnose(readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" })))
     assert.deepStrictEqual(
       losses.map(({ stops }) => stops),
       [["group db"], ["group db"], []]

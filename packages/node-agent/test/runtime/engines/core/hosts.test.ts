@@ -42,8 +42,7 @@ it("judges each engine on a host, whatever that engine calls it", () => {
   assert.match(reasons.join(), /db0: .*db1: /)
 })
 
-const hostsIn = (template, by) =>
-  [...commandsFor(template, nodesOf(mixed), by).values()].map(([host]) => host)
+const hostsIn = (template, by) => [...commandsFor(template, nodesOf(mixed), by).values()].map(([host]) => host)
 
 it("runs a host's command once, and gives a node's command that node's own spelling", () => {
   assert.deepStrictEqual(hostsIn(["{host}"], "host"), ["kv1", "kv1", "10.0.0.2", "kv1"])

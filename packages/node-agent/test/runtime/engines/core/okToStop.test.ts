@@ -13,8 +13,7 @@ const vote = (...names: ReadonlyArray<string>) =>
     rule: "vote"
   })
 
-const whyNot = (group: ReplicaGroup, ...names: ReadonlyArray<string>) =>
-  okToStop(readingOf(five, group), names).reasons
+const whyNot = (group: ReplicaGroup, ...names: ReadonlyArray<string>) => okToStop(readingOf(five, group), names).reasons
 
 const withLearner = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
@@ -44,16 +43,12 @@ describe("okToStop", () => {
     assert.deepStrictEqual(whyNot({ ...group, copies }, "n1"), [
       "group db would stop, because no replica can take over"
     ])
-    assert.deepStrictEqual(whyNot(vote("n1"), "n1"), [
-      "group primaries would stop, because no other member votes"
-    ])
+    assert.deepStrictEqual(whyNot(vote("n1"), "n1"), ["group primaries would stop, because no other member votes"])
   })
 
   it("does not ask a member of a vote to catch up", () => {
     const group = groupOf("primaries", { ...current, n5: "unknown" }, { rule: "vote" })
-    assert.deepStrictEqual(whyNot(group, "n2"), [
-      "it could not be checked whether n5 takes part in group primaries"
-    ])
+    assert.deepStrictEqual(whyNot(group, "n2"), ["it could not be checked whether n5 takes part in group primaries"])
   })
 
   it("counts a member that is down already, once", () => {
@@ -76,10 +71,7 @@ describe("okToStop", () => {
         whyNot(withLearner(groupOf("db", { n1: "current" })), "n1"),
         whyNot(three, "n1", "n2"),
         whyNot(withLearner(three), "n2"),
-        whyNot(
-          withLearner(groupOf("db", { n1: "current", n2: "current" }, { rule: "promotion", copiesMin: 2 })),
-          "n2"
-        )
+        whyNot(withLearner(groupOf("db", { n1: "current", n2: "current" }, { rule: "promotion", copiesMin: 2 })), "n2")
       ],
       [
         ["group db would stop, because no majority would remain"],
@@ -91,9 +83,7 @@ describe("okToStop", () => {
   })
 
   it("allows no stop while no member can be read", () => {
-    const members = membersOn("a").map((member) =>
-      Object.assign(member, { silence: { cause: "login", detail: "" } })
-    )
+    const members = membersOn("a").map((member) => Object.assign(member, { silence: { cause: "login", detail: "" } }))
     const reading = readingOf(members, groupOf("db", { n1: "unknown" }, { leader: undefined }))
     assert.include(okToStop(reading, ["n1"]).reasons, "no member of group db can be read")
   })
@@ -131,15 +121,12 @@ describe("okToStop", () => {
       findings: [finding("view", ["n1"], "alone")]
     }
     assert.deepStrictEqual(okToStop(reading, ["n2"]).reasons, ["alone"])
-    assert.deepStrictEqual(
-      answerStop([{ name: "e", reading }], { nodes: ["unseen"], hosts: [], zones: [] }),
-      {
-        isOk: false,
-        members: ["unseen"],
-        reasons: ["alone"],
-        notes: []
-      }
-    )
+    assert.deepStrictEqual(answerStop([{ name: "e", reading }], { nodes: ["unseen"], hosts: [], zones: [] }), {
+      isOk: false,
+      members: ["unseen"],
+      reasons: ["alone"],
+      notes: []
+    })
   })
 
   it("keeps a majority that can reach each other", () => {
@@ -177,10 +164,7 @@ describe("okToStop", () => {
   })
 
   it("says that stopping a leader pauses writes", () => {
-    assert.match(
-      okToStop(readingOf(five, groupOf("db", current)), ["n1"]).notes.join(),
-      /group db will pause/
-    )
+    assert.match(okToStop(readingOf(five, groupOf("db", current)), ["n1"]).notes.join(), /group db will pause/)
   })
 
   it("lets a primary stop only if a current replica may take over, and the other primaries can vote for it", () => {
@@ -239,15 +223,10 @@ describe("answerStop", () => {
   })
 
   it("says no for a zone while a member's zone is not known", () => {
-    const members = five.map((member, index) =>
-      index === 0 ? member : { name: member.name, zone: `z${index}` }
-    )
-    assert.deepInclude(
-      answerStop([{ ...db, reading: { ...db.reading, members } }], { ...nothing, zones: ["z1"] }),
-      {
-        reasons: ["the zone of n1 is not known; name the nodes instead"]
-      }
-    )
+    const members = five.map((member, index) => (index === 0 ? member : { name: member.name, zone: `z${index}` }))
+    assert.deepInclude(answerStop([{ ...db, reading: { ...db.reading, members } }], { ...nothing, zones: ["z1"] }), {
+      reasons: ["the zone of n1 is not known; name the nodes instead"]
+    })
   })
 
   it("says no if any engine on the host would stop, or cannot be read", () => {
@@ -279,9 +258,7 @@ describe("what bears on a stop", () => {
     [{ atStop: "unsafeAsLeader" }, ["n2", "n3"]],
     [{ level: "outage" }, []],
     [{ level: "outage", atStop: "safe" }, ["n1", "n2", "n3"]]
-  ])("a finding with %o lets %o stop", (fields, names) =>
-    assert.deepStrictEqual(mayStop(withFinding(fields)), names)
-  )
+  ])("a finding with %o lets %o stop", (fields, names) => assert.deepStrictEqual(mayStop(withFinding(fields)), names))
 
   it("says so when --ignore does not waive a finding", () =>
     assert.match(
@@ -310,9 +287,7 @@ describe("what bears on a stop", () => {
     "so does a driver's finding about one group, with %o",
     (fields) => {
       const other = groupOf("db:2", { n3: "current", n4: "current", n5: "current" })
-      const findings = [
-        { ...finding(undefined, ["n4"], "it is full"), subject: "group db:2: quota", ...fields }
-      ]
+      const findings = [{ ...finding(undefined, ["n4"], "it is full"), subject: "group db:2: quota", ...fields }]
       assert.deepStrictEqual(mayStop({ ...readingOf(five, group, other), findings }), ["n1", "n2"])
     }
   )

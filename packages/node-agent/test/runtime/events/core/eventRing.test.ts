@@ -1,12 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import {
-  append,
-  eventsAfter,
-  makeEventRing,
-  oldestId
-} from "../../../../src/runtime/events/core/eventRing.ts"
+import { append, eventsAfter, makeEventRing, oldestId } from "../../../../src/runtime/events/core/eventRing.ts"
 
 /** A ring after so many events, each its own number. */
 const ringOf = (count: number, capacity: number, firstId = 100) => {

@@ -50,11 +50,7 @@ describe("a problem is resolved", () => {
 
   it("when its agent is back, not when the engine node beside it dies too", () => {
     const alone = "n3 has no live agent, so its leaders are not moved; start agent n3"
-    assert.deepStrictEqual(watch(without(true), without(false), oneDown).told, [
-      alone,
-      silent,
-      `over: ${alone}`
-    ])
+    assert.deepStrictEqual(watch(without(true), without(false), oneDown).told, [alone, silent, `over: ${alone}`])
   })
 
   it("when status names no trouble, though nobody can tell about the replica", () => {

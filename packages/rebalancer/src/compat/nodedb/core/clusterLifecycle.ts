@@ -10,14 +10,7 @@ export type ClusterLifecycle =
   | { readonly _tag: "Failed"; readonly reason: string }
 
 /** Labels of the stages, in the order in which they are shown. */
-export const clusterLifecycleLabels = [
-  "starting",
-  "restarting",
-  "bootstrapping",
-  "joining",
-  "ready",
-  "failed"
-] as const
+export const clusterLifecycleLabels = ["starting", "restarting", "bootstrapping", "joining", "ready", "failed"] as const
 
 /** The stage's label. */
 export const clusterLifecycleLabel = (state: ClusterLifecycle): (typeof clusterLifecycleLabels)[number] => {

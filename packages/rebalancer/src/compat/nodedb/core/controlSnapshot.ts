@@ -24,7 +24,10 @@ export interface NodeObservations {
 /** A snapshot whose shards are the groups, with the way back. */
 export interface ControlView {
   readonly snapshot: ClusterSnapshot
-  /** The groups whose lead changes hands, one move each: what else a planner may want, the control state has no move for. */
+  /**
+   * The groups whose lead changes hands, one move each: what else a planner may want, the control state has no move
+   * for.
+   */
   readonly toPlannedMoves: (moves: ReadonlyArray<ShardMove>) => ReadonlyArray<PlannedMove>
 }
 
@@ -37,8 +40,9 @@ const conditions: Readonly<Record<NodeState, NodeCondition>> = {
 }
 
 /**
- * Groups are what moves, so they are the snapshot's shards, ascending. A group without shards is left out, as is one whose leader is
- * unknown: somebody may lead it. A node that leads or reports without being in the topology counts as removed.
+ * Groups are what moves, so they are the snapshot's shards, ascending. A group without shards is left out, as is one
+ * whose leader is unknown: somebody may lead it. A node that leads or reports without being in the topology counts as
+ * removed.
  */
 export const viewControlState = (
   { routing, topology }: ControlState,

@@ -1,12 +1,6 @@
 /** The cluster's control state and what a move does to it. */
 import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
-import {
-  addGroupLearner,
-  promoteGroupLearner,
-  removeGroupMember,
-  type RoutingTable,
-  setLeader
-} from "./routing.ts"
+import { addGroupLearner, promoteGroupLearner, removeGroupMember, type RoutingTable, setLeader } from "./routing.ts"
 import { isActive, type Topology } from "./topology.ts"
 
 /** Everything the control plane agrees on; both parts change together under one revision. */
@@ -21,8 +15,9 @@ export type MoveOutcome =
   | { readonly _tag: "Refused"; readonly reason: string }
 
 /**
- * Hands the group's lead from the move's source to its target. A target without a replica takes the source's place, so that no move adds a
- * voter; a target that votes already only takes the lead. A move planned on an older state is refused when the world has moved on.
+ * Hands the group's lead from the move's source to its target. A target without a replica takes the source's place, so
+ * that no move adds a voter; a target that votes already only takes the lead. A move planned on an older state is
+ * refused when the world has moved on.
  */
 export const applyMove = (state: ControlState, move: PlannedMove): MoveOutcome => {
   const refused = refusal(state, move)

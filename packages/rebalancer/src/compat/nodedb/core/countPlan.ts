@@ -1,4 +1,7 @@
-/** The count planner of the `nodedbCompat` policy: every active node ends up with the same number of shards, give or take one. */
+/**
+ * The count planner of the `nodedbCompat` policy: every active node ends up with the same number of shards, give or
+ * take one.
+ */
 import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
 import { compareIds } from "./order.ts"
 import type { RoutingTable } from "./routing.ts"
@@ -17,8 +20,9 @@ export type CountPlan =
   | { readonly _tag: "NoActiveNodes" }
 
 /**
- * Plans by number of shards alone. A shard belongs to the leader of its group; shards led by nobody, or by a node that is not active, are
- * left alone. Node ids ascending: the first ones keep the remainder, donors give their highest shards first, receivers fill up in order.
+ * Plans by number of shards alone. A shard belongs to the leader of its group; shards led by nobody, or by a node that
+ * is not active, are left alone. Node ids ascending: the first ones keep the remainder, donors give their highest
+ * shards first, receivers fill up in order.
  */
 export const countPlan = (routing: RoutingTable, topology: Topology): CountPlan => {
   const nodes = [...topology.nodes.keys()].filter((id) => isActive(topology, id)).toSorted(compareIds)
@@ -28,9 +32,7 @@ export const countPlan = (routing: RoutingTable, topology: Topology): CountPlan 
   const remainder = routing.shards.length % nodes.length
   const ideal = (index: number) => share + (index < remainder ? 1 : 0)
 
-  const given = nodes.flatMap((source, index) =>
-    (shardsOf.get(source) ?? []).slice(ideal(index)).toReversed()
-  )
+  const given = nodes.flatMap((source, index) => (shardsOf.get(source) ?? []).slice(ideal(index)).toReversed())
   const vacancies = nodes.flatMap((target, index) =>
     Array.from({ length: Math.max(0, ideal(index) - (shardsOf.get(target)?.length ?? 0)) }, () => target)
   )

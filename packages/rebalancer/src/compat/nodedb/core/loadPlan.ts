@@ -1,8 +1,10 @@
 /**
- * The load planner of the `nodedbCompat` policy: a pure function of loads, routing and topology, whatever order they come in.
+ * The load planner of the `nodedbCompat` policy: a pure function of loads, routing and topology, whatever order they
+ * come in.
  *
- * It moves leadership from nodes above the mean score to active nodes below it, round robin, one move per group and hot node. Known limits
- * are part of the rule: it does not ask what a move would improve, and a node that drains is never relieved.
+ * It moves leadership from nodes above the mean score to active nodes below it, round robin, one move per group and hot
+ * node. Known limits are part of the rule: it does not ask what a move would improve, and a node that drains is never
+ * relieved.
  */
 import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
 import { type LoadRecord, type LoadWeights, normalizedScore } from "./load.ts"
@@ -47,7 +49,10 @@ export type NoPlanReason =
   /** Nothing that may move would improve anything; `detail` says why where the planner knows. */
   | { readonly _tag: "nothingToMove"; readonly detail?: string }
 
-/** Moves in the order in which they were chosen, or the reason why there are none; and the scores behind it, coldest first. */
+/**
+ * Moves in the order in which they were chosen, or the reason why there are none; and the scores behind it, coldest
+ * first.
+ */
 export type LoadPlan = { readonly scores: ReadonlyArray<NodeScore> } & (
   | { readonly _tag: "Planned"; readonly moves: ReadonlyArray<PlannedMove> }
   | { readonly _tag: "NoPlan"; readonly reason: NoPlanReason }
@@ -132,8 +137,7 @@ const chooseMoves = (
       // The cursor over targets is the number of moves so far.
       const target = cold[moves.length % cold.length]
       const moved = movesOf.get(group) ?? 0
-      if (moved >= maxMovesPerGroup || shard === undefined || target === undefined || target === source)
-        continue
+      if (moved >= maxMovesPerGroup || shard === undefined || target === undefined || target === source) continue
       movesOf.set(group, moved + 1)
       moves.push({ shard, source, target, group })
     }

@@ -1,8 +1,8 @@
 /** The two sort orders that plans depend on. */
 
 /**
- * Orders node ids by UTF-16 code unit, so every node sorts them alike whatever its locale. Ids that are numbers sort as text: "10" before
- * "9"; pad them where numeric order matters.
+ * Orders node ids by UTF-16 code unit, so every node sorts them alike whatever its locale. Ids that are numbers sort as
+ * text: "10" before "9"; pad them where numeric order matters.
  */
 export const compareIds = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 

@@ -1,8 +1,8 @@
 /**
  * Requests per second of one shard, cheap enough to count every request.
  *
- * The window is lazy: nothing runs between requests. The first access after a second or more closes it, and its rate holds until the next
- * window closes. Rates are fixed-point: hundredths of a hertz.
+ * The window is lazy: nothing runs between requests. The first access after a second or more closes it, and its rate
+ * holds until the next window closes. Rates are fixed-point: hundredths of a hertz.
  */
 
 /** A counting window of about one second, and the rate of the one before. */

@@ -1,8 +1,8 @@
 /**
  * The routing table: shard -> group -> leader.
  *
- * Tables are immutable. Every operation returns the same object when it changed nothing, so `after !== before` says whether it did; a real
- * change raises `version` by one.
+ * Tables are immutable. Every operation returns the same object when it changed nothing, so `after !== before` says
+ * whether it did; a real change raises `version` by one.
  */
 import { invariant } from "./invariant.ts"
 
@@ -45,8 +45,9 @@ export interface UniformLayout {
 }
 
 /**
- * Spreads shards and groups evenly: shard `i` belongs to group `1 + i mod groups`, group `1 + k` lives on the nodes from
- * `k * replicationFactor` on, wrapping around, and its first member leads. Group 0 is for metadata: it has no shards.
+ * Spreads shards and groups evenly: shard `i` belongs to group `1 + i mod groups`, group `1 + k` lives on the nodes
+ * from `k * replicationFactor` on, wrapping around, and its first member leads. Group 0 is for metadata: it has no
+ * shards.
  */
 export const uniformRouting = ({
   groups,
@@ -101,11 +102,7 @@ export const reassignShard = (table: RoutingTable, shard: number, group: number)
 }
 
 /** Replaces the voters of a group; leader and learners stay. */
-export const setGroupMembers = (
-  table: RoutingTable,
-  group: number,
-  members: ReadonlyArray<string>
-): RoutingTable =>
+export const setGroupMembers = (table: RoutingTable, group: number, members: ReadonlyArray<string>): RoutingTable =>
   changeGroup(table, group, (current) =>
     sameIds(current.members, members) ? current : { ...current, members: [...members] }
   )
@@ -139,8 +136,7 @@ export const promoteGroupLearner = (table: RoutingTable, group: number, node: st
       : current
   )
 
-const isReplica = (group: Group, node: string): boolean =>
-  group.members.includes(node) || group.learners.includes(node)
+const isReplica = (group: Group, node: string): boolean => group.members.includes(node) || group.learners.includes(node)
 
 const sameIds = (a: ReadonlyArray<string>, b: ReadonlyArray<string>): boolean =>
   a.length === b.length && a.every((id, index) => id === b[index])

@@ -2,8 +2,8 @@
 import { shardCount } from "./routing.ts"
 
 /**
- * The shard of a collection: a 16-bit rolling hash (times 31, plus byte) of its UTF-8 name, modulo the number of shards. Default 1024 shards;
- * above 65,536 the hash reaches only the first ones.
+ * The shard of a collection: a 16-bit rolling hash (times 31, plus byte) of its UTF-8 name, modulo the number of
+ * shards. Default 1024 shards; above 65,536 the hash reaches only the first ones.
  */
 export const shardOfCollection = (name: string, shards: number = shardCount): number => {
   let hash = 0

@@ -1,7 +1,8 @@
 /**
  * The topology: which nodes belong to the cluster and what each may do.
  *
- * Topologies are immutable. Every operation returns the same object when it changed nothing; a real change raises `version` by one.
+ * Topologies are immutable. Every operation returns the same object when it changed nothing; a real change raises
+ * `version` by one.
  */
 
 /** Codes of the node states as they are stored and shown. */
@@ -40,10 +41,7 @@ export type NewNode = Pick<NodeInfo, "id" | "address"> & Partial<NodeInfo>
 
 /** A topology of these nodes, active unless they say otherwise. */
 export const activeTopology = (nodes: ReadonlyArray<NewNode>): Topology =>
-  nodes.reduce(
-    (topology, node) => putNode(topology, { ...node, state: node.state ?? "active" }),
-    emptyTopology
-  )
+  nodes.reduce((topology, node) => putNode(topology, { ...node, state: node.state ?? "active" }), emptyTopology)
 
 /** Whether a node in this state has a vote. */
 export const isVoter = (state: NodeState): boolean => state === "active"
@@ -52,8 +50,7 @@ export const isVoter = (state: NodeState): boolean => state === "active"
 export const receivesLog = (state: NodeState): boolean => state === "active" || state === "learner"
 
 /** Whether the node is known and active. */
-export const isActive = (topology: Topology, id: string): boolean =>
-  topology.nodes.get(id)?.state === "active"
+export const isActive = (topology: Topology, id: string): boolean => topology.nodes.get(id)?.state === "active"
 
 /** Adds a node, or replaces what is known about it; a new node starts as joining unless it says otherwise. */
 export const putNode = (topology: Topology, node: NewNode): Topology =>
@@ -92,9 +89,7 @@ export interface LearnerLag {
 
 /** Makes a learner an active voter once it has caught up (lag at most the limit); changes nothing for any other node. */
 export const promoteToVoter = (topology: Topology, id: string, { lag, lagMax }: LearnerLag): Topology =>
-  topology.nodes.get(id)?.state === "learner" && lag <= lagMax
-    ? setNodeState(topology, id, "active")
-    : topology
+  topology.nodes.get(id)?.state === "learner" && lag <= lagMax ? setNodeState(topology, id, "active") : topology
 
 const withNodes = (topology: Topology, nodes: ReadonlyMap<string, NodeInfo>): Topology => ({
   version: topology.version + 1,

@@ -21,7 +21,10 @@ type Servers = Pick<Plan, "name" | "primary" | "replicas">
 export const primariesIn = ({ roles }: Aftermath): ReadonlyArray<string> =>
   [...roles].flatMap(([server, role]) => (role === "primary" ? [server] : []))
 
-/** One sentence for each fault, with its repair. Empty if there is one primary, a Sentinel names it, and no pause is left. */
+/**
+ * One sentence for each fault, with its repair. Empty if there is one primary, a Sentinel names it, and no pause is
+ * left.
+ */
 export const faultsIn = (plan: Servers, left: Aftermath): ReadonlyArray<string> => [
   ...roleFaults(plan, left),
   ...(left.isPaused ? [`${plan.primary.name} may still hold back writes; run CLIENT UNPAUSE there`] : [])
@@ -37,9 +40,7 @@ const roleFaults = ({ name, primary, replicas }: Servers, left: Aftermath): Read
   const follow = `REPLICAOF ${host} ${port}`
   const others = primaries.filter((server) => server !== chosen.name)
   if (!left.roles.has(chosen.name))
-    return [
-      `the Sentinels name ${chosen.name} as the primary of ${name}, but it does not answer; run coterie check`
-    ]
+    return [`the Sentinels name ${chosen.name} as the primary of ${name}, but it does not answer; run coterie check`]
   if (!primaries.includes(chosen.name))
     return [
       `the Sentinels send clients to ${chosen.name}, which is a replica, and ${others.length === 0 ? "no server" : listed(others)} is the primary of ${name}; unless they correct that, run SENTINEL FAILOVER ${name}`
@@ -50,7 +51,5 @@ const roleFaults = ({ name, primary, replicas }: Servers, left: Aftermath): Read
     ]
   return left.roles.has(primary.name)
     ? []
-    : [
-        `${primary.name} does not answer; if it is still a primary, run ${follow} there, or writes to it will be lost`
-      ]
+    : [`${primary.name} does not answer; if it is still a primary, run ${follow} there, or writes to it will be lost`]
 }

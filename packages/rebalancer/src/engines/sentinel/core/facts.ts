@@ -1,4 +1,7 @@
-/** Combines the responses: which server is whose primary, and what each Sentinel sees. A server's report about itself takes precedence. */
+/**
+ * Combines the responses: which server is whose primary, and what each Sentinel sees. A server's report about itself
+ * takes precedence.
+ */
 import {
   answers,
   fieldOf,
@@ -8,15 +11,7 @@ import {
   withLinks
 } from "../../valkey/core/facts/serverFacts.ts"
 import { clientFor } from "../../valkey/core/valkeyCommands.ts"
-import type {
-  Claim,
-  Instance,
-  SentinelInspection,
-  SentinelStatus,
-  Survey,
-  Surveyed,
-  Watch
-} from "../Survey.ts"
+import type { Claim, Instance, SentinelInspection, SentinelStatus, Survey, Surveyed, Watch } from "../Survey.ts"
 import { followedBy } from "./members.ts"
 import { promotionCommands } from "./permissions.ts"
 
@@ -63,10 +58,8 @@ export const isUp = (instance: Instance | undefined): boolean =>
   instance?.flags.every((flag) => flag !== "s_down" && flag !== "disconnected") === true
 
 /** How the Sentinel sees a member; undefined if it does not know it. */
-export const instanceIn = (
-  { primary, replicas, sentinels }: Watch,
-  member: Addressed
-): Instance | undefined => [primary, ...replicas, ...sentinels].find(({ address }) => isAt(member, address))
+export const instanceIn = ({ primary, replicas, sentinels }: Watch, member: Addressed): Instance | undefined =>
+  [primary, ...replicas, ...sentinels].find(({ address }) => isAt(member, address))
 
 /** Whether the Sentinel is leading a failover. */
 export const isFailingOver = ({ primary }: Pick<Watch, "primary">): boolean =>
@@ -78,8 +71,7 @@ export const priorityOf = ({ views }: Group, server: WatchedServer): number | un
   return own === undefined ? views[0] && instanceIn(views[0], server)?.priority : Number(own)
 }
 
-const byAddress = (a: Addressed, b: Addressed): number =>
-  a.address.localeCompare(b.address, "en", { numeric: true })
+const byAddress = (a: Addressed, b: Addressed): number => a.address.localeCompare(b.address, "en", { numeric: true })
 
 /** The facts about all primaries that were found. */
 export const readFacts = (survey: SentinelInspection): SentinelFacts => {
@@ -102,10 +94,7 @@ export const readFacts = (survey: SentinelInspection): SentinelFacts => {
 }
 
 /** The servers of a group, the primary first. */
-export const membersOf = ({ primary, replicas }: Group): ReadonlyArray<WatchedServer> => [
-  primary,
-  ...replicas
-]
+export const membersOf = ({ primary, replicas }: Group): ReadonlyArray<WatchedServer> => [primary, ...replicas]
 
 /** The commands of a promotion that one of these servers does not know by their usual names. */
 export const renamedAt = (servers: ReadonlyArray<WatchedServer>): ReadonlyArray<string> =>
@@ -171,8 +160,7 @@ const unwatchedGroups = (
 ): ReadonlyArray<Group> => {
   const heads = servers.filter(
     (server) =>
-      server.primaryId === undefined &&
-      (answers(server) || servers.some(({ primaryId }) => primaryId === server.id))
+      server.primaryId === undefined && (answers(server) || servers.some(({ primaryId }) => primaryId === server.id))
   )
   const primaries = heads.length > 0 ? heads : servers.slice(0, 1)
   const primaryOf = (server: WatchedServer) =>
@@ -204,8 +192,7 @@ const isOutOfReach = (
     // A lone server whose Sentinels have died reports nothing about them.
     silent.some((member) => servers.some(({ address }) => address === member.address)) &&
     silent.every(
-      (member) =>
-        ["nameNotFound", "refused", "timedOut"].includes(member.failure?.cause ?? "") && isReported(member)
+      (member) => ["nameNotFound", "refused", "timedOut"].includes(member.failure?.cause ?? "") && isReported(member)
     )
   )
 }

@@ -34,30 +34,28 @@ export const senderOf = (hello: string): string | undefined => {
 /** The group that a greeting at this server names; undefined for any other message. */
 export const claimIn = (hello: string, server: string): Claim | undefined => {
   const [group = "", host = "", port] = hello.split(",").slice(4)
-  return senderOf(hello) === undefined
-    ? undefined
-    : { server, group, primary: formatAddress(host, Number(port)) }
+  return senderOf(hello) === undefined ? undefined : { server, group, primary: formatAddress(host, Number(port)) }
 }
 
-/** The servers with more listeners than known Sentinels. Sentinels of another group, or with a copied id, are missing from the others' lists. */
+/**
+ * The servers with more listeners than known Sentinels. Sentinels of another group, or with a copied id, are missing
+ * from the others' lists.
+ */
 export const withUnlistedListeners = ({ sentinels, servers }: Survey): ReadonlyArray<string> => {
   const runIds = new Map(servers.map(({ address, answer }) => [address, answer?.fields["run_id"]]))
   // A server may be listed under another address, and a Sentinel that is silent may watch any.
   const watchersOf = (address: string) =>
     sentinels.filter(
-      ({ answer }) =>
-        answer === undefined || serversOf(answer).some((one) => runIds.get(one) === runIds.get(address))
+      ({ answer }) => answer === undefined || serversOf(answer).some((one) => runIds.get(one) === runIds.get(address))
     )
   return servers
-    .filter(
-      ({ address, answer }) => sentinels.length > 0 && (answer?.listeners ?? 0) > watchersOf(address).length
-    )
+    .filter(({ address, answer }) => sentinels.length > 0 && (answer?.listeners ?? 0) > watchersOf(address).length)
     .map(({ address }) => address)
 }
 
 /**
- * One entry for each process, under the address by which the others know it. The Sentinels' lists say which silent ones are members. While
- * no Sentinel answers, the servers' lists do, and the `expected` addresses.
+ * One entry for each process, under the address by which the others know it. The Sentinels' lists say which silent ones
+ * are members. While no Sentinel answers, the servers' lists do, and the `expected` addresses.
  */
 export const membersIn = (asked: Survey, expected: ReadonlyArray<string>): Survey => {
   const reports = asked.sentinels.flatMap(({ answer }) => answer ?? [])

@@ -48,7 +48,10 @@ export interface Refusal {
   readonly detail: string
 }
 
-/** A pause also holds back the Sentinels' pings. It usually takes under 2 s, and they must not take the primary for dead meanwhile. */
+/**
+ * A pause also holds back the Sentinels' pings. It usually takes under 2 s, and they must not take the primary for dead
+ * meanwhile.
+ */
 export const downAfterMillisMin = 4000
 
 const notNow = (detail: string): Refusal => ({ kind: "notNow", detail })
@@ -77,8 +80,7 @@ export const planHandOver = (
   const unrest = unrestIn(group)
   if (unrest !== undefined) return notNow(unrest)
   if (primary.name !== from) return notNow(`${primary.name} is the primary of ${name} now`)
-  if (!answers(primary) || primary.primaryId !== undefined)
-    return notNow(`${from} does not serve as a primary`)
+  if (!answers(primary) || primary.primaryId !== undefined) return notNow(`${from} does not serve as a primary`)
   const [view] = views
     .filter(({ of }) => voterState(group, of) === "current")
     .toSorted((a, b) => a.of.address.localeCompare(b.of.address))
@@ -87,9 +89,7 @@ export const planHandOver = (
   const candidates = replicas.filter((replica) => mayBeChosen(group, view, replica))
   const lagging = candidates.filter((replica) => copyState(facts, group, replica) !== "current")
   if (lagging.length > 0)
-    return notNow(
-      `the Sentinels might promote ${fewOf(lagging.map((one) => one.name))}, which is not in sync`
-    )
+    return notNow(`the Sentinels might promote ${fewOf(lagging.map((one) => one.name))}, which is not in sync`)
   if (!candidates.some((replica) => isEligible(instanceIn(view, replica)))) return noCandidate(group)
   const reading = sentinelReading(inspection)
   const servers = [primary, ...candidates].filter(answers)
@@ -117,14 +117,9 @@ const unfitCandidate = (
 ): Refusal | undefined => {
   const harm = findings
     .filter(({ code, isWaivable }) => isWaivable !== true || !ignored.includes(code))
-    .find(
-      ({ impairs, members }) => impairs === "copy" && candidates.some(({ name }) => members.includes(name))
-    )
+    .find(({ impairs, members }) => impairs === "copy" && candidates.some(({ name }) => members.includes(name)))
   return (
-    harm &&
-    (harm.level === "note" ? notNow : refused)(
-      `the Sentinels might promote an unfit replica: ${harm.summary}`
-    )
+    harm && (harm.level === "note" ? notNow : refused)(`the Sentinels might promote an unfit replica: ${harm.summary}`)
   )
 }
 
@@ -141,8 +136,9 @@ const writableReplicas = (servers: ReadonlyArray<Candidate>): Refusal | undefine
 const isEligible = (replica: Instance | undefined): boolean => isUp(replica) && replica?.priority !== 0
 
 /**
- * The Sentinel pauses the primary, and sends it `FAILOVER TO` with the Sentinel's own address for the replica. The primary must list the replica
- * under exactly that address, and must be able to log in there. Otherwise the pause lasts for `failover-timeout`.
+ * The Sentinel pauses the primary, and sends it `FAILOVER TO` with the Sentinel's own address for the replica. The
+ * primary must list the replica under exactly that address, and must be able to log in there. Otherwise the pause lasts
+ * for `failover-timeout`.
  */
 const canCoordinate = (
   { findings }: EngineReading,
@@ -151,9 +147,7 @@ const canCoordinate = (
   servers: ReadonlyArray<Answering<WatchedServer>>
 ): boolean => {
   const versions = [view.of.answer?.version ?? "", ...servers.map(({ answer }) => answer.summary.version)]
-  const linked = new Set(
-    primary.answer.links.filter(({ isOnline }) => isOnline).map(({ address }) => address)
-  )
+  const linked = new Set(primary.answer.links.filter(({ isOnline }) => isOnline).map(({ address }) => address))
   const isKnownAndLinked = (replica: WatchedServer) => {
     const entries = view.replicas.filter(({ address }) => isAt(replica, address))
     return entries.length > 0 && entries.every(({ address }) => linked.has(address))

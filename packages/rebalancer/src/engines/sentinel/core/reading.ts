@@ -51,8 +51,7 @@ export const sentinelReading = (inspection: SentinelInspection): EngineReading =
 }
 
 const lags = (group: Group) =>
-  answers(group.primary) &&
-  group.replicas.filter(answers).some((replica) => replicaState(group, replica) !== "current")
+  answers(group.primary) && group.replicas.filter(answers).some((replica) => replicaState(group, replica) !== "current")
 
 /** Whether the survey shows a state that is normal for a moment, so that a second one must tell whether it lasts. */
 export const isInDoubt = (survey: Survey): boolean => {
@@ -89,10 +88,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
 }
 
 /** By the server's own answer. */
-const roleOf = (
-  { servers }: SentinelFacts,
-  server: WatchedServer
-): Pick<EngineMember, "replication" | "role"> => {
+const roleOf = ({ servers }: SentinelFacts, server: WatchedServer): Pick<EngineMember, "replication" | "role"> => {
   const followed = followedBy(server.answer)
   if (followed === undefined) return { role: "primary" }
   const source = servers.find((other) => isAt(other, followed))?.name ?? followed
@@ -136,8 +132,7 @@ const aboutSilent = (facts: SentinelFacts, member: Sentinel | WatchedServer): Pa
   if (facts.isOutOfReach) return { isOutOfReach: true, isReachedByPeers: true }
   const isReachedByPeers = isReached(facts, member)
   const { cause = "loading" } = member.failure ?? {}
-  if (isReachedByPeers === true || ["certificate", "loading", "login"].includes(cause))
-    return { isReachedByPeers }
+  if (isReachedByPeers === true || ["certificate", "loading", "login"].includes(cause)) return { isReachedByPeers }
   const find = cause === "refused" ? "start it" : "check its host, its process and the network to it"
   if (facts.shards.some(({ primary, replicas }) => primary === member && replicas.length > 0))
     return {
@@ -156,11 +151,7 @@ const aboutSilent = (facts: SentinelFacts, member: Sentinel | WatchedServer): Pa
 }
 
 /** The state of a server's copy. */
-export const copyState = (
-  facts: SentinelFacts,
-  group: Group,
-  server: WatchedServer
-): ReplicaCopy["state"] => {
+export const copyState = (facts: SentinelFacts, group: Group, server: WatchedServer): ReplicaCopy["state"] => {
   const { cause } = silenceOf(server) ?? {}
   if (cause === "loading") return "down"
   if (!answers(server)) {
@@ -185,9 +176,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
     const isCandidate = rank !== 0 && views.some((view) => instanceIn(view, server) !== undefined)
     return {
       member: server.name,
-      canLead:
-        server === primary ||
-        (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
+      canLead: server === primary || (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
       state: copyState(facts, group, server),
       ...(isCandidate && { rank }),
       ...memoryUnfitness(group, server),

@@ -1,4 +1,7 @@
-/** What keeps a failover from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
+/**
+ * What keeps a failover from working, or makes one lose data. The rules about a server and about replication are those
+ * of a Cluster.
+ */
 import {
   type Detection,
   differences,
@@ -15,24 +18,13 @@ import { answers, fieldOf, moment } from "../../valkey/core/facts/serverFacts.ts
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
 import { failsPeers } from "../../valkey/core/rules/peerFailures.ts"
 import { sharedFiles } from "../../valkey/core/rules/sharedFiles.ts"
-import {
-  type Group,
-  instanceIn,
-  isAt,
-  membersOf,
-  priorityOf,
-  renamedAt,
-  type SentinelFacts
-} from "./facts.ts"
+import { type Group, instanceIn, isAt, membersOf, priorityOf, renamedAt, type SentinelFacts } from "./facts.ts"
 import { isUnreached, missedBy, refusedVoter, votesNeeded } from "./vote.ts"
 
 /** Sentinels hear of each other's news, and reconnect, within this many ms. */
 const gossip = 5000
 
-const inWatched = <Case>(
-  { isOutOfReach, shards }: SentinelFacts,
-  detect: (group: Group) => ReadonlyArray<Case>
-) =>
+const inWatched = <Case>({ isOutOfReach, shards }: SentinelFacts, detect: (group: Group) => ReadonlyArray<Case>) =>
   shards
     .filter(({ views }) => views.length > 0 && !isOutOfReach)
     .flatMap((group) => detect(group).map((found) => Object.assign({ group, subject: group.name }, found)))
@@ -94,8 +86,7 @@ const noCandidate = rule({
     ),
   summary: ({ group: { name, replicas } }) =>
     `the Sentinels could not fail ${name} over: ${replicas.length === 0 ? "it has no replica" : "every replica has replica-priority 0"}`,
-  remedy: ({ group }) =>
-    group.replicas.length === 0 ? "add a replica" : "give a replica a replica-priority above 0",
+  remedy: ({ group }) => (group.replicas.length === 0 ? "add a replica" : "give a replica a replica-priority above 0"),
   page: {
     meaning: "The Sentinels have no replica that they may promote.",
     seen: "The primary has no replica, or `INFO` shows priority 0 on each.",
@@ -111,9 +102,7 @@ const closedServers = (group: Group) => {
   })
   const permissions = [...new Set(closed.flatMap(({ lacks }) => lacks))].toSorted().join(" ")
   const members = closed.map(({ server }) => server)
-  return closed
-    .slice(0, 1)
-    .map(({ name }) => ({ members, permissions, user: name, step: "promote", role: "server" }))
+  return closed.slice(0, 1).map(({ name }) => ({ members, permissions, user: name, step: "promote", role: "server" }))
 }
 
 const closedVoters = ({ sentinels }: SentinelFacts) =>
@@ -155,9 +144,7 @@ const commandRenamed = rule({
   detect: (facts: SentinelFacts) =>
     inWatched(facts, (group) => {
       const commands = renamedAt(membersOf(group))
-      const members = membersOf(group).flatMap((server) =>
-        renamedAt([server]).length > 0 ? [server.name] : []
-      )
+      const members = membersOf(group).flatMap((server) => (renamedAt([server]).length > 0 ? [server.name] : []))
       return commands.length === 0 ? [] : [{ members, commands }]
     }),
   summary: ({ commands, group, members }) =>
@@ -198,9 +185,7 @@ const claimedTwice = ({ answering, claims, servers, shards }: SentinelFacts): Re
     const primaries = new Map([
       ...claims
         .filter((claim) => isAt(server, claim.server))
-        .map(
-          ({ group, primary }) => [group, servers.find((one) => isAt(one, primary))?.name ?? primary] as const
-        ),
+        .map(({ group, primary }) => [group, servers.find((one) => isAt(one, primary))?.name ?? primary] as const),
       ...shards
         .filter(({ views }) => views.some((view) => instanceIn(view, server) !== undefined))
         .map(({ name, primary }) => [name, primary.name] as const)
@@ -267,20 +252,16 @@ const cutOff = rule({
     inWatched(facts, (group) =>
       [...membersOf(group), ...group.sentinels].flatMap((member) => {
         const found = (what: string) => [{ members: [member.address], what }]
-        if (isUnreached(group, member))
-          return found(`the Sentinels of ${group.name} cannot reach ${member.address}`)
+        if (isUnreached(group, member)) return found(`the Sentinels of ${group.name} cannot reach ${member.address}`)
         if ("primaryId" in member || member.answer === undefined) return []
         if (!group.views.some(({ of }) => of === member))
           return found(`the Sentinel ${member.address} no longer watches ${group.name}`)
         const missed = missedBy(group, member)
-        return missed.length === 0
-          ? []
-          : found(`the Sentinel ${member.address} cannot reach ${fewOf(missed)}`)
+        return missed.length === 0 ? [] : found(`the Sentinel ${member.address} cannot reach ${fewOf(missed)}`)
       })
     ),
   summary: ({ what }) => what,
-  remedy:
-    "check the network between them, and monitor, auth-user, auth-pass and sentinel-pass on the Sentinels",
+  remedy: "check the network between them, and monitor, auth-user, auth-pass and sentinel-pass on the Sentinels",
   page: {
     meaning:
       "A member runs, but Sentinels cannot reach it or log in to it. They don't promote such a replica, and a Sentinel that is cut off cannot take part in a failover.",
@@ -298,8 +279,7 @@ const duplicateId = rule({
     [...Map.groupBy(sentinels, ({ answer }) => answer?.id)]
       .filter(([id, same]) => id !== undefined && same.length > 1)
       .map(([, same]) => ({ members: same.map(({ address }) => address) })),
-  summary: ({ members }) =>
-    `the Sentinels ${fewOf(members)} have the same id, so they count as one in a failover`,
+  summary: ({ members }) => `the Sentinels ${fewOf(members)} have the same id, so they count as one in a failover`,
   remedy:
     "on all but one, stop the Sentinel, delete the line sentinel myid from its file, and start it; then run SENTINEL RESET * on each Sentinel, 30 s apart",
   page: {
@@ -316,9 +296,7 @@ const tilt = rule({
   level: "problem",
   lasts: 45_000,
   detect: ({ sentinels }: SentinelFacts) =>
-    sentinels
-      .filter(({ answer }) => answer?.isTilted === true)
-      .map(({ address }) => ({ members: [address], address })),
+    sentinels.filter(({ answer }) => answer?.isTilted === true).map(({ address }) => ({ members: [address], address })),
   summary: ({ address }) => `the Sentinel ${address} is in TILT mode, and takes no action`,
   remedy: "it ends 30 s after the last stall; if it persists, check the host's clock, processor and disk",
   page: {
@@ -345,8 +323,7 @@ const settingsDiffer = rule({
   summary: ({ group, settings }) => `the Sentinels of ${group.name} differ in ${listed(settings)}`,
   remedy: "Sentinels don't share their settings: run SENTINEL SET on each",
   page: {
-    meaning:
-      "Sentinels have different settings for one primary, so a failover depends on which of them remain.",
+    meaning: "Sentinels have different settings for one primary, so a failover depends on which of them remain.",
     seen: "Coterie compares `quorum` and `down-after-milliseconds` in `SENTINEL MASTERS`.",
     remedy: "Run the same `SENTINEL SET` on each Sentinel."
   }

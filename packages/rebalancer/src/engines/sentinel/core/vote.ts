@@ -68,8 +68,7 @@ export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state
   const named = views.find(({ of }) => of === sentinel)?.primary.address
   const isInformed = isAt(primary, named) || (named !== undefined && views.some(isFailingOver))
   // One that takes the primary for dead still votes.
-  const isCutOff =
-    isUnreached(group, sentinel) || missedBy(group, sentinel).some((name) => name !== primary.name)
+  const isCutOff = isUnreached(group, sentinel) || missedBy(group, sentinel).some((name) => name !== primary.name)
   // Sentinels with the same id have one vote.
   const isCopy = group.sentinels.find((other) => other.answer?.id === answer.id) !== sentinel
   const obstacles = [answer.isTilted, !isInformed, isCutOff, isCopy, refusedVoter(sentinel) !== undefined]

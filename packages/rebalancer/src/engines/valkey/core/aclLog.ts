@@ -1,4 +1,7 @@
-/** Reads `ACL LOG`, and keeps only what may have been refused to a replica or a Sentinel. So no application's keys or channels are kept. */
+/**
+ * Reads `ACL LOG`, and keeps only what may have been refused to a replica or a Sentinel. So no application's keys or
+ * channels are kept.
+ */
 import type { Refusal } from "../ClusterSurvey.ts"
 import { fieldsOf, listOf, parseAddress, textOf } from "./replies.ts"
 
@@ -25,8 +28,7 @@ const refusalIn = (fields: ReadonlyMap<string, unknown>, isSentinel: boolean): R
   const read = (name: string) => textOf(fields.get(name))
   const [reason, object, client] = [read("reason"), read("object"), read("client-info")]
   if (reason !== "command" && reason !== "channel") return undefined
-  const [command, permission] =
-    reason === "command" ? [object, `+${object}`] : [valueIn(client, "cmd"), `&${object}`]
+  const [command, permission] = reason === "command" ? [object, `+${object}`] : [valueIn(client, "cmd"), `&${object}`]
   const isMember = sentinelClient.test(client) || valueIn(client, "flags").includes("S")
   const isTypical =
     memberCommands.has(command) || (command === "publish" && (isSentinel || object === "__sentinel__:hello"))
@@ -41,8 +43,7 @@ const refusalIn = (fields: ReadonlyMap<string, unknown>, isSentinel: boolean): R
   }
 }
 
-const valueIn = (client: string, field: string): string =>
-  new RegExp(` ${field}=(\\S*)`).exec(client)?.[1] ?? ""
+const valueIn = (client: string, field: string): string => new RegExp(` ${field}=(\\S*)`).exec(client)?.[1] ?? ""
 
 /** Members retry every second or two. A Sentinel sends `INFO` every 10 s, and subscribes again about as often. */
 export const isOngoing = ({ ageSeconds, command, count }: Refusal): boolean =>

@@ -1,4 +1,7 @@
-/** When a job that failed is tried again. Each try forks the source, so tries back off, and after a few the moves are given up for a while. */
+/**
+ * When a job that failed is tried again. Each try forks the source, so tries back off, and after a few the moves are
+ * given up for a while.
+ */
 import type { PlacedJob } from "./nextStep.ts"
 
 export interface Backoff {
@@ -30,16 +33,15 @@ export const afterFailure = (before: Backoff | undefined, problem: string, nowMi
 export const isGivenUp = ({ failures }: Backoff): boolean => failures >= failuresMax
 
 /** What a failed job means for an operator. `detail` is in the server's words. */
-export const explainFailure = (
-  { source, target }: Pick<PlacedJob, "source" | "target">,
-  detail: string
-): string => {
-  const remedy =
-    remedies.find(([pattern]) => pattern.test(detail))?.[1] ?? "the logs of both servers say more"
+export const explainFailure = ({ source, target }: Pick<PlacedJob, "source" | "target">, detail: string): string => {
+  const remedy = remedies.find(([pattern]) => pattern.test(detail))?.[1] ?? "the logs of both servers say more"
   return `slots cannot move from ${source.address} to ${target.address} (${detail}): ${remedy}`
 }
 
-/** Why a job may be taking long. The source is as it was before the job, so a fork for a migration belongs to an earlier one. */
+/**
+ * Why a job may be taking long. The source is as it was before the job, so a fork for a migration belongs to an earlier
+ * one.
+ */
 export const explainSlowJob = ({ source, target }: Pick<PlacedJob, "source" | "target">): string =>
   `a migration from ${source.address} to ${target.address} is taking long: ` +
   (source.usage.hasMigrationFork === true
@@ -56,10 +58,7 @@ const remedies: ReadonlyArray<readonly [RegExp, string]> = [
     /NOPERM.*'cluster\|(migrateslots|getslotmigrations)'/,
     "grant Coterie's user +cluster|migrateslots +cluster|getslotmigrations on every server"
   ],
-  [
-    /NOAUTH|WRONGPASS|AUTH/,
-    "set primaryuser and primaryauth on the source to credentials that the target accepts"
-  ],
+  [/NOAUTH|WRONGPASS|AUTH/, "set primaryuser and primaryauth on the source to credentials that the target accepts"],
   [/\bOOM\b|memory/i, "raise maxmemory on the target"],
   [/NOPERM/, grantReplication],
   // A target that refuses a command after the handshake only closes the connection.

@@ -20,7 +20,10 @@ import { hasCountedFailures } from "./rules/peerFailures.ts"
 import { adviceFor } from "./silentAdvice.ts"
 import { uncheckedIn } from "./unchecked.ts"
 
-/** Time between two looks, in ms. A replica tries to reach its primary once a second, so the second look sees the errors of at least one try. */
+/**
+ * Time between two looks, in ms. A replica tries to reach its primary once a second, so the second look sees the errors
+ * of at least one try.
+ */
 export const gapMillis = 1200
 
 /** Each shard is a group, and so is the vote of the primaries. */
@@ -133,16 +136,9 @@ const replicaCopyState = (
   return answers(shard.primary) && earlier !== undefined && wasAstray(earlier, replica) ? "cutOff" : "unknown"
 }
 
-const shardGroup = (
-  facts: ClusterFacts,
-  shard: ClusterShard,
-  earlier: ClusterFacts | undefined
-): ReplicaGroup => {
+const shardGroup = (facts: ClusterFacts, shard: ClusterShard, earlier: ClusterFacts | undefined): ReplicaGroup => {
   const { name, primary, replicas } = shard
-  const needed = Math.max(
-    0,
-    ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer))
-  )
+  const needed = Math.max(0, ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer)))
   const isServedByFormer =
     saysClusterDown(primary) &&
     replicas.some(({ answer, node }) => node.slots.length > 0 && fieldOf(answer, "cluster_state") === "ok")
@@ -150,9 +146,7 @@ const shardGroup = (
   const copyOf = (replica: ClusterServer): ReplicaCopy => ({
     member: replica.name,
     canLead:
-      replica.mayFailOver &&
-      !lacksVoters(facts, shard, replica) &&
-      !(answers(replica) && cannotWrite(replica.answer)),
+      replica.mayFailOver && !lacksVoters(facts, shard, replica) && !(answers(replica) && cannotWrite(replica.answer)),
     state: replicaCopyState(facts, shard, replica, earlier),
     ...clusterUnfitness(facts, shard, replica),
     ...volatilityOf(replica.answer),
@@ -164,10 +158,7 @@ const shardGroup = (
     name,
     rule: "promotion",
     leader: primary.name,
-    copies: [
-      { ...leading, ...volatilityOf(primary.answer), ...keyCountsOf(primary.answer) },
-      ...replicas.map(copyOf)
-    ],
+    copies: [{ ...leading, ...volatilityOf(primary.answer), ...keyCountsOf(primary.answer) }, ...replicas.map(copyOf)],
     ...(needed > 0 && { copiesMin: needed + 1 }),
     ...(failover?.isUnderWay === true && { isFailingOver: true, failOverMillis: failover.longestMillis })
   }

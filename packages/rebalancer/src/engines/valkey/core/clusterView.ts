@@ -34,10 +34,7 @@ export interface ClusterView {
   readonly owners: ReadonlyArray<string | undefined>
 }
 
-export const viewOf = (
-  primaries: ReadonlyArray<PrimaryView>,
-  silent: ReadonlyArray<string>
-): ClusterView => ({
+export const viewOf = (primaries: ReadonlyArray<PrimaryView>, silent: ReadonlyArray<string>): ClusterView => ({
   primaries,
   // Sorted, so that the same server is named each time.
   silent: silent.toSorted(),
@@ -47,15 +44,16 @@ export const viewOf = (
   )
 })
 
-/** Why no move may start now, in one sentence; undefined when nothing stands in the way. It passes by itself, or somebody is at work. */
+/**
+ * Why no move may start now, in one sentence; undefined when nothing stands in the way. It passes by itself, or
+ * somebody is at work.
+ */
 export const findObstacle = (view: ClusterView): string | undefined => {
   const { owners, primaries, silent } = view
   const blocked = silent[0] ?? findOpenSlots(view)
   if (blocked !== undefined) return blocked
   for (const primary of primaries) {
-    const own = primary.isOk
-      ? runningMigration(primary)
-      : `${primary.address} says that the cluster is not ok`
+    const own = primary.isOk ? runningMigration(primary) : `${primary.address} says that the cluster is not ok`
     if (own !== undefined) return own
   }
   const disputed = owners.flatMap((owner, slot) => (owner === undefined ? [slot] : []))
@@ -74,10 +72,7 @@ export const findMovingSlots = (view: ClusterView): string | undefined =>
   findOpenSlots(view) ?? view.primaries.map(runningMigration).find((sentence) => sentence !== undefined)
 
 /** Why two readings gave no load for these slots; `view` belongs to the second reading. */
-export const explainUnknownLoads = (
-  { owners, silent }: ClusterView,
-  slots: ReadonlyArray<number>
-): string => {
+export const explainUnknownLoads = ({ owners, silent }: ClusterView, slots: ReadonlyArray<number>): string => {
   if (silent[0] !== undefined) return silent[0]
   const unowned = slots.filter((slot) => owners[slot] === undefined)
   return unowned.length > 0
@@ -86,8 +81,8 @@ export const explainUnknownLoads = (
 }
 
 /**
- * Whether most primaries place the slots in the shard of this server. The shard is found by its server, because on Redis a shard's id can
- * change when a server joins it, as a source does that has given its last slot away.
+ * Whether most primaries place the slots in the shard of this server. The shard is found by its server, because on
+ * Redis a shard's id can change when a server joins it, as a source does that has given its last slot away.
  */
 export const areInShardOf = (
   { primaries, silent }: ClusterView,
@@ -102,8 +97,8 @@ export const areInShardOf = (
 }
 
 /**
- * How to close slots that are half moved, as advice that ends in a command. The tool gives a slot to the server with more of its keys before
- * it moves the rest, and a source that loses a slot deletes its keys.
+ * How to close slots that are half moved, as advice that ends in a command. The tool gives a slot to the server with
+ * more of its keys before it moves the rest, and a source that loses a slot deletes its keys.
  */
 export const closeOpenSlots = (client: string, address: string): string =>
   `first MIGRATE their remaining keys to the target with REPLACE, because --cluster fix may delete those; then run ${client} --cluster fix ${address}`

@@ -24,8 +24,8 @@ export interface Job {
 /** Why no job may start. */
 export interface Hold {
   /**
-   * `unsettled`: the cluster is not ready; `busy`: the target is; `unfit`: the target has no room, or could not serve the slots; `backoff`: the
-   * last job failed a moment ago; `givenUp`: waiting would not help.
+   * `unsettled`: the cluster is not ready; `busy`: the target is; `unfit`: the target has no room, or could not serve
+   * the slots; `backoff`: the last job failed a moment ago; `givenUp`: waiting would not help.
    */
   readonly kind: "unsettled" | "busy" | "unfit" | "backoff" | "givenUp"
   readonly reason: string
@@ -50,10 +50,12 @@ export interface JobLimits {
 const slotsMax = 1000
 
 /**
- * The next jobs of these moves; no shard takes part in two. Valkey 9.1 lets a primary give and take at the same time, but two that exchange
- * slots then wait for each other with their writes paused, for 10 s: writes can be lost, and a server can end with a failed assertion.
+ * The next jobs of these moves; no shard takes part in two. Valkey 9.1 lets a primary give and take at the same time,
+ * but two that exchange slots then wait for each other with their writes paused, for 10 s: writes can be lost, and a
+ * server can end with a failed assertion.
  *
- * A slot cannot be divided: one that is bigger than a job goes alone, which is also how a source learns that it can take more.
+ * A slot cannot be divided: one that is bigger than a job goes alone, which is also how a source learns that it can
+ * take more.
  */
 export const cutJobs = (moves: ReadonlyArray<SlotMove>, limits: JobLimits): ReadonlyArray<Job> => {
   const busy = new Set<string>()

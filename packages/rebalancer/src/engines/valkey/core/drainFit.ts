@@ -11,7 +11,10 @@ export const howToMakeRoom = ({ evicts }: { readonly evicts: boolean }): string 
     ? "raise maxmemory, add a primary, or set rebalancer.acceptEvictions if this is a cache"
     : "raise maxmemory or add a primary"
 
-/** Why the shards in `draining` cannot give all their slots away: what the others wait for, or the bytes that are missing. Undefined when they can. */
+/**
+ * Why the shards in `draining` cannot give all their slots away: what the others wait for, or the bytes that are
+ * missing. Undefined when they can.
+ */
 export const findDrainRefusal = (
   primaries: ReadonlyArray<PrimaryView>,
   draining: ReadonlySet<string>,
@@ -26,12 +29,10 @@ export const findDrainRefusal = (
     .toSorted()
     .join(" and ")
   if (others.length === 0) return `no other primary is left to take the slots of ${names}; add a primary`
-  const waitsOf = ({ shard }: PrimaryView) =>
-    sources.flatMap((source) => waitBetween(waits, source.shard, shard) ?? [])
+  const waitsOf = ({ shard }: PrimaryView) => sources.flatMap((source) => waitBetween(waits, source.shard, shard) ?? [])
   const [wait] = others.flatMap(waitsOf)
   const targets = others.filter((other) => waitsOf(other).length < sources.length)
-  const isStranded = ({ shard }: PrimaryView) =>
-    others.every((other) => waitBetween(waits, shard, other.shard))
+  const isStranded = ({ shard }: PrimaryView) => others.every((other) => waitBetween(waits, shard, other.shard))
   if (sources.some(isStranded)) return wait?.sentence
   const needed = sources.reduce((sum, { usage }) => sum + usage.dataBytes, 0)
   const room = targets.reduce((sum, { usage }) => sum + Math.max(0, roomOf(usage, rules)), 0)

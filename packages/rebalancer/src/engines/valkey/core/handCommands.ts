@@ -18,9 +18,9 @@ export interface Cautions {
 }
 
 /**
- * A shell script with one line for each pair of shards. A line ends when its slots have moved, and ends the script when they have not. Run the
- * lines one after another: Valkey 9.1 can stall or crash when two primaries exchange slots at once. Lines for servers that move slots key by key
- * call a function, which comes first.
+ * A shell script with one line for each pair of shards. A line ends when its slots have moved, and ends the script when
+ * they have not. Run the lines one after another: Valkey 9.1 can stall or crash when two primaries exchange slots at
+ * once. Lines for servers that move slots key by key call a function, which comes first.
  */
 export const handCommands = (
   primaries: ReadonlyArray<PrimaryView>,

@@ -73,7 +73,10 @@ export type InfoField = (typeof names)[number]
 
 const kept = new Set<string>(names)
 
-/** Databases, replicas, commands that block, those that members send each other, and those of `CLUSTER` that change something. */
+/**
+ * Databases, replicas, commands that block, those that members send each other, and those of `CLUSTER` that change
+ * something.
+ */
 const families =
   /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|psync|repl|slaveof|config\|rewrite|cluster\|(add|forget|meet|migration|set|sync)))/
 

@@ -1,6 +1,7 @@
 /**
- * How many bytes one job may bring its target. The bytes of a job are an estimate, and the keys of one server may differ a thousandfold. So a job
- * fills only a part of the target's free memory, the first job is small, and each job is sized by how much the last one made its target grow.
+ * How many bytes one job may bring its target. The bytes of a job are an estimate, and the keys of one server may
+ * differ a thousandfold. So a job fills only a part of the target's free memory, the first job is small, and each job
+ * is sized by how much the last one made its target grow.
  */
 import { type MemoryRules, roomOf, type Usage } from "./usage.ts"
 
@@ -35,7 +36,10 @@ const partOfFree = 1 / 4
 /** A larger job takes seconds, and an operator who pauses waits for the running job. */
 const jobBytesMax = 2 ** 28
 
-/** Most bytes, by the estimate, of the next job and of its first slot. A slot cannot be divided, so it may be larger than a job. */
+/**
+ * Most bytes, by the estimate, of the next job and of its first slot. A slot cannot be divided, so it may be larger
+ * than a job.
+ */
 export const allowedBytes = (
   { source, target }: { readonly source: Usage; readonly target: Usage },
   { caution, surprise }: Trust,

@@ -1,8 +1,8 @@
 /** The steps of a migration, from the states that Valkey and Redis name. */
 
 /**
- * In their order. `prepare`: until the source takes its snapshot; `copy`: the keys, and what is written meanwhile; `hand_over`: the source holds
- * writes back and gives the slots up; `confirm`: most primaries hear of the new owner.
+ * In their order. `prepare`: until the source takes its snapshot; `copy`: the keys, and what is written meanwhile;
+ * `hand_over`: the source holds writes back and gives the slots up; `confirm`: most primaries hear of the new owner.
  */
 export const migrationSteps = ["prepare", "copy", "hand_over", "confirm"] as const
 export type MigrationStep = (typeof migrationSteps)[number]

@@ -1,4 +1,7 @@
-/** The shell function that moves given slots between servers without atomic migration. `--cluster reshard` cannot: it chooses the slots itself. */
+/**
+ * The shell function that moves given slots between servers without atomic migration. `--cluster reshard` cannot: it
+ * chooses the slots itself.
+ */
 import { closeOpenSlots } from "./clusterView.ts"
 
 /** Slots that are open at once. A client process for each slot would take minutes. */
@@ -7,8 +10,9 @@ const batchSlots = 50
 const requireLogin = `: "\${MIGRATE_AUTH?the source logs in to the target: set it to AUTH PASSWORD, or to AUTH2 USER PASSWORD}"\n`
 
 /**
- * Defines `move_slots`. With `--csv` the client quotes keys as it reads them, so any bytes survive the shell. The client's exit code says little,
- * so replies are counted. A source that has lost its last slot is a replica, and refuses the last `SETSLOT`.
+ * Defines `move_slots`. With `--csv` the client quotes keys as it reads them, so any bytes survive the shell. The
+ * client's exit code says little, so replies are counted. A source that has lost its last slot is a replica, and
+ * refuses the last `SETSLOT`.
  */
 export const moveKeyByKey = (client: string, needsLogin: boolean): string =>
   (needsLogin ? requireLogin : "") +

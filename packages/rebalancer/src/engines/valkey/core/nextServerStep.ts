@@ -1,8 +1,8 @@
 /**
  * How servers leave a Valkey or Redis Cluster: the next step, from the intent and one fresh reading.
  *
- * A server is reset before the others forget it, or it would return through gossip. A server that owns slots is never forgotten, because
- * that takes the cluster down.
+ * A server is reset before the others forget it, or it would return through gossip. A server that owns slots is never
+ * forgotten, because that takes the cluster down.
  */
 
 /** A server, as all servers that answer describe it together. */
@@ -21,7 +21,10 @@ export interface ClusterServer {
   readonly isFailed: boolean
   /** A replica whose link to its primary is up. */
   readonly isInSync: boolean
-  /** Why this replica may not take over from its primary, as a sentence. The caller fills it in from the cluster's diagnosis. */
+  /**
+   * Why this replica may not take over from its primary, as a sentence. The caller fills it in from the cluster's
+   * diagnosis.
+   */
   readonly unfit?: { readonly reason: string; readonly isTemporary: boolean } | undefined
   /** Ids of the other servers that it lists; none when it is silent or was reset. */
   readonly knows: ReadonlyArray<string>
@@ -73,9 +76,7 @@ const split = ({ servers: ids }: ServerRemoval, all: Servers) => {
     .toSorted((one, other) => Number(isPrimary(one)) - Number(isPrimary(other)))
   /** A fit replica, or else one that will be fit soon, or else any that is in sync. */
   const successorOf = ({ id }: ClusterServer) => {
-    const inSync = staying.filter(
-      ({ answers, isInSync, primaryId }) => answers && isInSync && primaryId === id
-    )
+    const inSync = staying.filter(({ answers, isInSync, primaryId }) => answers && isInSync && primaryId === id)
     return (
       inSync.find(({ unfit }) => unfit === undefined) ??
       inSync.find(({ unfit }) => unfit?.isTemporary === true) ??
@@ -111,8 +112,8 @@ export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep
 }
 
 /**
- * Valkey 9 sends a MEET to a server that was reset, which then knows the cluster again and rejoins it. That can happen until the last server has
- * forgotten it, and no later reading finds it. So it is reset once more.
+ * Valkey 9 sends a MEET to a server that was reset, which then knows the cluster again and rejoins it. That can happen
+ * until the last server has forgotten it, and no later reading finds it. So it is reset once more.
  */
 const forget = ({ address, answers, id }: ClusterServer, knowing: Servers): ServerCommand => ({
   at: addressesOf(knowing),
@@ -166,12 +167,8 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
     ...(owner?.answers === true && !removal.isWholeShard ? unfitBlockers(successorOf(owner)) : []),
     ...leaving
       .filter(({ answers }) => !answers && removal.isDead !== true)
-      .map(({ address }) =>
-        blocker(`${address} does not answer`, "start it, or add --dead if it is gone for good")
-      ),
-    ...down.map(({ address }) =>
-      blocker(`${address} does not answer`, "start it, or first take it out with --dead")
-    ),
+      .map(({ address }) => blocker(`${address} does not answer`, "start it, or add --dead if it is gone for good")),
+    ...down.map(({ address }) => blocker(`${address} does not answer`, "start it, or first take it out with --dead")),
     ...(owner !== undefined && hasNoHeir(owner) && !isFailingOver(owner, staying)
       ? [blocker(`no replica can take the slots of ${owner.address} over`, noHeirRemedy(owner))]
       : []),
@@ -187,7 +184,10 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
   ]
 }
 
-/** Any server that stays in the shard may be its primary, now or after a failover. A server that is dead or was reset counts for nothing already. */
+/**
+ * Any server that stays in the shard may be its primary, now or after a failover. A server that is dead or was reset
+ * counts for nothing already.
+ */
 const tooFewReplicas = (
   { acceptsUnchecked }: ServerRemoval,
   { address, knows, shardPeers, slots }: ClusterServer,
@@ -195,9 +195,7 @@ const tooFewReplicas = (
 ): ReadonlyArray<Blocker> => {
   const left = staying.filter(({ answers, id }) => answers && shardPeers.includes(id))
   if (knows.length === 0 || (slots === 0 && left.every((server) => server.slots === 0))) return []
-  const strict = left.find(
-    ({ replicasMin = 0 }) => (replicasMin === "unread" ? 1 : replicasMin) >= left.length
-  )
+  const strict = left.find(({ replicasMin = 0 }) => (replicasMin === "unread" ? 1 : replicasMin) >= left.length)
   if (strict !== undefined)
     return [
       blocker(

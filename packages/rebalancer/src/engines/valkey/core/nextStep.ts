@@ -1,6 +1,6 @@
 /**
- * Decides the next step that brings the slots to their intended owners. It uses only what the servers report now, never earlier steps, so
- * it is still correct after any process crashes.
+ * Decides the next step that brings the slots to their intended owners. It uses only what the servers report now, never
+ * earlier steps, so it is still correct after any process crashes.
  */
 import { type ClusterView, findObstacle, type PrimaryView } from "./clusterView.ts"
 import { cutJobs, type Hold, type Job, type JobLimits, routeOf, type SlotMove } from "./cutJobs.ts"
@@ -9,7 +9,10 @@ import { cutJobs, type Hold, type Job, type JobLimits, routeOf, type SlotMove } 
 export interface Dropped {
   readonly move: SlotMove
   readonly reason: string
-  /** `withdrawn`: it is no longer wanted; `outdated`: the cluster changed; `unfit`: the target cannot take the slot; `stuck`: it needs an operator. */
+  /**
+   * `withdrawn`: it is no longer wanted; `outdated`: the cluster changed; `unfit`: the target cannot take the slot;
+   * `stuck`: it needs an operator.
+   */
   readonly kind: "withdrawn" | "outdated" | "unfit" | "stuck"
 }
 
@@ -97,11 +100,7 @@ const withdrawn = (move: SlotMove): Dropped => ({
 })
 
 /** Why this move can never be made. Called while every shard has a primary and every slot an owner. */
-const findFault = (
-  { owners, primaries }: ClusterView,
-  move: SlotMove,
-  limits: JobLimits
-): Dropped | undefined => {
+const findFault = ({ owners, primaries }: ClusterView, move: SlotMove, limits: JobLimits): Dropped | undefined => {
   const { from, slot, to } = move
   if (owners[slot] !== from)
     return { move, kind: "outdated", reason: `the slot went to shard ${owners[slot]} in the meantime` }

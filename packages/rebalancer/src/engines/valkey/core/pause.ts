@@ -1,8 +1,9 @@
 /**
  * How long a server's clients were blocked, and how much one job may move without blocking them for too long.
  *
- * A source serves no client while it deletes the keys that it has migrated. So all its clients wait in proportion to the keys in a job,
- * even those whose slots stay. The time per key depends on the machine and the values, so it is learned from job to job.
+ * A source serves no client while it deletes the keys that it has migrated. So all its clients wait in proportion to
+ * the keys in a job, even those whose slots stay. The time per key depends on the machine and the values, so it is
+ * learned from job to job.
  */
 
 /** One probe of a server during a job. */
@@ -14,8 +15,8 @@ export interface PauseSample {
 }
 
 /**
- * The longest time in which a write had to wait: between two answers without a pause, less the time that a look takes anyway. `samples` are
- * in the order of time.
+ * The longest time in which a write had to wait: between two answers without a pause, less the time that a look takes
+ * anyway. `samples` are in the order of time.
  */
 export const longestPause = (samples: ReadonlyArray<PauseSample>): number => {
   const open = samples.filter(({ isPaused }) => !isPaused).map(({ atMillis }) => atMillis)
@@ -24,8 +25,8 @@ export const longestPause = (samples: ReadonlyArray<PauseSample>): number => {
 }
 
 /**
- * Keys of the first job from a source, 200 for each millisecond that clients may wait. A busy machine with two cores lets go of 500 to 1000
- * keys of 100 bytes in a millisecond.
+ * Keys of the first job from a source, 200 for each millisecond that clients may wait. A busy machine with two cores
+ * lets go of 500 to 1000 keys of 100 bytes in a millisecond.
  */
 export const firstJobKeys = (pauseMaxMillis: number): number => Math.ceil(200 * pauseMaxMillis)
 
@@ -33,9 +34,9 @@ export const firstJobKeys = (pauseMaxMillis: number): number => Math.ceil(200 * 
 const aim = 0.6
 
 /**
- * Keys of the next job from a source, from what its last job moved and how long clients waited: between a quarter and twice of what was
- * allowed before. Clients also wait for the fork of the snapshot and for a busy machine, whatever a job holds: a small job teaches nothing,
- * and jobs do not shrink below a tenth of the first.
+ * Keys of the next job from a source, from what its last job moved and how long clients waited: between a quarter and
+ * twice of what was allowed before. Clients also wait for the fork of the snapshot and for a busy machine, whatever a
+ * job holds: a small job teaches nothing, and jobs do not shrink below a tenth of the first.
  */
 export const nextJobKeys = (
   allowed: number,
@@ -49,8 +50,8 @@ export const nextJobKeys = (
 }
 
 /**
- * Most keys that a slot may have to be moved at all, when jobs may have `allowed`. It cannot be divided, so it gets the benefit of the doubt:
- * twice as much as a job, also after a bad moment.
+ * Most keys that a slot may have to be moved at all, when jobs may have `allowed`. It cannot be divided, so it gets the
+ * benefit of the doubt: twice as much as a job, also after a bad moment.
  */
 export const slotKeysMax = (allowed: number, pauseMaxMillis: number): number =>
   2 * Math.max(allowed, firstJobKeys(pauseMaxMillis))

@@ -3,7 +3,10 @@
 /** The part of all load that some slots carry, by dimension. */
 export type LoadShares = ReadonlyArray<number>
 
-/** The part of all load that the slots carry. `load` has a row for each slot; a dimension without load has no parts, and reads as 0. */
+/**
+ * The part of all load that the slots carry. `load` has a row for each slot; a dimension without load has no parts, and
+ * reads as 0.
+ */
 export const sharesOf = (load: Float64Array, dimensions: number, slots: ReadonlyArray<number>): LoadShares =>
   Array.from({ length: dimensions }, (_, dimension) => {
     let [all, some] = [0, 0]
@@ -13,11 +16,8 @@ export const sharesOf = (load: Float64Array, dimensions: number, slots: Readonly
   })
 
 /**
- * By which part the slots carry more (or, below 0, less) than was expected of them. Parts of all load are compared, so that a busier hour is no
- * error. Undefined where nothing was expected.
+ * By which part the slots carry more (or, below 0, less) than was expected of them. Parts of all load are compared, so
+ * that a busier hour is no error. Undefined where nothing was expected.
  */
-export const predictionErrors = (
-  expected: LoadShares,
-  brought: LoadShares
-): ReadonlyArray<number | undefined> =>
+export const predictionErrors = (expected: LoadShares, brought: LoadShares): ReadonlyArray<number | undefined> =>
   expected.map((share, dimension) => (share === 0 ? undefined : (brought[dimension] ?? 0) / share - 1))

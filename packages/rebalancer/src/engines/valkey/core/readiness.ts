@@ -34,7 +34,10 @@ export interface Candidate extends Pick<PrimaryView, "address" | "equipment" | "
   readonly code: ReadonlyMap<string, string> | undefined
 }
 
-/** A future replica is an empty primary from `CLUSTER MEET` until `CLUSTER REPLICATE`. A cluster without replicas gives it this long. */
+/**
+ * A future replica is an empty primary from `CLUSTER MEET` until `CLUSTER REPLICATE`. A cluster without replicas gives
+ * it this long.
+ */
 export const newcomerSeconds = 60
 
 /** Compares each primary with all others that have slots. */
@@ -128,8 +131,7 @@ const checkReplica: Check = (target, _, owners) => {
 }
 
 /** A backup tool may follow a primary too, but it cannot take over. */
-const hasReplica = ({ equipment, listedReplicas }: Candidate): boolean =>
-  equipment.replicas > 0 && listedReplicas > 0
+const hasReplica = ({ equipment, listedReplicas }: Candidate): boolean => equipment.replicas > 0 && listedReplicas > 0
 
 const checks = [
   ["version", checkVersion],

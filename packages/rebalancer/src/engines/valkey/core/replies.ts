@@ -1,4 +1,7 @@
-/** Parses the replies of Valkey and Redis servers. A field that is missing or has another type reads as empty, 0 or undefined. */
+/**
+ * Parses the replies of Valkey and Redis servers. A field that is missing or has another type reads as empty, 0 or
+ * undefined.
+ */
 
 /** Slots from `first` to `last`, both included. */
 export interface SlotRange {
@@ -42,8 +45,8 @@ export const fieldsOf = (reply: unknown): ReadonlyMap<string, unknown> => {
 }
 
 /**
- * Reads `CLUSTER SHARDS`. `asked` is the address that answered: its host stands in for a node that announces none. `isTls` chooses between
- * the ports that a node announces.
+ * Reads `CLUSTER SHARDS`. `asked` is the address that answered: its host stands in for a node that announces none.
+ * `isTls` chooses between the ports that a node announces.
  */
 export const readShards = (reply: unknown, asked: string, isTls: boolean): ReadonlyArray<Shard> =>
   listOf(reply).map((entry) => {
@@ -97,7 +100,10 @@ export const readMigrations = (reply: unknown): ReadonlyArray<Migration> =>
     }
   })
 
-/** Reads Redis's `CLUSTER MIGRATION STATUS`, newest first. An import that has failed is `retrying`, because its target tries again by itself. */
+/**
+ * Reads Redis's `CLUSTER MIGRATION STATUS`, newest first. An import that has failed is `retrying`, because its target
+ * tries again by itself.
+ */
 export const readTasks = (reply: unknown): ReadonlyArray<Migration> =>
   listOf(reply).map((entry) => {
     const task = fieldsOf(entry)
@@ -132,9 +138,7 @@ export const hasEnded = ({ state }: Migration): boolean =>
 
 /** All values of `INFO` or `CLUSTER INFO`, by name. */
 export const readFields = (info: string): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    [...info.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value])
-  )
+  Object.fromEntries([...info.matchAll(/^([^#:\s]+):(.*)$/gm)].map(([, name = "", value = ""]) => [name, value]))
 
 /** A value of `INFO` or `CLUSTER INFO`; undefined when it is missing. */
 export const readInfo = (info: string, name: string): string | undefined =>

@@ -1,8 +1,14 @@
-/** A server for which the cluster has two addresses. A server that restarts elsewhere keeps its former IP address in its own line. */
+/**
+ * A server for which the cluster has two addresses. A server that restarts elsewhere keeps its former IP address in its
+ * own line.
+ */
 import type { ServerAnswer, SurveyedServer } from "../ClusterSurvey.ts"
 import { ownNode } from "./clusterNodes.ts"
 
-/** Gives a server's other addresses in `CLUSTER NODES`. It has none if clients are sent to a host name, or to another port. */
+/**
+ * Gives a server's other addresses in `CLUSTER NODES`. It has none if clients are sent to a host name, or to another
+ * port.
+ */
 export const secondAddressesIn = (answers: ReadonlyArray<ServerAnswer>) => {
   const known = new Map<string, Set<string>>()
   for (const { nodes } of answers)

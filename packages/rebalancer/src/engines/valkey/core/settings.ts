@@ -26,16 +26,15 @@ export const migrationOf = ({ name, version }: ServerVersion): "source" | "targe
 export const countsSlots = ({ name, version }: ServerVersion): boolean =>
   name === "Valkey" ? isAtLeast(version, 8, 0) : isAtLeast(version, 8, 2)
 
-/** Whether the target reads keys as the source writes them. Valkey's format changes with major versions, Redis's also with minor ones; they parted after 7.2. */
+/**
+ * Whether the target reads keys as the source writes them. Valkey's format changes with major versions, Redis's also
+ * with minor ones; they parted after 7.2.
+ */
 export const readsDataOf = (target: ServerVersion, source: ServerVersion): boolean => {
   const [major = 0, minor = 0] = source.version.split(".").map(Number)
   if (source.name === "Redis")
-    return target.name === "Redis"
-      ? isAtLeast(target.version, major, minor)
-      : !isAtLeast(source.version, 7, 4)
-  return major < 9
-    ? isAtLeast(target.version, 7, 2)
-    : target.name === "Valkey" && isAtLeast(target.version, major, 0)
+    return target.name === "Redis" ? isAtLeast(target.version, major, minor) : !isAtLeast(source.version, 7, 4)
+  return major < 9 ? isAtLeast(target.version, 7, 2) : target.name === "Valkey" && isAtLeast(target.version, major, 0)
 }
 
 const isAtLeast = (version: string, major: number, minor: number): boolean => {
@@ -63,8 +62,7 @@ export const settingNames = [
 /** Reads the answer of `CONFIG GET`. */
 export const readSettings = (reply: unknown): ServerSettings => {
   const fields = fieldsOf(reply)
-  const millis = (name: string): number | undefined =>
-    fields.has(name) ? Number(fields.get(name)) : undefined
+  const millis = (name: string): number | undefined => (fields.has(name) ? Number(fields.get(name)) : undefined)
   const writePauseTimeout = millis("cluster-slot-migration-write-pause-timeout")
   return {
     ...(writePauseTimeout === undefined ? {} : { writePauseTimeout }),
@@ -77,9 +75,9 @@ export const readSettings = (reply: unknown): ServerSettings => {
 const noticingFactor = 1.5
 
 /**
- * Why a move could lose acknowledged writes on this server; undefined when it cannot. While a slot changes hands the source holds writes back:
- * Valkey for twice the manual failover timeout, Redis for the write pause timeout. Then it serves again. A source that is cut off must have
- * noticed by then that it may not serve.
+ * Why a move could lose acknowledged writes on this server; undefined when it cannot. While a slot changes hands the
+ * source holds writes back: Valkey for twice the manual failover timeout, Redis for the write pause timeout. Then it
+ * serves again. A source that is cut off must have noticed by then that it may not serve.
  */
 export const findRisk = (settings: ServerSettings): string | undefined => {
   const { manualFailoverTimeout, nodeTimeout, writePauseTimeout } = settings
@@ -96,5 +94,4 @@ export const findRisk = (settings: ServerSettings): string | undefined => {
     : `${risk} twice cluster-manual-failover-timeout (${manualFailoverTimeout} ms); lower cluster-node-timeout on every server`
 }
 
-const unknownSettings =
-  "it does not report the timeouts that decide whether a move is safe: allow the user CONFIG GET"
+const unknownSettings = "it does not report the timeouts that decide whether a move is safe: allow the user CONFIG GET"

@@ -36,7 +36,10 @@ const replicaRemedy = (shard: ClusterShard, server: ClusterServer): string | und
     : undefined
 }
 
-/** A stopped primary learns of its successor from the other servers. If they have not heard of it either, it serves its old slots again. */
+/**
+ * A stopped primary learns of its successor from the other servers. If they have not heard of it either, it serves its
+ * old slots again.
+ */
 const isSuperseded = ({ primary }: ClusterShard, { node }: ClusterServer): boolean =>
   answers(primary) && isCutOff(primary) && node.slots.length > 0
 
@@ -44,9 +47,7 @@ const primaryRemedy = (facts: ClusterFacts, shard: ClusterShard, isReplaced: boo
   const { answering, client } = facts
   if (isReachedByPeers(shard.primary) === true && !isReplaced) return undefined
   const start =
-    shard.primary.failure?.cause === "refused"
-      ? "start it"
-      : "check its host, its process and the network to it"
+    shard.primary.failure?.cause === "refused" ? "start it" : "check its host, its process and the network to it"
   const find = isReplaced ? "bring it back with its nodes.conf" : start
   const successor = successorIn(shard)
   const bounds = fewBounds(shard)

@@ -1,11 +1,15 @@
 /**
- * What each slot costs, from two readings of the servers' counters. The counters grow for ever and begin again at 0 after a migration, a
- * failover, a restart and `CONFIG RESETSTAT`: a slot to which any of this happened has no load until the next reading.
+ * What each slot costs, from two readings of the servers' counters. The counters grow for ever and begin again at 0
+ * after a migration, a failover, a restart and `CONFIG RESETSTAT`: a slot to which any of this happened has no load
+ * until the next reading.
  */
 import { fieldsOf, listOf, readInfo } from "./replies.ts"
 import { slotCount } from "./slots.ts"
 
-/** The kinds of load of a slot: time that its commands ran, bytes in and out, both per second; how many keys it has, and their memory in bytes. */
+/**
+ * The kinds of load of a slot: time that its commands ran, bytes in and out, both per second; how many keys it has, and
+ * their memory in bytes.
+ */
 export const loadDimensions = ["cpu", "bytes", "keys", "memory"] as const
 
 /** The counters of one slot. */
@@ -60,8 +64,8 @@ export const hasLoads = (reply: unknown): boolean =>
   listOf(reply).every((entry) => fieldsOf(listOf(entry)[1]).has("cpu-usec"))
 
 /**
- * The counters of a server that has none by slot, from its whole `INFO`: its load, spread evenly over its slots. That finds a node with too
- * much to do, but no hot slot.
+ * The counters of a server that has none by slot, from its whole `INFO`: its load, spread evenly over its slots. That
+ * finds a node with too much to do, but no hot slot.
  */
 export const spreadNodeStats = (info: string, slots: ReadonlyArray<number>): Counters => {
   const count = (name: string): number => Number(readInfo(info, name) ?? 0)
@@ -98,12 +102,15 @@ export const loadsBetween = (before: Reading, after: Reading): SlotLoads => {
 const isContinued = (old: ReadingSlot, now: ReadingSlot): boolean =>
   now.node === old.node && now.cpu >= old.cpu && now.bytes >= old.bytes
 
-/** What the busiest node must carry before a kind of load counts: 0.2 ms of commands and 10 kB per second, 10,000 keys, and 10 MB. */
+/**
+ * What the busiest node must carry before a kind of load counts: 0.2 ms of commands and 10 kB per second, 10,000 keys,
+ * and 10 MB.
+ */
 const loadMin = [200, 10_000, 10_000, 10e6]
 
 /**
- * The loads without the kinds of which no node has much: a cluster at rest is balanced, whoever serves the last client. Memory always counts
- * where it is scarce.
+ * The loads without the kinds of which no node has much: a cluster at rest is balanced, whoever serves the last client.
+ * Memory always counts where it is scarce.
  */
 export const withoutNegligibleLoads = (
   load: Float64Array,

@@ -1,6 +1,7 @@
 /**
- * How much memory each slot takes. Valkey reports only keys by slot and memory by server, so a server's data is shared out by keys at first.
- * A slot then keeps its estimate when it moves: otherwise large keys would look small among the small keys of their new owner.
+ * How much memory each slot takes. Valkey reports only keys by slot and memory by server, so a server's data is shared
+ * out by keys at first. A slot then keeps its estimate when it moves: otherwise large keys would look small among the
+ * small keys of their new owner.
  */
 import type { PrimaryView } from "./clusterView.ts"
 import type { Reading, ReadingSlot } from "./slotLoads.ts"
@@ -10,7 +11,10 @@ type Slots = Reading["slots"]
 /** Redis leaves the tables that hold the keys out of a slot's memory. They never take as much as the keys. */
 const exactScaleMax = 2
 
-/** The slots of a new reading, each with its `memory`; the slots of a primary add up to its data. `before` is the last result. */
+/**
+ * The slots of a new reading, each with its `memory`; the slots of a primary add up to its data. `before` is the last
+ * result.
+ */
 export const estimateMemory = (before: Slots, read: Slots, primaries: ReadonlyArray<PrimaryView>): Slots => {
   const estimated = [...read]
   const byNode = Map.groupBy(read.entries(), ([, counted]) => counted?.node)

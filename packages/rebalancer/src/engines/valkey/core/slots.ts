@@ -31,8 +31,8 @@ export const briefSlots = (slots: ReadonlyArray<number>): string => {
 }
 
 /**
- * The shard that owns each slot in the eyes of more than half of the primaries, undefined where no shard has such a majority. `views` are
- * what the primaries that answered say; `primaries` is how many there are.
+ * The shard that owns each slot in the eyes of more than half of the primaries, undefined where no shard has such a
+ * majority. `views` are what the primaries that answered say; `primaries` is how many there are.
  */
 export const majorityOwners = (
   views: ReadonlyArray<ReadonlyArray<Shard>>,

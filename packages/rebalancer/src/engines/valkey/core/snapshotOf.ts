@@ -8,7 +8,10 @@ import { keysIn, loadDimensions, slotsAbove, withoutNegligibleLoads } from "./sl
 import { slotCount } from "./slots.ts"
 import { roomOf } from "./usage.ts"
 
-/** `load` has a row for each slot, in the order of `loadDimensions`. `withLargeKeys` are slots among which a very large key hides. */
+/**
+ * `load` has a row for each slot, in the order of `loadDimensions`. `withLargeKeys` are slots among which a very large
+ * key hides.
+ */
 export const snapshotOf = (
   view: ClusterView,
   load: Float64Array,
@@ -56,15 +59,14 @@ export const snapshotOf = (
 }
 
 /**
- * The snapshot in which no plan gives a primary slots that it must wait for. An empty primary that can take none is `joining`, so the others share
- * the whole load. For any other wait, the slots of each source are a tenant that keeps off the primaries that wait.
+ * The snapshot in which no plan gives a primary slots that it must wait for. An empty primary that can take none is
+ * `joining`, so the others share the whole load. For any other wait, the slots of each source are a tenant that keeps
+ * off the primaries that wait.
  */
 export const withWaits = (snapshot: ClusterSnapshot, waits: ReadonlyArray<SlotWait>): ClusterSnapshot => {
   if (waits.length === 0) return snapshot
   const { nodes, shards } = snapshot
-  const tenants = [
-    ...Map.groupBy(shards.replicas.keys(), (slot) => nodes[shards.replicas[slot] ?? -1]?.id ?? "")
-  ]
+  const tenants = [...Map.groupBy(shards.replicas.keys(), (slot) => nodes[shards.replicas[slot] ?? -1]?.id ?? "")]
   return {
     ...snapshot,
     nodes: nodes.map((node): SnapshotNode => {

@@ -1,4 +1,7 @@
-/** After `CLUSTER RESET SOFT`, Redis lists a former replica as a second primary of its old shard, and may show that server's slots: none. */
+/**
+ * After `CLUSTER RESET SOFT`, Redis lists a former replica as a second primary of its old shard, and may show that
+ * server's slots: none.
+ */
 import type { ClusterNode } from "../ClusterSurvey.ts"
 import type { Shard } from "./replies.ts"
 
@@ -6,7 +9,10 @@ import type { Shard } from "./replies.ts"
 export const hasTwoPrimaries = ({ nodes }: Shard): boolean =>
   nodes.filter(({ isOnline, role }) => role === "primary" && isOnline).length > 1
 
-/** The shard with the slots that `CLUSTER NODES` shows, and their owner as its first node. Unchanged unless exactly one node owns slots. */
+/**
+ * The shard with the slots that `CLUSTER NODES` shows, and their owner as its first node. Unchanged unless exactly one
+ * node owns slots.
+ */
 export const withOwnerFirst = (shard: Shard, listed: ReadonlyArray<ClusterNode>): Shard => {
   const [owner, ...others] = listed.filter(
     ({ id, slots }) => slots.length > 0 && shard.nodes.some((node) => node.id === id)

@@ -5,14 +5,7 @@ import { hasRun, isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
 import { replicasNeededBy } from "./facts/limits.ts"
 import { hasCampaigned } from "./facts/promotion.ts"
-import {
-  type Answer,
-  type Answering,
-  fieldOf,
-  namesOf,
-  type ServerFacts,
-  type Shard
-} from "./facts/serverFacts.ts"
+import { type Answer, type Answering, fieldOf, namesOf, type ServerFacts, type Shard } from "./facts/serverFacts.ts"
 import { rightFor } from "./refusals.ts"
 
 const neverChecked: ReadonlyArray<Unchecked> = [
@@ -34,36 +27,27 @@ const neverChecked: ReadonlyArray<Unchecked> = [
 ]
 
 /** Once the others have marked it, it has stopped. */
-const isUnexplained = (server: ClusterServer): boolean =>
-  server.failure?.cause === "refused" && !isSuspected(server)
+const isUnexplained = (server: ClusterServer): boolean => server.failure?.cause === "refused" && !isSuspected(server)
 
 const isGranted = ({ answering }: ServerFacts, command: string): boolean =>
   !answering.some(({ answer }) => answer.denied?.includes(command) === true)
 
 /** What a server was not asked, or is too old to tell, is a limit. A permission that it denied is not. */
 const lacking = (facts: ServerFacts, command: string, otherwise: string) =>
-  isGranted(facts, command)
-    ? { needs: otherwise, isLimit: true }
-    : { needs: `the permission ${rightFor(command)}` }
+  isGranted(facts, command) ? { needs: otherwise, isLimit: true } : { needs: `the permission ${rightFor(command)}` }
 
-const loadedIn = ({ answering }: ServerFacts) =>
-  answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
+const loadedIn = ({ answering }: ServerFacts) => answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
 
-const missing = (
-  gaps: ReadonlyArray<Unchecked & { readonly isMissing: boolean }>
-): ReadonlyArray<Unchecked> => gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : []))
+const missing = (gaps: ReadonlyArray<Unchecked & { readonly isMissing: boolean }>): ReadonlyArray<Unchecked> =>
+  gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : []))
 
-const lacksSettings = (answer: Answer): boolean =>
-  answer.settings === undefined && fieldOf(answer, "loading") !== "1"
+const lacksSettings = (answer: Answer): boolean => answer.settings === undefined && fieldOf(answer, "loading") !== "1"
 
 /** It refused `CONFIG GET`, but not for lack of a permission. */
 const lacksConfig = (answer: Answer): boolean =>
   lacksSettings(answer) && answer.denied?.includes("CONFIG GET") === false
 
-const serversOf = (
-  shards: ReadonlyArray<Shard>,
-  isUnread: (answer: Answer) => boolean
-): ReadonlyArray<string> =>
+const serversOf = (shards: ReadonlyArray<Shard>, isUnread: (answer: Answer) => boolean): ReadonlyArray<string> =>
   shards
     .map(({ primary, replicas }) => [primary, ...replicas])
     .filter((servers) => servers.some(({ answer }) => answer !== undefined && isUnread(answer)))
@@ -126,7 +110,10 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
   ...neverChecked
 ]
 
-/** A migration that was broken off leaves keys behind. Redis 7 cannot count them, and only a restart opens their slot again. */
+/**
+ * A migration that was broken off leaves keys behind. Redis 7 cannot count them, and only a restart opens their slot
+ * again.
+ */
 const mayHideKeys = (server: Answering): boolean =>
   server.answer.summary.version.startsWith("Redis 7.") && hasRun(server, "setslot")
 
@@ -150,15 +137,13 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
       needs: "the permission +cluster|links"
     },
     {
-      isMissing:
-        !isGranted(facts, "CLIENT LIST") && facts.answering.some(({ answer }) => hasCampaigned(answer)),
+      isMissing: !isGranted(facts, "CLIENT LIST") && facts.answering.some(({ answer }) => hasCampaigned(answer)),
       what: "whether the last election was long enough ago for the next one",
       needs: "the permission +client|list"
     },
     {
       isMissing: facts.answering.some(
-        ({ answer, node }) =>
-          node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
+        ({ answer, node }) => node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
       ),
       what: "keys in slots that their server does not own",
       ...lacking(facts, "CLUSTER SLOT-STATS", "coterie check, and at least Valkey 8 or Redis 8.2"),

@@ -2,7 +2,10 @@
 import type { Follower, SurveyedServer } from "../ClusterSurvey.ts"
 import { readReplicaLinks } from "./replicaLinks.ts"
 
-/** The followers at addresses where no server has answered. One that has stopped or hangs sends no acknowledgements, and is left out. */
+/**
+ * The followers at addresses where no server has answered. One that has stopped or hangs sends no acknowledgements, and
+ * is left out.
+ */
 export const unlistedFollowers = (servers: ReadonlyArray<SurveyedServer>): ReadonlyArray<Follower> => {
   const answering = new Set(servers.flatMap(({ answer }) => answer?.id ?? []))
   const nodes = servers.flatMap(({ answer }) => answer?.nodes ?? [])
@@ -10,8 +13,7 @@ export const unlistedFollowers = (servers: ReadonlyArray<SurveyedServer>): Reado
   return servers.flatMap(({ answer, id }) =>
     readReplicaLinks(answer?.fields ?? {})
       .filter(
-        ({ address, isOnline, lagSeconds, port }) =>
-          isOnline && lagSeconds <= 1 && port > 0 && !known.has(address)
+        ({ address, isOnline, lagSeconds, port }) => isOnline && lagSeconds <= 1 && port > 0 && !known.has(address)
       )
       .map(({ address }) => ({ address, primaryId: id }))
   )

@@ -17,10 +17,7 @@ export const readAccess = (reply: unknown, digest: Digest): Readonly<Record<stri
       const hashes = words.includes("on") ? words.filter((word) => word.startsWith("#")).map(digest) : []
       const rules = words.filter((word) => ruleStart.test(word) && word !== "-@all")
       const isOpen = words.includes("on") && words.includes("nopass")
-      return [
-        name,
-        { ...(!isOpen && { passwords: hashes }), rules: rules.map((rule) => hidden(rule, digest)) }
-      ]
+      return [name, { ...(!isOpen && { passwords: hashes }), rules: rules.map((rule) => hidden(rule, digest)) }]
     })
   )
 
@@ -37,10 +34,7 @@ const hidden = (rule: string, digest: Digest): string => {
 }
 
 /** What the answer of `CONFIG GET` shows of the default user. */
-export const readDefaultPassword = (
-  settings: unknown,
-  digest: Digest
-): Readonly<Record<string, UserAccess>> => {
+export const readDefaultPassword = (settings: unknown, digest: Digest): Readonly<Record<string, UserAccess>> => {
   const password = textOf(fieldsOf(settings).get("requirepass"))
   return password === "" ? {} : { default: { passwords: [digest(password)] } }
 }
@@ -51,8 +45,8 @@ const widest = (rule: string): string => ({ "+": "+@all", "&": "&*" })[rule.char
 const isDenial = (rule: string): boolean => /^(-|db=|resetdbs$)/.test(rule)
 
 /**
- * What a client that works with `wanted` might lack with `own`; undefined if nothing. Further passwords and grants do no harm. Rules about
- * commands count only with `comparesCommands`.
+ * What a client that works with `wanted` might lack with `own`; undefined if nothing. Further passwords and grants do
+ * no harm. Rules about commands count only with `comparesCommands`.
  */
 export const lackOf = (
   own: UserAccess,
@@ -60,13 +54,10 @@ export const lackOf = (
   comparesCommands: boolean
 ): "password" | "permission" | undefined => {
   // `requirepass` and the hashes of `ACL LIST` cannot be compared.
-  if ((own.rules === undefined) !== (wanted.rules === undefined) || wanted.passwords?.length === 0)
-    return undefined
+  if ((own.rules === undefined) !== (wanted.rules === undefined) || wanted.passwords?.length === 0) return undefined
   const { passwords } = own
-  if (passwords !== undefined && (wanted.passwords?.some((one) => !passwords.includes(one)) ?? true))
-    return "password"
-  const compared = ({ rules = [] }: UserAccess) =>
-    rules.filter((rule) => comparesCommands || !/^[-+(]/.test(rule))
+  if (passwords !== undefined && (wanted.passwords?.some((one) => !passwords.includes(one)) ?? true)) return "password"
+  const compared = ({ rules = [] }: UserAccess) => rules.filter((rule) => comparesCommands || !/^[-+(]/.test(rule))
   const [has, needs] = [compared(own), compared(wanted)]
   const isCovered = (rule: string) =>
     // A selector is hidden whole, so it may grant anything.

@@ -1,4 +1,7 @@
-/** Command lines that an operator runs against Valkey or Redis servers. They leave out the options for credentials and TLS. */
+/**
+ * Command lines that an operator runs against Valkey or Redis servers. They leave out the options for credentials and
+ * TLS.
+ */
 import { addressFlags } from "./commandLine.ts"
 
 /** The client that comes with the servers. */

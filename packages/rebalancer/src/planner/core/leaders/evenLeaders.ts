@@ -1,9 +1,9 @@
 /**
  * Evens out how many groups each node leads: exactly, and with the fewest leaders moved.
  *
- * This is a minimum-cost flow with convex costs. A node with n leaders costs n squared, which is least when they are even; a leader that moves
- * costs next to nothing. The flow is best when no cycle of changes has a cost below 0 (Ahuja, Magnanti, Orlin: Network Flows, 1993, theorem
- * 9.1), so such cycles are carried out until there is none.
+ * This is a minimum-cost flow with convex costs. A node with n leaders costs n squared, which is least when they are
+ * even; a leader that moves costs next to nothing. The flow is best when no cycle of changes has a cost below 0 (Ahuja,
+ * Magnanti, Orlin: Network Flows, 1993, theorem 9.1), so such cycles are carried out until there is none.
  */
 import { addedMoves, emptiestOf, seat, type Seating } from "./seating.ts"
 
@@ -16,7 +16,10 @@ interface Change {
 /** The cheapest change for each pair of nodes, `from * nodes + to`. */
 type Changes = ReadonlyArray<Change | undefined>
 
-/** Nodes this far apart are brought nearer without a choice between groups: of so many it matters little which ones move. */
+/**
+ * Nodes this far apart are brought nearer without a choice between groups: of so many it matters little which ones
+ * move.
+ */
 const farApart = 64
 
 /** Changes the places in the seating. */
@@ -37,7 +40,10 @@ export const evenLeaders = (seating: Seating): void => {
   }
 }
 
-/** Lets every node give one group to a node with fewer: most of the way, without a search for cycles. Returns whether one did. */
+/**
+ * Lets every node give one group to a node with fewer: most of the way, without a search for cycles. Returns whether
+ * one did.
+ */
 const levelOut = (seating: Seating, changes: Changes): boolean => {
   const { leaders } = seating
   let hasChanged = false
@@ -76,8 +82,9 @@ const cheapestChanges = (seating: Seating): Changes => {
 }
 
 /**
- * Pairs of nodes whose changes together cost less than 0, by the algorithm of Bellman and Ford; none when there are none. One more place, with
- * the number after the last node, stands for "one leader less here, one more there": without it, every node keeps its number of leaders.
+ * Pairs of nodes whose changes together cost less than 0, by the algorithm of Bellman and Ford; none when there are
+ * none. One more place, with the number after the last node, stands for "one leader less here, one more there": without
+ * it, every node keeps its number of leaders.
  */
 const findCycle = ({ leaders }: Seating, changes: Changes): ReadonlyArray<readonly [number, number]> => {
   const count = leaders.length

@@ -33,9 +33,7 @@ export const evenWrites = (seating: Seating, goal: number): void => {
   for (;;) {
     const hottest = seating.writes.indexOf(Math.max(...seating.writes))
     if (seating.writes[hottest]! <= goal) break
-    const best = bestExchange(seating, [hottest], ({ added, gain }) =>
-      gain > least ? gain / Math.max(0.5, added) : 0
-    )
+    const best = bestExchange(seating, [hottest], ({ added, gain }) => (gain > least ? gain / Math.max(0.5, added) : 0))
     if (best === undefined) break
     applyExchange(seating, best)
   }
@@ -101,10 +99,7 @@ const groupsByPlace = ({ leaders, place, places, rate }: Seating): ReadonlyArray
   return groups.map((own) => {
     if (own.length <= groupsTried) return own
     const sorted = own.toSorted((a, b) => rate[b]! - rate[a]! || a - b)
-    return Array.from(
-      { length: groupsTried },
-      (_, index) => sorted[Math.floor((index * own.length) / groupsTried)]!
-    )
+    return Array.from({ length: groupsTried }, (_, index) => sorted[Math.floor((index * own.length) / groupsTried)]!)
   })
 }
 

@@ -13,7 +13,10 @@ export interface LeaderGroup {
   readonly writeMillis: Readonly<Record<string, number>>
 }
 
-/** Groups and nodes at one moment. Only `active` nodes get leaders, and nodes that are not named here neither give nor get any. */
+/**
+ * Groups and nodes at one moment. Only `active` nodes get leaders, and nodes that are not named here neither give nor
+ * get any.
+ */
 export interface LeaderReading {
   readonly groups: ReadonlyArray<LeaderGroup>
   readonly nodes: ReadonlyArray<Pick<SnapshotNode, "condition" | "id">>
@@ -26,8 +29,8 @@ export interface LeaderSettings {
 }
 
 /**
- * Why a leader should move: its node drains, writes cost more there than `maxDetour` allows, its node leads too many groups, or has too many
- * writes.
+ * Why a leader should move: its node drains, writes cost more there than `maxDetour` allows, its node leads too many
+ * groups, or has too many writes.
  */
 export type LeaderHandOverCause = "draining" | "detour" | "leaders" | "writes"
 
@@ -41,7 +44,10 @@ export interface LeaderHandOver {
 
 /** Where leaders should be. */
 export interface LeaderPlan {
-  /** The node that should lead, by group; the present leader where nothing should change. Groups that nobody leads are left out. */
+  /**
+   * The node that should lead, by group; the present leader where nothing should change. Groups that nobody leads are
+   * left out.
+   */
   readonly wanted: ReadonlyMap<string, string>
   /** The groups whose leader should move, in the order of the reading. */
   readonly handOvers: ReadonlyArray<LeaderHandOver>

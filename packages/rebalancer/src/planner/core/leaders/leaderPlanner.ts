@@ -1,4 +1,7 @@
-/** This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved leaders alone. */
+/**
+ * This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved
+ * leaders alone.
+ */
 import { makeLayout } from "../layout.ts"
 import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "../steadiness.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
@@ -16,8 +19,8 @@ interface LeaderMemory {
 }
 
 /**
- * Evens out the leaders of consensus groups, by number and by writes. Call the returned function with fresh data at regular intervals, such
- * as 30 s. It returns which node should lead each group.
+ * Evens out the leaders of consensus groups, by number and by writes. Call the returned function with fresh data at
+ * regular intervals, such as 30 s. It returns which node should lead each group.
  */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
   let memory: LeaderMemory = {
@@ -73,7 +76,10 @@ const layoutOf = ({ groups, nodes }: LeaderReading) => {
   })
 }
 
-/** A leader begins to rest when it arrives where the last plan wanted it, or leaves a draining node. Its agents would not move it again so soon. */
+/**
+ * A leader begins to rest when it arrives where the last plan wanted it, or leaves a draining node. Its agents would
+ * not move it again so soon.
+ */
 const restingNow = (
   { plan, reading: last, resting }: LeaderMemory,
   { groups, nodes }: LeaderReading
@@ -82,9 +88,7 @@ const restingNow = (
   const draining = new Set(
     [...last.nodes, ...nodes].flatMap(({ condition, id }) => (condition === "draining" ? id : []))
   )
-  const leaving = new Map(
-    last.groups.flatMap(({ id, leader = "" }) => (draining.has(leader) ? [[id, leader]] : []))
-  )
+  const leaving = new Map(last.groups.flatMap(({ id, leader = "" }) => (draining.has(leader) ? [[id, leader]] : [])))
   return new Map(
     groups.flatMap(({ id, leader }) => {
       const hasMoved =

@@ -1,17 +1,12 @@
 /**
- * Says which node should lead each group, so that the leaders are even by number and by writes, with the fewest moves. A leader goes only to a
- * voter that is active and where a write costs at most `maxDetour` more than at the group's best place.
+ * Says which node should lead each group, so that the leaders are even by number and by writes, with the fewest moves.
+ * A leader goes only to a voter that is active and where a write costs at most `maxDetour` more than at the group's
+ * best place.
  */
 import { mustBeEmptied } from "../snapshot.ts"
 import { evenLeaders } from "./evenLeaders.ts"
 import { evenWrites, evenWritesFreely } from "./evenWrites.ts"
-import type {
-  LeaderHandOver,
-  LeaderHandOverCause,
-  LeaderPlan,
-  LeaderReading,
-  LeaderSettings
-} from "./groups.ts"
+import type { LeaderHandOver, LeaderHandOverCause, LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
 import { emptiestOf, makeSeating, seat, type Seating } from "./seating.ts"
 
 /** What is known beyond one reading. */
@@ -26,7 +21,10 @@ export interface LeaderEvidence {
   readonly wanted?: ReadonlyMap<string, string>
 }
 
-/** Leaders move because of their writes once a node has this part more than its share, for each handover holds writes up. */
+/**
+ * Leaders move because of their writes once a node has this part more than its share, for each handover holds writes
+ * up.
+ */
 const start = 0.2
 
 /** They go on until no node has this part more, and only if the busiest node loses as much. */
@@ -53,8 +51,7 @@ export const planLeaders = (
 /** Gives every leader that may not stay another place, the emptiest one. */
 const leaveClosedPlaces = (seating: Seating): void => {
   for (const [group, open] of seating.places.entries()) {
-    if (open.length > 0 && !open.includes(seating.home[group]!))
-      seat(seating, group, emptiestOf(seating, open))
+    if (open.length > 0 && !open.includes(seating.home[group]!)) seat(seating, group, emptiestOf(seating, open))
   }
 }
 
@@ -106,13 +103,9 @@ const isAsGood = (standing: Seating, fresh: Seating): boolean =>
 
 const unevenness = ({ leaders }: Seating): number => leaders.reduce((sum, count) => sum + count ** 2, 0)
 
-const movesIn = ({ home, place }: Seating): number =>
-  place.filter((node, group) => node !== home[group]).length
+const movesIn = ({ home, place }: Seating): number => place.filter((node, group) => node !== home[group]).length
 
-const writePlan = (
-  { groups, nodes }: LeaderReading,
-  { home, leaders, place, places }: Seating
-): LeaderPlan => {
+const writePlan = ({ groups, nodes }: LeaderReading, { home, leaders, place, places }: Seating): LeaderPlan => {
   const ledNow = new Int32Array(nodes.length)
   for (const node of home) if (node >= 0) ledNow[node]! += 1
   const causeOf = (group: number): LeaderHandOverCause => {
@@ -126,9 +119,7 @@ const writePlan = (
     wanted: new Map(led.map(([group, { id }]) => [id, nodes[place[group]!]!.id])),
     handOvers: led.flatMap(([group, { id }]): ReadonlyArray<LeaderHandOver> => {
       const [from, to] = [home[group]!, place[group]!]
-      return from === to
-        ? []
-        : [{ group: id, from: nodes[from]!.id, to: nodes[to]!.id, cause: causeOf(group) }]
+      return from === to ? [] : [{ group: id, from: nodes[from]!.id, to: nodes[to]!.id, cause: causeOf(group) }]
     }),
     stranded: led.flatMap(([group, { id }]) =>
       places[group]!.length === 0 && mustBeEmptied(nodes[home[group]!]!.condition) ? [id] : []

@@ -1,4 +1,7 @@
-/** The seating is the working copy in which the planner tries out placements of leaders. It identifies groups and nodes by index. */
+/**
+ * The seating is the working copy in which the planner tries out placements of leaders. It identifies groups and nodes
+ * by index.
+ */
 import { mustBeEmptied } from "../snapshot.ts"
 import type { LeaderGroup, LeaderReading, LeaderSettings } from "./groups.ts"
 
@@ -18,8 +21,8 @@ export interface Seating {
 }
 
 /**
- * A leader that is out of its range by a little stays, or measurements that tremble would send it to and fro: by this part of what a write may
- * cost, and by 1 ms at least.
+ * A leader that is out of its range by a little stays, or measurements that tremble would send it to and fro: by this
+ * part of what a write may cost, and by 1 ms at least.
  */
 const tolerance = 0.1
 

@@ -1,7 +1,7 @@
 /**
- * The coordinator's response to a renewal. The core decides and builds the response first. Its shell then checks that this node still
- * leads, and sends exactly that response. In the opposite order, a coordinator that stalled in between could grant leases after it was
- * deposed.
+ * The coordinator's response to a renewal. The core decides and builds the response first. Its shell then checks that
+ * this node still leads, and sends exactly that response. In the opposite order, a coordinator that stalled in between
+ * could grant leases after it was deposed.
  */
 import { termEnd } from "../../core/fencingToken.ts"
 import type { Listing, OwnedShards, RefusalReason, Renewal, TableChanges } from "../../core/messages.ts"
@@ -22,7 +22,10 @@ import { takeLoads } from "./spaceLoads.ts"
 import { takeReports } from "./takeOver.ts"
 import { isAtRest, noteHosts } from "./whenToPlan.ts"
 
-/** Takes in what the host says, gives it what is free and meant for it, and answers. Returns the space, or undefined when the host is refused. */
+/**
+ * Takes in what the host says, gives it what is free and meant for it, and answers. Returns the space, or undefined
+ * when the host is refused.
+ */
 export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Renewal): Space | undefined => {
   const { effects, nowMillis, state } = turn
   const { run, sentAtMillis } = renewal
@@ -61,11 +64,11 @@ const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean
   renewal.term > term ||
   (renewal.term === term && id !== undefined && renewal.termBy !== undefined && renewal.termBy !== id)
 
-/** Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names another number. */
-const findSpace = (
-  { nowMillis, state }: CoordinatorTurn,
-  { owned, space: settings, table }: Renewal
-): Space => {
+/**
+ * Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names
+ * another number.
+ */
+const findSpace = ({ nowMillis, state }: CoordinatorTurn, { owned, space: settings, table }: Renewal): Space => {
   const known = state.spaces.get(settings.name)
   // Having a term proves nothing: a refused host learns it too, so two hosts would overrule each other forever.
   const wasServed = table.version > 0 || owned.length > 0
@@ -76,7 +79,10 @@ const findSpace = (
   return opened
 }
 
-/** Returns whether the host is new, or its capacity or draining has changed. Ignores a renewal that a later one has overtaken. */
+/**
+ * Returns whether the host is new, or its capacity or draining has changed. Ignores a renewal that a later one has
+ * overtaken.
+ */
 const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): boolean => {
   const { nowMillis, state } = turn
   if (renewal.sentAtMillis <= host.sentAtMillis) return false
@@ -122,8 +128,7 @@ const answer = (
   const listing = hears ? writeListing(space, host, state.term) : undefined
   const table = writeTable(space, host, known.term === state.term ? known.version : 0)
   host.tableVersion = table.version
-  const more =
-    table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
+  const more = table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
   // After an outage no shard starts until every host has confirmed an answer.
   const mustConfirm = state.outageEndsAtMillis !== undefined && host.heardMillis === -Infinity
   const isSettled = isAtRest(space) && !awaitsCopies(space, nowMillis)
@@ -143,16 +148,14 @@ const answer = (
       isReady: isSettled && hasProvedItself(space, host),
       ...tellRollout(space, host, nowMillis),
       more: more || mustConfirm,
-      ...(isStateful(space) && host.copies !== undefined
-        ? { roles: writeRoles(state, space, host, nowMillis) }
-        : {})
+      ...(isStateful(space) && host.copies !== undefined ? { roles: writeRoles(state, space, host, nowMillis) } : {})
     }
   })
 }
 
 /**
- * How long a host may keep shards that it has not reported yet: until this coordinator would treat them as free. It is never longer than a
- * lease, because the next coordinator may wait no longer than that.
+ * How long a host may keep shards that it has not reported yet: until this coordinator would treat them as free. It is
+ * never longer than a lease, because the next coordinator may wait no longer than that.
  */
 const tellGrace = (
   { outageEndsAtMillis = Infinity, timing, unreportedAreFreeAtMillis }: CoordinatorState,
@@ -163,8 +166,7 @@ const tellGrace = (
 }
 
 const hasOthers = (state: CoordinatorState, space: Space, host: SpaceHost, nowMillis: number): boolean => {
-  for (const other of space.hosts.values())
-    if (other !== host && mayTake(state, other, nowMillis)) return true
+  for (const other of space.hosts.values()) if (other !== host && mayTake(state, other, nowMillis)) return true
   return false
 }
 
@@ -185,7 +187,10 @@ const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listi
   return { since: listing.confirmed, version, run, stop }
 }
 
-/** Consecutive changes with the same owner and token share one entry. After a start or a failover, nearly all of them do. */
+/**
+ * Consecutive changes with the same owner and token share one entry. After a start or a failover, nearly all of them
+ * do.
+ */
 const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChanges => {
   const owners: Array<OwnedShards & { readonly shards: Array<number> }> = []
   const shardBytes = String(space.settings.shards).length + 1

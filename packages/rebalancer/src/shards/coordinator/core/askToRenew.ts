@@ -1,4 +1,7 @@
-/** The coordinator asks a process to renew when it has news for it, and repeats that every quarter of an interval until the process has renewed. */
+/**
+ * The coordinator asks a process to renew when it has news for it, and repeats that every quarter of an interval until
+ * the process has renewed.
+ */
 import { type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
 
 /** Asks the node now, unless it has been asked and has not answered yet. Gives up after the length of a lease. */

@@ -32,8 +32,8 @@ export const logChange = (log: ChangeLog, shard: number): void => {
 }
 
 /**
- * Tells the shards that changed after a version, oldest change first, until `take` returns false for one. Returns the version that those
- * taken lead to.
+ * Tells the shards that changed after a version, oldest change first, until `take` returns false for one. Returns the
+ * version that those taken lead to.
  */
 export const tellChanges = (log: ChangeLog, since: number, take: (shard: number) => boolean): number => {
   if (since >= log.version) return log.version

@@ -1,6 +1,6 @@
 /**
- * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name) of the cluster.
- * `freeShards.ts` explains how its leases keep a shard from running twice.
+ * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name)
+ * of the cluster. `freeShards.ts` explains how its leases keep a shard from running twice.
  *
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
  * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
@@ -72,8 +72,8 @@ export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: Coor
   spaces.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
 
 /**
- * Whether every shard that was let go has its next owner, or nobody can take it. When a coordinator resigns earlier, such a shard waits a whole
- * lease: the next coordinator cannot know that nobody runs it.
+ * Whether every shard that was let go has its next owner, or nobody can take it. When a coordinator resigns earlier,
+ * such a shard waits a whole lease: the next coordinator cannot know that nobody runs it.
  */
 export const mayResign = (state: CoordinatorState): boolean => {
   const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)

@@ -1,4 +1,7 @@
-/** State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the cluster. */
+/**
+ * State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the
+ * cluster.
+ */
 import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
 import type { ClusterSnapshot } from "../../../planner/core/snapshot.ts"
 import type { Answer, Ask, Renewal } from "../../core/messages.ts"
@@ -12,7 +15,10 @@ export interface ShardTiming {
   readonly intervalMillis: number
   /** How long a lease lasts from the renewal that asked for it. */
   readonly leaseMillis: number
-  /** How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out somewhere. */
+  /**
+   * How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out
+   * somewhere.
+   */
   readonly waitMillis: number
 }
 
@@ -60,24 +66,30 @@ export type CoordinatorEvent =
   | { readonly _tag: "TermRose"; readonly term: number }
 
 /**
- * What the shell must do. Before it sends an `Answer` or an `Ask` it calls `LeaderLease.check`, and sends nothing when that fails: decide first,
- * check after, then send exactly what was decided.
+ * What the shell must do. Before it sends an `Answer` or an `Ask` it calls `LeaderLease.check`, and sends nothing when
+ * that fails: decide first, check after, then send exactly what was decided.
  */
 export type CoordinatorEffect =
   /** The reply to the renewal. */
   | { readonly _tag: "Answer"; readonly answer: Answer }
   /** Tell the node to renew at once. */
   | { readonly _tag: "Ask"; readonly to: string; readonly ask: Ask }
-  /** Ask the `Planner`, and report its plan as `Planned`; until then no other plan is asked for. When it fails, report an empty plan. */
+  /**
+   * Ask the `Planner`, and report its plan as `Planned`; until then no other plan is asked for. When it fails, report
+   * an empty plan.
+   */
   | { readonly _tag: "Plan"; readonly space: string; readonly snapshot: ClusterSnapshot }
   /**
-   * A host obeys another coordinator with this term, which is not below ours. If this node still leads, the election has forgotten that
-   * coordinator: wait until it leads no more, and start again with a higher term and a predecessor.
+   * A host obeys another coordinator with this term, which is not below ours. If this node still leads, the election
+   * has forgotten that coordinator: wait until it leads no more, and start again with a higher term and a predecessor.
    */
   | { readonly _tag: "Outranked"; readonly term: number }
   /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */
   | { readonly _tag: "Probation"; readonly space: string; readonly node: string; readonly shard: number }
-  /** Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last token of a term. */
+  /**
+   * Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last
+   * token of a term.
+   */
   | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
 
 /** The coordinator's memory. Changed in place. Nothing of it outlives the leader: the next one learns it from the hosts. */
@@ -87,7 +99,10 @@ export interface CoordinatorState {
   readonly timing: ShardTiming
   /** Shards that no host reported belong to nobody from this moment on. */
   readonly unreportedAreFreeAtMillis: number
-  /** After a time without a coordinator, as in an outage of the store: the earlier moment at which all old leases have ended. */
+  /**
+   * After a time without a coordinator, as in an outage of the store: the earlier moment at which all old leases have
+   * ended.
+   */
   readonly outageEndsAtMillis?: number
   readonly spaces: Map<string, Space>
   /** By node. */
@@ -106,5 +121,4 @@ export interface CoordinatorTurn {
 }
 
 /** What every message of the coordinator begins with. */
-export const signatureOf = ({ id, term }: CoordinatorState): Ask =>
-  id === undefined ? { term } : { term, by: id }
+export const signatureOf = ({ id, term }: CoordinatorState): Ask => (id === undefined ? { term } : { term, by: id })

@@ -1,4 +1,7 @@
-/** Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the pending moves. */
+/**
+ * Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the
+ * pending moves.
+ */
 import type { FailingShard } from "../../core/messages.ts"
 import { awaitsCopies } from "../../standbys/core/reconcileCopies.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
@@ -58,11 +61,7 @@ export interface ShardStanding {
 }
 
 /** The figures of a space; undefined for one that the coordinator does not know. */
-export const describeSpace = (
-  state: CoordinatorState,
-  name: string,
-  nowMillis: number
-): SpaceStanding | undefined => {
+export const describeSpace = (state: CoordinatorState, name: string, nowMillis: number): SpaceStanding | undefined => {
   const space = state.spaces.get(name)
   if (space === undefined) return undefined
   const { dimensions, ofHost } = loadsOf(space)
@@ -150,8 +149,7 @@ const loadsOf = (space: Space): ShownLoads => {
   const none = dimensions.map(() => 0)
   return {
     dimensions,
-    ofHost: ({ report }) =>
-      report?.usage === undefined ? none : amountsOf(report.usage, report.usage.totals),
+    ofHost: ({ report }) => (report?.usage === undefined ? none : amountsOf(report.usage, report.usage.totals)),
     ofShard: (shard) => {
       const usage = ownerOfShard(space, shard)?.report?.usage
       const found = usage?.shards.find((one) => one.shard === shard)

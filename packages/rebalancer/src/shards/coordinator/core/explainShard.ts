@@ -23,8 +23,7 @@ export const explainShard = (
   nowMillis: number
 ): ShardExplained | undefined => {
   const space = state.spaces.get(name)
-  if (space === undefined || !Number.isInteger(shard) || shard < 0 || shard >= space.settings.shards)
-    return undefined
+  if (space === undefined || !Number.isInteger(shard) || shard < 0 || shard >= space.settings.shards) return undefined
   const standing = shardsAt(space, nowMillis)(shard)
   const { cause, next } = standing
   const owner = ownerOfShard(space, shard)
@@ -40,9 +39,7 @@ export const explainShard = (
           ]
         : [
             `${owner.node} owns shard ${shard}: ${reasonOf(standing)}`,
-            next === undefined
-              ? whyItStays(state, owner, nowMillis)
-              : whyItMoves(space, shard, next, nowMillis),
+            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(space, shard, next, nowMillis),
             ...whatFails(standing),
             ...whyItIsHot(space, owner, shard),
             ...ofCopies

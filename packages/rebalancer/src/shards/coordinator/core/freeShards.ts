@@ -1,19 +1,22 @@
 /**
- * The leases of shards, at the coordinator: when a shard may get a new owner. `host/core/leaseShards.ts` has the host's side.
+ * The leases of shards, at the coordinator: when a shard may get a new owner. `host/core/leaseShards.ts` has the host's
+ * side.
  *
- * A host that stops renewing may be dead, or cut off and still working. Suppose that a coordinates, and loses contact with b, which owns
- * shard 7. If a gave the shard to c at once, it would run twice. So a notes when a response last listed b's shards (`answerRenewal.ts`),
- * and waits `waitMillis` from then. b counts its lease from the moment it sent that renewal, which is earlier, so b's lease ends first. If
- * b's renewals arrive but a's responses are lost, a would hold the shard for b forever. So a stops listing b's shards once b has confirmed
- * no response for three intervals (`hostCondition.ts`), and the same wait begins.
+ * A host that stops renewing may be dead, or cut off and still working. Suppose that a coordinates, and loses contact
+ * with b, which owns shard 7. If a gave the shard to c at once, it would run twice. So a notes when a response last
+ * listed b's shards (`answerRenewal.ts`), and waits `waitMillis` from then. b counts its lease from the moment it sent
+ * that renewal, which is earlier, so b's lease ends first. If b's renewals arrive but a's responses are lost, a would
+ * hold the shard for b forever. So a stops listing b's shards once b has confirmed no response for three intervals
+ * (`hostCondition.ts`), and the same wait begins.
  *
- * The assignment is not stored. If a dies and c takes over, c learns the owners from their renewals (`takeOver.ts`). A shard that no host
- * reports is not free yet: a may have leased it to b, which c cannot reach. So c waits `waitMillis` from its own start, unless the election
- * shows that there never was an earlier coordinator. Time without any coordinator, as in an outage of the store, counts toward that wait
- * once every living member has reported.
+ * The assignment is not stored. If a dies and c takes over, c learns the owners from their renewals (`takeOver.ts`). A
+ * shard that no host reports is not free yet: a may have leased it to b, which c cannot reach. So c waits `waitMillis`
+ * from its own start, unless the election shows that there never was an earlier coordinator. Time without any
+ * coordinator, as in an outage of the store, counts toward that wait once every living member has reported.
  *
- * What must hold: a shard gets a new owner only after its owner has released it, or after every lease on it has expired. Neither a death in
- * the membership nor a renewal that omits the shard frees it. Each new owner gets a higher fencing token (`moveShards.ts`).
+ * What must hold: a shard gets a new owner only after its owner has released it, or after every lease on it has
+ * expired. Neither a death in the membership nor a renewal that omits the shard frees it. Each new owner gets a higher
+ * fencing token (`moveShards.ts`).
  */
 import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"

@@ -3,8 +3,6 @@ import type { Space } from "./space.ts"
 
 /** Whether every living member obeys this coordinator, and has told it what it runs. */
 export const hasHeardAll = ({ members }: CoordinatorState, { hosts }: Space): boolean => {
-  const heard = new Set(
-    [...hosts.values()].flatMap(({ heardMillis, node }) => (heardMillis > -Infinity ? node : []))
-  )
+  const heard = new Set([...hosts.values()].flatMap(({ heardMillis, node }) => (heardMillis > -Infinity ? node : [])))
   return members.size > 0 && [...members.values()].every(({ isAlive, node }) => !isAlive || heard.has(node))
 }

@@ -1,4 +1,7 @@
-/** The shards that are leased to one process, sent as differences. Whatever the host has not yet confirmed is repeated in every response. */
+/**
+ * The shards that are leased to one process, sent as differences. Whatever the host has not yet confirmed is repeated
+ * in every response.
+ */
 
 /** Changes in the shards of a run. Changed in place. */
 export interface HostListing {

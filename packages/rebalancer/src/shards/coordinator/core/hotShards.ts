@@ -1,7 +1,9 @@
 /**
- * Spreads hot shards. They leave a host that has been busy with more than its share of the load for a minute, and go to hosts with room.
+ * Spreads hot shards. They leave a host that has been busy with more than its share of the load for a minute, and go to
+ * hosts with room.
  *
- * The planner evens out the number of shards, with the others. No shard is moved by both, so the two never undo each other's moves.
+ * The planner evens out the number of shards, with the others. No shard is moved by both, so the two never undo each
+ * other's moves.
  */
 import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { mayTake } from "./hostCondition.ts"
@@ -25,14 +27,15 @@ interface Loaded {
   ratio: number
 }
 
-/** Notes which hosts are overloaded, and queues moves off those that have been so for long. Call it while no other move is planned. */
+/**
+ * Notes which hosts are overloaded, and queues moves off those that have been so for long. Call it while no other move
+ * is planned.
+ */
 export const relieveHosts = (turn: CoordinatorTurn, space: Space): void => {
   const { nowMillis, state } = turn
   const usage = usageOf(space)
   const loaded = loadsOf(turn, space, usage)
-  const overloaded = loaded.filter(
-    ({ host, ratio }) => host.report?.usage?.level === "busy" && ratio > overloadedAbove
-  )
+  const overloaded = loaded.filter(({ host, ratio }) => host.report?.usage?.level === "busy" && ratio > overloadedAbove)
   for (const host of space.hosts.values())
     host.overloadedSinceMillis = overloaded.some((one) => one.host === host)
       ? (host.overloadedSinceMillis ?? nowMillis)
@@ -51,8 +54,7 @@ const loadsOf = (
 ): ReadonlyArray<Loaded> => {
   const reporting = [...space.hosts.values()].flatMap((host) => {
     const usage = host.report?.usage
-    const counts =
-      usage !== undefined && mayTake(state, host, nowMillis) && space.plannedHosts.get(host.node) === host
+    const counts = usage !== undefined && mayTake(state, host, nowMillis) && space.plannedHosts.get(host.node) === host
     return counts ? [{ host, share: shareOf(usage, usage.totals) }] : []
   })
   const capacity = reporting.reduce((sum, { host }) => sum + host.capacity, 0)

@@ -1,8 +1,9 @@
 /**
- * How a shard moves: its owner is told to stop, it releases the shard, and only then does the next owner get it, with a higher token.
+ * How a shard moves: its owner is told to stop, it releases the shard, and only then does the next owner get it, with a
+ * higher token.
  *
- * A shard is granted in the response to a renewal of its next owner, and never earlier, so there is no unused grant that would have to
- * expire.
+ * A shard is granted in the response to a renewal of its next owner, and never earlier, so there is no unused grant
+ * that would have to expire.
  */
 import type { MoveCause, ShardMove } from "../../../planner/core/plan.ts"
 import { nextToken } from "../../core/fencingToken.ts"
@@ -13,7 +14,10 @@ import { mayTake } from "./hostCondition.ts"
 import { noteListed } from "./hostListing.ts"
 import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceHost } from "./space.ts"
 
-/** Begins as many of the planned moves as may be in progress; none once hosts or decisions have changed, until the next plan is there. */
+/**
+ * Begins as many of the planned moves as may be in progress; none once hosts or decisions have changed, until the next
+ * plan is there.
+ */
 export const beginMoves = (turn: CoordinatorTurn, space: Space): void => {
   if (space.isPlanDue || space.isPlanning) return
   while (mayBeginMove(space)) {
@@ -80,7 +84,10 @@ export const giveShards = (turn: CoordinatorTurn, space: Space, host: SpaceHost)
   }
 }
 
-/** Finds another home for a shard whose finalizers still run where it was to go: the emptiest host, or none until they have ended. */
+/**
+ * Finds another home for a shard whose finalizers still run where it was to go: the emptiest host, or none until they
+ * have ended.
+ */
 const sendElsewhere = (turn: CoordinatorTurn, space: Space, shard: number): void => {
   let best: SpaceHost | undefined
   for (const host of space.hosts.values()) {

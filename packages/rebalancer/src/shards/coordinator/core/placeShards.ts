@@ -52,7 +52,10 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
   }
 }
 
-/** By node, as operators and pins name them. An older run of a node, which may have been replaced, is named with its run. */
+/**
+ * By node, as operators and pins name them. An older run of a node, which may have been replaced, is named with its
+ * run.
+ */
 const nameHosts = ({ hosts }: Space): ReadonlyMap<string, SpaceHost> => {
   const named = new Map<string, SpaceHost>()
   for (const host of [...hosts.values()].filter(runsShards)) {

@@ -1,6 +1,7 @@
 /**
- * Keeps a broken release from taking the shards. A shard that fails at its new owner, and did not at the one before, goes back. That host is
- * then on probation: it is not ready, and gets only one of those shards on trial, at growing intervals, until one runs there.
+ * Keeps a broken release from taking the shards. A shard that fails at its new owner, and did not at the one before,
+ * goes back. That host is then on probation: it is not ready, and gets only one of those shards on trial, at growing
+ * intervals, until one runs there.
  *
  * A shard that fails at two owners in a row is broken itself. It stays where it is, and counts against no host.
  */
@@ -20,13 +21,11 @@ const arrivalMillis = 60_000
 /** The pause before a trial. It doubles with each trial at that host. */
 const pauseMillis = { first: 5000, longest: 300_000 }
 
-/** Takes in how the work of a host is doing. Hosts of earlier releases report only failures, and late, so they are never put on probation. */
-export const takeWork = (
-  turn: CoordinatorTurn,
-  space: Space,
-  host: SpaceHost,
-  { report, work }: Renewal
-): void => {
+/**
+ * Takes in how the work of a host is doing. Hosts of earlier releases report only failures, and late, so they are never
+ * put on probation.
+ */
+export const takeWork = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { report, work }: Renewal): void => {
   host.work = work
   const reported = work?.failing ?? report?.failing.map(({ shard }) => shard)
   if (reported === undefined) return
@@ -68,8 +67,7 @@ const blame = (turn: CoordinatorTurn, space: Space, host: SpaceHost, shard: numb
   noteHosts(turn, space)
 }
 
-const pauseOf = ({ trials = 0 }: SpaceHost): number =>
-  Math.min(pauseMillis.first * 2 ** trials, pauseMillis.longest)
+const pauseOf = ({ trials = 0 }: SpaceHost): number => Math.min(pauseMillis.first * 2 ** trials, pauseMillis.longest)
 
 const acquit = (turn: CoordinatorTurn, space: Space, shard: number): void => {
   for (const host of space.hosts.values())
@@ -95,7 +93,10 @@ export const superviseProbation = (turn: CoordinatorTurn, space: Space): void =>
   }
 }
 
-/** To a host that has proved itself, where the shard need not load, which had it before, or which is emptiest: in this order. */
+/**
+ * To a host that has proved itself, where the shard need not load, which had it before, or which is emptiest: in this
+ * order.
+ */
 const sendBack = (turn: CoordinatorTurn, space: Space, owner: SpaceHost, shard: number): void => {
   const rankOf = (host: SpaceHost): number =>
     (host.work?.running === 0 && host.held > 0 ? 0 : 4) +
@@ -119,13 +120,11 @@ const beginTrial = (
   // Each in its turn, so that the same callers do not pay for every trial.
   const shard = shards[trials % shards.length] ?? 0
   const owner = ownerOfShard(space, shard)
-  if (owner === undefined || [owner, target].some((host) => conditionOf(state, host, nowMillis) !== "active"))
-    return
+  if (owner === undefined || [owner, target].some((host) => conditionOf(state, host, nowMillis) !== "active")) return
   target.trials = trials + 1
   probation.trial = shard
   probation.trialAtMillis = nowMillis + pauseOf(target)
-  if (isStateful(space))
-    setLearner(turn, space, shard, { host: target, cause: "balance", sinceMillis: nowMillis })
+  if (isStateful(space)) setLearner(turn, space, shard, { host: target, cause: "balance", sinceMillis: nowMillis })
   else stopForMove(turn, space, { shard, owner, target, cause: "balance" })
 }
 
@@ -136,7 +135,10 @@ export const hasProvedItself = (space: Space, host: SpaceHost): boolean =>
   host.work.starting <= countUnloadable(space, host) &&
   !isFailing(space, host)
 
-/** Whether shards fail because of the host: it is on probation, or it runs no shard and its failures cannot be the shards' own. */
+/**
+ * Whether shards fail because of the host: it is on probation, or it runs no shard and its failures cannot be the
+ * shards' own.
+ */
 export const isFailing = (space: Space, host: SpaceHost): boolean => {
   const { probation, work } = host
   if (probation !== undefined) return true

@@ -1,8 +1,10 @@
 /**
- * Moves each shard about once in a rollout. The planner would spread the shards of a host that stops over all others, old ones too, and fill the
- * next new host from the fullest. During a rollout its moves are redirected, so that shards go from old hosts to new ones and stay there.
+ * Moves each shard about once in a rollout. The planner would spread the shards of a host that stops over all others,
+ * old ones too, and fill the next new host from the fullest. During a rollout its moves are redirected, so that shards
+ * go from old hosts to new ones and stay there.
  *
- * A rollout begins when a host stops while a much younger one runs. Once hosts have ceased to come and go, the planner evens out what is left.
+ * A rollout begins when a host stops while a much younger one runs. Once hosts have ceased to come and go, the planner
+ * evens out what is left.
  */
 import type { ShardMove } from "../../../planner/core/plan.ts"
 import type { Renewal } from "../../core/messages.ts"
@@ -24,13 +26,11 @@ const shares = { newMax: 2, oldMin: 1 / 3 }
 const isNew = ({ rollout }: Space, { startedAtMillis = -Infinity }: SpaceHost): boolean =>
   rollout !== undefined && startedAtMillis >= rollout.newSinceMillis
 
-/** Takes in the first renewal of a host. The coordinator is replaced during a rollout, so its successor learns of it from the new hosts. */
-export const noteStart = (
-  { nowMillis }: CoordinatorTurn,
-  space: Space,
-  host: SpaceHost,
-  renewal: Renewal
-): void => {
+/**
+ * Takes in the first renewal of a host. The coordinator is replaced during a rollout, so its successor learns of it
+ * from the new hosts.
+ */
+export const noteStart = ({ nowMillis }: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): void => {
   const { capacity, rolloutMillis, uptimeMillis } = renewal
   if (uptimeMillis === undefined || capacity === 0) return
   host.startedAtMillis = nowMillis - uptimeMillis
@@ -52,8 +52,7 @@ export const noteStop = ({ nowMillis, state }: CoordinatorTurn, space: Space, ho
     .filter((startedAtMillis) => nowMillis - startedAtMillis < ageMax)
   const continued = isNew(space, host) ? undefined : space.rollout?.newSinceMillis
   const newSinceMillis = continued ?? Math.min(...starts)
-  space.rollout =
-    newSinceMillis < Infinity ? { newSinceMillis, untilMillis: nowMillis + quietMillis } : undefined
+  space.rollout = newSinceMillis < Infinity ? { newSinceMillis, untilMillis: nowMillis + quietMillis } : undefined
 }
 
 /** Ends a rollout whose time is over. */
@@ -65,11 +64,12 @@ export const expireRollout = ({ nowMillis }: CoordinatorTurn, space: Space): voi
 
 /** What an answer tells a new host of the rollout. */
 export const tellRollout = (space: Space, host: SpaceHost, nowMillis: number): { rolloutMillis?: number } =>
-  space.rollout !== undefined && isNew(space, host)
-    ? { rolloutMillis: space.rollout.untilMillis - nowMillis }
-    : {}
+  space.rollout !== undefined && isNew(space, host) ? { rolloutMillis: space.rollout.untilMillis - nowMillis } : {}
 
-/** The moves of a plan as a rollout wants them: shards of a host that stops go to new hosts, and other moves only fill hosts that have too few. */
+/**
+ * The moves of a plan as a rollout wants them: shards of a host that stops go to new hosts, and other moves only fill
+ * hosts that have too few.
+ */
 export const redirectMoves = (
   turn: CoordinatorTurn,
   space: Space,
@@ -120,7 +120,10 @@ const byFullness = (one: Taker, other: Taker): number => one.count / one.share -
 
 const hasRoom = ({ count, share }: Taker): boolean => count + 1 <= shares.newMax * share
 
-/** The fewest shards that a host should have. An old one keeps some, so that a rollout which ends halfway leaves none idle. */
+/**
+ * The fewest shards that a host should have. An old one keeps some, so that a rollout which ends halfway leaves none
+ * idle.
+ */
 const fewest = (taker: Taker): number =>
   Math.floor(taker.isNew ? taker.share : Math.min(taker.share, Math.max(1, shares.oldMin * taker.share)))
 

@@ -28,10 +28,7 @@ export const usageOf = ({ hosts }: Space): ShardSetUsage => {
     dimensions,
     amountsOf: (usage, amounts) => dimensions.map((dimension) => amountOf(usage, amounts, dimension)),
     shareOf: (usage, amounts) =>
-      carried.reduce(
-        (sum, [dimension, total]) => sum + amountOf(usage, amounts, dimension) / total / carried.length,
-        0
-      )
+      carried.reduce((sum, [dimension, total]) => sum + amountOf(usage, amounts, dimension) / total / carried.length, 0)
   }
 }
 

@@ -1,4 +1,7 @@
-/** What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of each shard. */
+/**
+ * What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of
+ * each shard.
+ */
 import type { MoveCause, ShardMove } from "../../../planner/core/plan.ts"
 import type { HostCopies } from "../../core/copyMessages.ts"
 import type { HostReport, HostWork, Renewal, SpaceSettings } from "../../core/messages.ts"
@@ -6,7 +9,10 @@ import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
 import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
 
-/** Why a shard is where it is: found there by a new coordinator, given out for the first time, taken from a host where it failed, or put there for the planner's reason. */
+/**
+ * Why a shard is where it is: found there by a new coordinator, given out for the first time, taken from a host where
+ * it failed, or put there for the planner's reason.
+ */
 export type PlacementCause = "found" | "first" | "failed" | MoveCause
 
 /** One run of a process that has the space. Changed in place. */
@@ -68,7 +74,10 @@ export interface Learner {
 
 /** The copies of one space. Changed in place. */
 export interface SpaceCopies {
-  /** Whether every living member has reported to this coordinator, or has had a lease's time to. Until then no copy is placed or dropped. */
+  /**
+   * Whether every living member has reported to this coordinator, or has had a lease's time to. Until then no copy is
+   * placed or dropped.
+   */
   isInformed: boolean
   /** By shard: the hosts that are to keep a standby. */
   readonly standbys: Array<ReadonlyArray<SpaceHost>>
@@ -152,7 +161,10 @@ export interface Space {
   hostsSeen: string
   /** Whether a host could be given shards when somebody last looked. */
   hasTakers: boolean
-  /** The highest version in the listing of any host that was forgotten. Such a host may come back, and its first renewal may be an old one. */
+  /**
+   * The highest version in the listing of any host that was forgotten. Such a host may come back, and its first renewal
+   * may be an old one.
+   */
   forgottenVersion?: number
   /** Undefined until a host reports that the shards have state. */
   copies?: SpaceCopies
@@ -253,7 +265,10 @@ export const setOwner = (
   if (space.copies !== undefined) space.copies.ownersVersion = space.log.version
 }
 
-/** Notes that nobody owns the shard any more, since its owner let it go or died; its next owner is wanted unless it is known. */
+/**
+ * Notes that nobody owns the shard any more, since its owner let it go or died; its next owner is wanted unless it is
+ * known.
+ */
 export const removeOwner = (
   space: Space,
   shard: number,

@@ -1,29 +1,21 @@
 /**
- * How a new coordinator learns the owners. It asks every host, and trusts a report only once that host no longer obeys an earlier
- * coordinator.
+ * How a new coordinator learns the owners. It asks every host, and trusts a report only once that host no longer obeys
+ * an earlier coordinator.
  *
- * An older report may be out of date, because the shard may have moved since. It is ignored, and the host reports again shortly.
+ * An older report may be out of date, because the shard may have moved since. It is ignored, and the host reports again
+ * shortly.
  */
 import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
 import type { ClusterMember, CoordinatorTurn } from "./coordinatorState.ts"
 import { restartListing } from "./hostListing.ts"
-import {
-  clearTarget,
-  ownerOfShard,
-  removeOwner,
-  setOwner,
-  shardsOf,
-  type Space,
-  type SpaceHost
-} from "./space.ts"
+import { clearTarget, ownerOfShard, removeOwner, setOwner, shardsOf, type Space, type SpaceHost } from "./space.ts"
 
 /** Takes note of the members, and asks those that are new or back. */
 export const noteMembers = (turn: CoordinatorTurn, members: ReadonlyArray<ClusterMember>): void => {
   const { state } = turn
-  for (const { isAlive, node } of members)
-    if (isAlive && state.members.get(node)?.isAlive !== true) want(turn, node)
+  for (const { isAlive, node } of members) if (isAlive && state.members.get(node)?.isAlive !== true) want(turn, node)
   state.members = new Map(members.map((member) => [member.node, member]))
 }
 

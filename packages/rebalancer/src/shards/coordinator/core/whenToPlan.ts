@@ -1,4 +1,7 @@
-/** When the planner runs: after hosts have joined, left or changed, until nothing is left to move, and periodically if loads are measured. */
+/**
+ * When the planner runs: after hosts have joined, left or changed, until nothing is left to move, and periodically if
+ * loads are measured.
+ */
 import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
@@ -16,8 +19,8 @@ const intervalsToExpect = 10
 const intervalsBetweenLoads = 10
 
 /**
- * A planner with a memory lets shards rest that have just moved, and counts in plans. After a change it is asked so often, once per interval,
- * while it says that there is more to come.
+ * A planner with a memory lets shards rest that have just moved, and counts in plans. After a change it is asked so
+ * often, once per interval, while it says that there is more to come.
  */
 const roundsAfterChange = 12
 
@@ -27,8 +30,7 @@ export const noteHosts = (turn: CoordinatorTurn, space: Space): void => {
   let seen = ""
   space.hasTakers = false
   const hasSoundTaker = [...space.hosts.values()].some(
-    (host) =>
-      host.probation === undefined && runsShards(host) && conditionOf(state, host, nowMillis) === "active"
+    (host) => host.probation === undefined && runsShards(host) && conditionOf(state, host, nowMillis) === "active"
   )
   for (const host of space.hosts.values()) {
     const condition = conditionOf(state, host, nowMillis)
@@ -36,8 +38,7 @@ export const noteHosts = (turn: CoordinatorTurn, space: Space): void => {
     seen += `${host.run} ${condition} ${host.capacity} ${host.isBarred}\n`
     if (mayTake(state, host, nowMillis)) space.hasTakers = true
     else
-      for (const shard of host.incoming.keys())
-        if (!mayTake(state, host, nowMillis, shard)) clearTarget(space, shard)
+      for (const shard of host.incoming.keys()) if (!mayTake(state, host, nowMillis, shard)) clearTarget(space, shard)
   }
   if (seen === space.hostsSeen) return
   space.hostsSeen = seen
@@ -62,9 +63,7 @@ export const requestPlan = ({ effects, nowMillis, state }: CoordinatorTurn, spac
 const isNextRoundDue = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
   const waited = (nowMillis - space.plannedAtMillis) / timing.intervalMillis
   return (
-    space.isUnfinished ||
-    (space.hasMoreToCome && waited >= 1) ||
-    (space.loads.isNew && waited >= intervalsBetweenLoads)
+    space.isUnfinished || (space.hasMoreToCome && waited >= 1) || (space.loads.isNew && waited >= intervalsBetweenLoads)
   )
 }
 

@@ -1,9 +1,9 @@
 /**
- * The host is the part of a process that runs shards for as long as the coordinator leases them to it. `leaseShards.ts` explains the
- * leases.
+ * The host is the part of a process that runs shards for as long as the coordinator leases them to it. `leaseShards.ts`
+ * explains the leases.
  *
- * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at `hostDeadlineMillis` and
- * performs the effects. It makes no decisions.
+ * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
+ * `hostDeadlineMillis` and performs the effects. It makes no decisions.
  */
 import type { Answer, Ask } from "../../core/messages.ts"
 import { emptyOwnerTable } from "../../core/ownerTable.ts"
@@ -39,11 +39,7 @@ export const startHost = (options: HostOptions, nowMillis: number): HostState =>
 })
 
 /** Applies one event, and returns what to do in order. */
-export const stepHost = (
-  state: HostState,
-  event: HostEvent,
-  nowMillis: number
-): ReadonlyArray<HostEffect> => {
+export const stepHost = (state: HostState, event: HostEvent, nowMillis: number): ReadonlyArray<HostEffect> => {
   const turn: HostTurn = { state, nowMillis, effects: [] }
   endLeases(turn)
   react(turn, event)
@@ -91,10 +87,7 @@ const react = (turn: HostTurn, event: HostEvent): void => {
 }
 
 /** The coordinator hears of a failure at once, and of a start only while `ready` waits for it. */
-const noteWork = (
-  turn: HostTurn,
-  { shard, token, work }: Extract<HostEvent, { _tag: "WorkChanged" }>
-): void => {
+const noteWork = (turn: HostTurn, { shard, token, work }: Extract<HostEvent, { _tag: "WorkChanged" }>): void => {
   const hosted = turn.state.shards.get(shard)
   if (hosted?.token !== token || hosted.work === work) return
   hosted.work = work

@@ -1,8 +1,8 @@
 /**
  * The copies of shards' state in one process: when each is opened, caught up and closed, and how fresh it is.
  *
- * A copy follows the user's database and never the owner, so it needs no lease. It runs one step at a time: an `open` or a `catchUp`. One event and
- * the time go in, effects come out; the state is changed in place.
+ * A copy follows the user's database and never the owner, so it needs no lease. It runs one step at a time: an `open`
+ * or a `catchUp`. One event and the time go in, effects come out; the state is changed in place.
  */
 import { copyRole, copyState } from "../../core/copyMessages.ts"
 
@@ -111,11 +111,7 @@ export const startCopies = (options: CopiesOptions): CopiesState => ({
 })
 
 /** Applies one event, and returns what to do in order. */
-export const stepCopies = (
-  state: CopiesState,
-  event: CopiesEvent,
-  nowMillis: number
-): ReadonlyArray<CopiesEffect> => {
+export const stepCopies = (state: CopiesState, event: CopiesEvent, nowMillis: number): ReadonlyArray<CopiesEffect> => {
   const turn: Turn = { state, nowMillis, effects: [], hasChanged: false }
   react(turn, event)
   if (!turn.hasChanged) return turn.effects
@@ -210,11 +206,8 @@ const beginLoads = (turn: Turn): void => {
   const { copies, options, owned, roles } = turn.state
   const isUrgent = ({ shard }: Copy) => owned.has(shard) || roles[shard] === copyRole.next
   const loading = [...copies.values()].filter((copy) => !hasCaughtUp(copy))
-  const waiting = loading.filter(
-    (copy) => !copy.isOpen && copy.step === undefined && copy.dueMillis <= turn.nowMillis
-  )
-  const room =
-    options.loadsAtOnce - loading.filter((copy) => copy.step !== undefined && !isUrgent(copy)).length
+  const waiting = loading.filter((copy) => !copy.isOpen && copy.step === undefined && copy.dueMillis <= turn.nowMillis)
+  const room = options.loadsAtOnce - loading.filter((copy) => copy.step !== undefined && !isUrgent(copy)).length
   // Copies that keep failing must not hold up the others.
   const rank = ({ failures, shard }: Copy) => 2 * failures + (roles[shard] === copyRole.learner ? 0 : 1)
   const others = waiting.filter((copy) => !isUrgent(copy)).toSorted((one, other) => rank(one) - rank(other))
@@ -243,8 +236,7 @@ const tick = (turn: Turn): void => {
 }
 
 /** Each timeout doubles the limit, so that a state which needs longer than `warmUp` is loaded in the end. */
-const limitMillis = ({ options }: CopiesState, { timeouts }: Copy): number =>
-  options.warmUpMillis * 2 ** timeouts
+const limitMillis = ({ options }: CopiesState, { timeouts }: Copy): number => options.warmUpMillis * 2 ** timeouts
 
 const beginStep = (turn: Turn, copy: Copy): void => {
   const { effects, nowMillis, state } = turn
@@ -292,11 +284,7 @@ const noteCaughtUp = (turn: Turn, copy: Copy, beganAtMillis: number, position: n
   turn.effects.push({ _tag: "CaughtUp", shard: copy.shard, position })
   if (copy.isAwaited || !copy.isWarm) return beginStep(turn, copy)
   const offset = ((copy.shard % momentsPerInterval) * intervalMillis) / momentsPerInterval
-  schedule(
-    turn,
-    copy,
-    (Math.floor((beganAtMillis + 1 - offset) / intervalMillis) + 1) * intervalMillis + offset
-  )
+  schedule(turn, copy, (Math.floor((beganAtMillis + 1 - offset) / intervalMillis) + 1) * intervalMillis + offset)
 }
 
 const retryCatchUp = (turn: Turn, copy: Copy, error: string): void => {

@@ -25,7 +25,10 @@ export interface HostOptions {
   readonly intervalMillis: number
   /** How much two clocks may differ in speed, as a part of 1. */
   readonly drift: number
-  /** Whether only the node that `LeaderKnown` named may ask for a renewal. By default any node that asks is taken for the coordinator. */
+  /**
+   * Whether only the node that `LeaderKnown` named may ask for a renewal. By default any node that asks is taken for
+   * the coordinator.
+   */
   readonly obeysOnlyLeader?: boolean
   /** The failure domain of this process. */
   readonly zone?: string | undefined
@@ -33,9 +36,7 @@ export interface HostOptions {
   readonly tellsUptime?: boolean
 }
 
-/**
- * What happens to a host. Its shell stamps the time: one monotonic clock that goes on while the machine is suspended.
- */
+/** What happens to a host. Its shell stamps the time: one monotonic clock that goes on while the machine is suspended. */
 export type HostEvent =
   /** The time that `hostDeadlineMillis` named has come. */
   | { readonly _tag: "Tick" }
@@ -52,7 +53,10 @@ export type HostEvent =
       readonly token: number
       readonly work: "running" | "failing"
     }
-  /** The calls that were in progress at a `Stop` have ended, and the work is interrupted now: its time to end counts from here. */
+  /**
+   * The calls that were in progress at a `Stop` have ended, and the work is interrupted now: its time to end counts
+   * from here.
+   */
   | { readonly _tag: "WorkInterrupted"; readonly shard: number; readonly token: number }
   /** The work that a `Stop` interrupted has ended, finalizers included. */
   | { readonly _tag: "WorkEnded"; readonly shard: number; readonly token: number }
@@ -67,8 +71,8 @@ export type HostEvent =
   /** New loads of shards that run here, for the planner. */
   | { readonly _tag: "Measured"; readonly loads: ShardLoads }
   /**
-   * Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process that has to end. With
-   * `atMost`, the shell repeats the event until it stops no more shards.
+   * Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process
+   * that has to end. With `atMost`, the shell repeats the event until it stops no more shards.
    */
   | { readonly _tag: "Leave"; readonly atMost?: number }
 
@@ -82,7 +86,10 @@ export type HostEffect =
   | { readonly _tag: "Stop"; readonly shard: number; readonly token: number; readonly reason: StopReason }
   /** The coordinator does not serve this host; said once for each reason. */
   | { readonly _tag: "Refused"; readonly reason: RefusalReason }
-  /** A message was dropped: of a coordinator that has been replaced or that the election does not name, or meant for another run. To be counted. */
+  /**
+   * A message was dropped: of a coordinator that has been replaced or that the election does not name, or meant for
+   * another run. To be counted.
+   */
   | { readonly _tag: "Dropped"; readonly reason: DropReason }
 
 /** Why a host dropped a message. */
@@ -92,8 +99,8 @@ export type DropReason = "oldTerm" | "notLeader" | "otherRun"
 export type StopReason = "moved" | "leaseRanOut" | "leaving"
 
 /**
- * A shard at its host. `running` and `stopping` ones are owned while their lease lasts. One that is `ending` is owned no more, but its
- * finalizers still run, so it cannot start here again.
+ * A shard at its host. `running` and `stopping` ones are owned while their lease lasts. One that is `ending` is owned
+ * no more, but its finalizers still run, so it cannot start here again.
  */
 export interface HostedShard {
   readonly token: number

@@ -1,19 +1,23 @@
 /**
- * The leases of shards, at the host: how long this process may run a shard. `coordinator/core/freeShards.ts` has the coordinator's side.
+ * The leases of shards, at the host: how long this process may run a shard. `coordinator/core/freeShards.ts` has the
+ * coordinator's side.
  *
- * A host that is cut off cannot be told to stop, so it must stop by itself before the coordinator gives its shards away. It renews at every
- * interval (`renewLeases.ts`), and a response leases the shards that it lists. The lease counts from when the host sent the renewal, less a
- * margin for clock drift. Suppose that a lease lasts 10 s. b sends a renewal at 0 s, is paused, and reads the response at 12 s. The
- * coordinator may have given shard 7 to c by then. Counted from the response, the lease would let both run the shard. Counted from the
- * renewal, it has expired, and b stops the shard.
+ * A host that is cut off cannot be told to stop, so it must stop by itself before the coordinator gives its shards
+ * away. It renews at every interval (`renewLeases.ts`), and a response leases the shards that it lists. The lease
+ * counts from when the host sent the renewal, less a margin for clock drift. Suppose that a lease lasts 10 s. b sends a
+ * renewal at 0 s, is paused, and reads the response at 12 s. The coordinator may have given shard 7 to c by then.
+ * Counted from the response, the lease would let both run the shard. Counted from the renewal, it has expired, and b
+ * stops the shard.
  *
- * If the coordinator has not reassigned shard 7, and lists it again under the same token, b does not start it again, but releases it
- * (`letGo.ts`). The shard is then assigned anew, with a higher token. Once b has heard of a newer coordinator, it ignores the earlier one
- * (`newestTerm.ts`). Its running leases continue, and the new coordinator renews them after b has reported the shards.
+ * If the coordinator has not reassigned shard 7, and lists it again under the same token, b does not start it again,
+ * but releases it (`letGo.ts`). The shard is then assigned anew, with a higher token. Once b has heard of a newer
+ * coordinator, it ignores the earlier one (`newestTerm.ts`). Its running leases continue, and the new coordinator
+ * renews them after b has reported the shards.
  *
- * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired, and a released
- * or expired shard never starts again under the same token. In a move, the host releases a shard only after its finalizers have ended, or
- * `handOverMillis` has passed. When a lease expires, the coordinator does not wait for finalizers, so only the fencing token can stop their writes.
+ * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired,
+ * and a released or expired shard never starts again under the same token. In a move, the host releases a shard only
+ * after its finalizers have ended, or `handOverMillis` has passed. When a lease expires, the coordinator does not wait
+ * for finalizers, so only the fencing token can stop their writes.
  */
 import type { Leases, Listing } from "../../core/messages.ts"
 import { tokensPerList } from "../../core/messageSize.ts"
@@ -51,8 +55,8 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
 }
 
 /**
- * Extends the running leases of shards that a new coordinator has not been told of. A report of thousands of shards takes many round trips,
- * and the old lease leaves time for only a few.
+ * Extends the running leases of shards that a new coordinator has not been told of. A report of thousands of shards
+ * takes many round trips, and the old lease leaves time for only a few.
  */
 const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMillis }: Leases): void => {
   if (graceMillis === undefined || shards.size <= tokensPerList(options.space.shards, term) / 2) return
@@ -65,9 +69,11 @@ const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMi
 const hasStarted = ({ shards }: HostState): boolean =>
   shards.size === 0 || [...shards.values()].some(({ work }) => work === "running")
 
-/** A listing holds the changes from `since` to `version`. It applies only if it leaves no gap, and is not older than what the host knows. */
-const continues = (listing: Listing, version: number): boolean =>
-  listing.since <= version && version <= listing.version
+/**
+ * A listing holds the changes from `since` to `version`. It applies only if it leaves no gap, and is not older than
+ * what the host knows.
+ */
+const continues = (listing: Listing, version: number): boolean => listing.since <= version && version <= listing.version
 
 const takeListing = (turn: HostTurn, { run, since, stop }: Listing, untilMillis: number): void => {
   const { options, shards } = turn.state
@@ -114,7 +120,10 @@ const runShard = (turn: HostTurn, shard: number, token: number): void => {
 export const ownedUntilMillis = ({ leasedUntilMillis, letGoAtMillis, phase }: HostedShard): number =>
   phase === "ending" ? Number.NEGATIVE_INFINITY : Math.min(leasedUntilMillis, letGoAtMillis)
 
-/** How long this host owns the shard under this token without a further answer, in ms; 0 once that ended. Decided by the clock alone. */
+/**
+ * How long this host owns the shard under this token without a further answer, in ms; 0 once that ended. Decided by the
+ * clock alone.
+ */
 export const leaseLeftMillis = (
   { shards }: HostState,
   { nowMillis, shard, token }: { readonly shard: number; readonly token: number; readonly nowMillis: number }

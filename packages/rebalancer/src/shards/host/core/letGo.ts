@@ -1,7 +1,9 @@
 /**
- * How a shard leaves its host: its work is interrupted, its finalizers run, and only then does the host release the shard, for good.
+ * How a shard leaves its host: its work is interrupted, its finalizers run, and only then does the host release the
+ * shard, for good.
  *
- * The host repeats the release until the coordinator responds, and again whenever the shard is listed under a token that has ended.
+ * The host repeats the release until the coordinator responds, and again whenever the shard is listed under a token
+ * that has ended.
  */
 import type { HostedShard, HostTurn, StopReason } from "./hostState.ts"
 import { renewSoon } from "./renewLeases.ts"

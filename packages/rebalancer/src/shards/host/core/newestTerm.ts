@@ -2,8 +2,8 @@
 import type { HostState } from "./hostState.ts"
 
 /**
- * Whether a message of this term and coordinator counts. A higher term than before begins again: its coordinator has to list the shards, and to be told of them,
- * before anything is leased.
+ * Whether a message of this term and coordinator counts. A higher term than before begins again: its coordinator has to
+ * list the shards, and to be told of them, before anything is leased.
  */
 export const obeys = (state: HostState, term: number, by = ""): boolean => {
   if (term <= state.term) return term === state.term && by === state.termBy

@@ -8,7 +8,10 @@ export interface CallSample extends CallCounts {
 
 const windowMillis = 60_000
 
-/** Adds a sample, drops those that are no longer needed, and returns the calls of the last minute. `samples` is changed in place. */
+/**
+ * Adds a sample, drops those that are no longer needed, and returns the calls of the last minute. `samples` is changed
+ * in place.
+ */
 export const recentCalls = (samples: Array<CallSample>, now: CallSample): CallCounts => {
   samples.push(now)
   while ((samples[1]?.atMillis ?? Infinity) <= now.atMillis - windowMillis) samples.shift()

@@ -1,7 +1,8 @@
 /**
  * A host renews its leases at every interval, and immediately when the coordinator asks or the host has news.
  *
- * A renewal contains only what the coordinator of this term does not know yet. That is repeated until a response acknowledges it.
+ * A renewal contains only what the coordinator of this term does not know yet. That is repeated until a response
+ * acknowledges it.
  */
 import type { HostWork, Renewal, ShardLoads } from "../../core/messages.ts"
 import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
@@ -16,8 +17,8 @@ export const renewWhenDue = ({ effects, nowMillis, state }: HostTurn): void => {
 }
 
 /**
- * Renews at the next `Tick`, which is due now: all news of one moment travel together. Renewals are a millisecond apart, as their times tell
- * them apart.
+ * Renews at the next `Tick`, which is due now: all news of one moment travel together. Renewals are a millisecond
+ * apart, as their times tell them apart.
  */
 export const renewSoon = ({ nowMillis, state }: HostTurn): void => {
   state.renewAtMillis = Math.min(state.renewAtMillis, Math.max(nowMillis, state.renewedAtMillis + 1))
@@ -87,7 +88,10 @@ const writeAges = (
         ...(rolloutUntilMillis > nowMillis && { rolloutMillis: rolloutUntilMillis - nowMillis })
       }
 
-/** Takes the oldest entries first, so each renewal repeats what earlier ones sent. Any later response then acknowledges those too. */
+/**
+ * Takes the oldest entries first, so each renewal repeats what earlier ones sent. Any later response then acknowledges
+ * those too.
+ */
 const writeShards = (state: HostState, nowMillis: number): Pick<Renewal, "owned" | "letGo" | "ending"> => {
   // A renewal has two lists of tokens.
   const room = tokensPerList(state.options.space.shards, state.term)

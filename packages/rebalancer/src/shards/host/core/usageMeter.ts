@@ -1,11 +1,17 @@
-/** What a host measures of its shards: their calls, the time that their handlers compute, and the key that causes most of both. */
+/**
+ * What a host measures of its shards: their calls, the time that their handlers compute, and the key that causes most
+ * of both.
+ */
 import type { HostUsage, HotKey, ShardUsage } from "../../core/messages.ts"
 
 /** The recent calls of one shard. Older calls count for less. */
 interface Tally {
   calls: number
   computeMillis: number
-  /** Boyer and Moore's majority vote, by cost: the candidate, its lead over all other keys, and its cost since it became the candidate. */
+  /**
+   * Boyer and Moore's majority vote, by cost: the candidate, its lead over all other keys, and its cost since it became
+   * the candidate.
+   */
   key: string
   lead: number
   keyCost: number
@@ -27,12 +33,7 @@ const memoryMillis = 5000
 const callMillis = 0.02
 
 /** Counts a call whose handler has ended. */
-export const countCall = (
-  { tallies }: UsageMeter,
-  shard: number,
-  key: string,
-  computeMillis: number
-): void => {
+export const countCall = ({ tallies }: UsageMeter, shard: number, key: string, computeMillis: number): void => {
   let tally = tallies.get(shard)
   if (tally === undefined) {
     tally = { calls: 0, computeMillis: 0, key, lead: 0, keyCost: 0 }
@@ -58,7 +59,10 @@ export interface Measured {
   readonly shards: ReadonlyArray<ShardUsage>
 }
 
-/** Ends an interval in which the process was busy for the part `cpu` of the time. Returns calls per second and processor cores by shard. */
+/**
+ * Ends an interval in which the process was busy for the part `cpu` of the time. Returns calls per second and processor
+ * cores by shard.
+ */
 export const readMeter = (
   meter: UsageMeter,
   {
@@ -96,9 +100,7 @@ export interface OpenChannels {
 /** Adds streams and connections to what `readMeter` gave, if there are any. */
 export const withChannels = (calls: Measured, channels: ReadonlyArray<OpenChannels>): Measured => {
   if (channels.length === 0) return calls
-  const shards = new Map(
-    calls.shards.map((usage) => [usage.shard, { ...usage, amounts: [...usage.amounts, 0, 0] }])
-  )
+  const shards = new Map(calls.shards.map((usage) => [usage.shard, { ...usage, amounts: [...usage.amounts, 0, 0] }]))
   for (const { connections, shard, streams } of channels) {
     const usage = shards.get(shard)
     const [perSecond = 0, cpu = 0] = usage?.amounts ?? []
@@ -120,13 +122,8 @@ export const levelAt = (cpu: number, backpressureCpu: number): HostUsage["level"
 const [shardsMax, hotKeysMax] = [32, 8]
 
 /** The sums and the busiest shards, for the coordinator. */
-export const summarize = ({
-  dimensions,
-  shards
-}: Measured): Pick<HostUsage, "dimensions" | "totals" | "shards"> => {
-  const totals = dimensions.map((_, index) =>
-    shards.reduce((sum, { amounts }) => sum + (amounts[index] ?? 0), 0)
-  )
+export const summarize = ({ dimensions, shards }: Measured): Pick<HostUsage, "dimensions" | "totals" | "shards"> => {
+  const totals = dimensions.map((_, index) => shards.reduce((sum, { amounts }) => sum + (amounts[index] ?? 0), 0))
   const weigh = ({ amounts }: ShardUsage) =>
     amounts.reduce((sum, amount, index) => sum + (amount === 0 ? 0 : amount / (totals[index] ?? amount)), 0)
   const busiest = shards

@@ -1,6 +1,9 @@
 /** The placement of `testShards`. */
 
-/** Gives each shard a host so that counts differ by at most one, and moves as few shards as that allows. Without hosts no shard has one. */
+/**
+ * Gives each shard a host so that counts differ by at most one, and moves as few shards as that allows. Without hosts
+ * no shard has one.
+ */
 export const spreadEvenly = <Host>(
   before: ReadonlyArray<Host | undefined>,
   hosts: ReadonlyArray<Host>

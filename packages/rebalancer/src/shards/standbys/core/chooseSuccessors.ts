@@ -1,4 +1,7 @@
-/** Sends a shard that must leave its owner, or has none, to the host with its best copy. The planner places only shards that have no copy. */
+/**
+ * Sends a shard that must leave its owner, or has none, to the host with its best copy. The planner places only shards
+ * that have no copy.
+ */
 import { want } from "../../coordinator/core/askToRenew.ts"
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
 import { conditionOf, mayTake } from "../../coordinator/core/hostCondition.ts"
@@ -23,7 +26,10 @@ interface Choice {
   readonly added: Map<SpaceHost, number>
 }
 
-/** Looks at every shard whose owner is gone, draining, suspect or unable to serve it. A choice stands until another host is strictly readier. */
+/**
+ * Looks at every shard whose owner is gone, draining, suspect or unable to serve it. A choice stands until another host
+ * is strictly readier.
+ */
 export const chooseSuccessors = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { nowMillis, state } = turn
   const hosts = [...space.hosts.values()]
@@ -44,12 +50,7 @@ export const chooseSuccessors = (turn: CoordinatorTurn, space: StatefulShardSet)
   }
 }
 
-const chooseTarget = (
-  turn: CoordinatorTurn,
-  choice: Choice,
-  shard: number,
-  target: SpaceHost | undefined
-): void => {
+const chooseTarget = (turn: CoordinatorTurn, choice: Choice, shard: number, target: SpaceHost | undefined): void => {
   const { space } = choice
   const successor = readier(choice, shard, target)
   if (successor === undefined) return
@@ -101,8 +102,8 @@ const chooseLearner = (
 }
 
 /**
- * Whether an owner gives way to a warm copy: it serves nobody if it cannot load the shard or catch up. After an outage of the database a standby
- * may recover first, so an owner that is behind gets the time of a lease.
+ * Whether an owner gives way to a warm copy: it serves nobody if it cannot load the shard or catch up. After an outage
+ * of the database a standby may recover first, so an owner that is behind gets the time of a lease.
  */
 const mustYield = (
   { nowMillis, state }: CoordinatorTurn,
@@ -125,7 +126,10 @@ const forgetRecovered = (space: StatefulShardSet): void => {
   }
 }
 
-/** The host with the best copy, if that is better than the copy of the present choice. Among equals the last owner wins, so that an outage moves nothing. */
+/**
+ * The host with the best copy, if that is better than the copy of the present choice. Among equals the last owner wins,
+ * so that an outage moves nothing.
+ */
 const readier = (choice: Choice, shard: number, present: SpaceHost | undefined): SpaceHost | undefined => {
   const { space, takers } = choice
   const rankOf = (host: SpaceHost): number => {
@@ -145,7 +149,6 @@ const readier = (choice: Choice, shard: number, present: SpaceHost | undefined):
 }
 
 const emptiest = ({ added }: Choice, hosts: ReadonlyArray<SpaceHost>): SpaceHost | undefined => {
-  const fullness = (host: SpaceHost) =>
-    (host.held + host.incoming.size + (added.get(host) ?? 0)) / host.capacity
+  const fullness = (host: SpaceHost) => (host.held + host.incoming.size + (added.get(host) ?? 0)) / host.capacity
   return hosts.toSorted((one, other) => fullness(one) - fullness(other))[0]
 }

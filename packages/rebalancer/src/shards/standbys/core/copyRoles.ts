@@ -3,14 +3,7 @@ import type { CoordinatorState } from "../../coordinator/core/coordinatorState.t
 import { conditionOf } from "../../coordinator/core/hostCondition.ts"
 import type { SpaceHost } from "../../coordinator/core/space.ts"
 import { copyRole, copyState } from "../../core/copyMessages.ts"
-import {
-  copySettings,
-  isLoadedAt,
-  isOwnerLoaded,
-  isWarmAt,
-  stateAt,
-  type StatefulShardSet
-} from "./shardSetCopies.ts"
+import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** The role of any host for any shard, as of one moment. */
 export const rolesAt = (
@@ -25,8 +18,7 @@ export const rolesAt = (
   const isSurplus = (host: SpaceHost, shard: number): boolean => {
     if (!isDecided || owners[shard] === -1 || stopping[shard] === 1) return false
     // While a move looks for a learner, a copy that fails shows where not to try again.
-    if (!isLoadedAt(host, shard))
-      return !copies.learners.has(shard) || stateAt(host, shard) !== copyState.failing
+    if (!isLoadedAt(host, shard)) return !copies.learners.has(shard) || stateAt(host, shard) !== copyState.failing
     const warm = copies.standbys[shard]!.filter(
       (standby) => isWarmAt(standby, shard) && conditionOf(state, standby, nowMillis) === "active"
     )

@@ -25,8 +25,7 @@ const stateNames: Readonly<Record<string, StateName>> = {
   [copyState.warm]: "warm"
 }
 
-const stateNameAt = (host: SpaceHost, shard: number): StateName =>
-  stateNames[stateAt(host, shard)] ?? "waiting"
+const stateNameAt = (host: SpaceHost, shard: number): StateName => stateNames[stateAt(host, shard)] ?? "waiting"
 
 /** A list for operators names so many moves, and so many errors. */
 const listedMax = 20
@@ -111,11 +110,7 @@ export const copiesAt = (
 }
 
 /** What a move waits for, as the end of a sentence; undefined unless the shard has a learner. */
-export const whatMoveAwaits = (
-  space: StatefulShardSet,
-  shard: number,
-  nowMillis: number
-): string | undefined => {
+export const whatMoveAwaits = (space: StatefulShardSet, shard: number, nowMillis: number): string | undefined => {
   const learner = space.copies.learners.get(shard)
   if (learner === undefined) return undefined
   const progress = {
@@ -143,9 +138,7 @@ export const explainCopies = (
   const sentences: Array<string> = []
   const givenUp = space.copies.givenUp.get(shard)
   if (givenUp !== undefined) {
-    const outcome = givenUp.isDrain
-      ? "the drain went on cold"
-      : "the move was given up, and is tried again later"
+    const outcome = givenUp.isDrain ? "the drain went on cold" : "the move was given up, and is tried again later"
     sentences.push(`its copy at ${givenUp.host.node} did not get warm within warmUp, so ${outcome}`)
   }
   const wanted = copySettings(space).standbys

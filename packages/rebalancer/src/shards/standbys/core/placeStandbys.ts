@@ -1,5 +1,6 @@
 /**
- * Chooses the standbys of each shard, given the owners that the planner has chosen: other hosts, in other zones while there are some, and evenly.
+ * Chooses the standbys of each shard, given the owners that the planner has chosen: other hosts, in other zones while
+ * there are some, and evenly.
  *
  * Loading is what costs time, so a host that has a copy keeps it unless another host is clearly emptier.
  */
@@ -41,9 +42,7 @@ export const placeStandbys = ({ nowMillis, state }: CoordinatorTurn, space: Stat
     pairs: new Int32Array(space.slots.length ** 2)
   }
   // A suspect host may come back, so it keeps its standbys until it is forgotten.
-  const keepers = new Set(
-    hosts.filter((host) => !host.draining && conditionOf(state, host, nowMillis) !== "draining")
-  )
+  const keepers = new Set(hosts.filter((host) => !host.draining && conditionOf(state, host, nowMillis) !== "draining"))
   const owned = standbys.flatMap((_, shard) => {
     const owner = space.slots[space.targets[shard]!] ?? movesTo(space, shard) ?? ownerOfShard(space, shard)
     return owner === undefined ? [] : [{ shard, owner }]
@@ -64,7 +63,10 @@ const count = ({ counts, pairs }: Placement, owner: SpaceHost, host: SpaceHost, 
   pairs[owner.slot * counts.length + host.slot]! += change
 }
 
-/** Chooses the standbys of one shard. New ones of one owner are spread, so that its crash does not put all its shards on one host. */
+/**
+ * Chooses the standbys of one shard. New ones of one owner are spread, so that its crash does not put all its shards on
+ * one host.
+ */
 const choose = (placement: Placement, owner: SpaceHost, shard: number, isFilling: boolean): void => {
   const { counts, pairs, space, takers, wanted } = placement
   const before = space.copies.standbys[shard]!
@@ -75,8 +77,7 @@ const choose = (placement: Placement, owner: SpaceHost, shard: number, isFilling
     const state = stateAt(host, shard)
     const hasCopy = state !== copyState.none && state !== copyState.failing
     const bonus =
-      (hasCopy ? Math.max(gainMin.copies, gainMin.part * copies) : 0) +
-      (before.includes(host) ? tieCopies : 0)
+      (hasCopy ? Math.max(gainMin.copies, gainMin.part * copies) : 0) + (before.includes(host) ? tieCopies : 0)
     const crowding = isFilling && !hasCopy ? pairs[owner.slot * counts.length + host.slot]! : 0
     const neighbours = chosen.filter(({ zone }) => zone !== undefined && zone === host.zone).length
     return neighbours * sameZoneCost + (copies + 1 + crowding - bonus) / host.capacity

@@ -1,19 +1,24 @@
 /**
- * Standbys: how the coordinator keeps a shard with state from pausing while a new owner loads it, which may take minutes.
+ * Standbys: how the coordinator keeps a shard with state from pausing while a new owner loads it, which may take
+ * minutes.
  *
- * Other hosts load the state in advance. Each copy follows the user's database, never the owner, and is warm once it keeps up
- * (`host/core/hostCopies.ts`). Hosts report their copies with each renewal, and the response says which to keep (`copyRoles.ts`).
+ * Other hosts load the state in advance. Each copy follows the user's database, never the owner, and is warm once it
+ * keeps up (`host/core/hostCopies.ts`). Hosts report their copies with each renewal, and the response says which to
+ * keep (`copyRoles.ts`).
  *
- * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits for a's lease to expire. It
- *   then goes to the host with the best copy, b, even if c is emptier (`chooseSuccessors.ts`).
- * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is warm. If c is not warm
- *   within `warmUp`, a drain proceeds with a cold start, and any other move is postponed (`warmMoves.ts`).
- * - A new coordinator knows no copies. If it acted on the first reports, it would have c load what b already holds. So it places no standby
- *   and drops no copy until every living member has reported, or the old leases have expired (`isInformed`).
+ * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits for a's
+ *   lease to expire. It then goes to the host with the best copy, b, even if c is emptier (`chooseSuccessors.ts`).
+ * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is warm.
+ *   If c is not warm within `warmUp`, a drain proceeds with a cold start, and any other move is postponed
+ *   (`warmMoves.ts`).
+ * - A new coordinator knows no copies. If it acted on the first reports, it would have c load what b already holds. So it
+ *   places no standby and drops no copy until every living member has reported, or the old leases have expired
+ *   (`isInformed`).
  *
- * What must hold: a loaded copy is dropped only when the owner has loaded the shard and enough standbys are warm. No decision here affects
- * safety: a wrong one costs memory or time. A copy gives no right to write, and b may lack a's last writes. So every new owner needs a
- * lease, runs the user's `fence`, and catches up once more before it starts (`promote.ts`).
+ * What must hold: a loaded copy is dropped only when the owner has loaded the shard and enough standbys are warm. No
+ * decision here affects safety: a wrong one costs memory or time. A copy gives no right to write, and b may lack a's
+ * last writes. So every new owner needs a lease, runs the user's `fence`, and catches up once more before it starts
+ * (`promote.ts`).
  */
 import { want } from "../../coordinator/core/askToRenew.ts"
 import { logChange } from "../../coordinator/core/changeLog.ts"
@@ -53,11 +58,7 @@ export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet):
 }
 
 /** Notes in the table of owners where the copies that answer reads have changed. A suspect host is left out. */
-const listReadable = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: StatefulShardSet,
-  host: SpaceHost
-): void => {
+const listReadable = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet, host: SpaceHost): void => {
   const states = conditionOf(state, host, nowMillis) === "suspect" ? undefined : host.copies?.states
   const before = host.listedStates
   if (states === before) return
@@ -69,7 +70,10 @@ const listReadable = (
   }
 }
 
-/** The nodes whose copies answer reads, in the order in which a process in this zone should ask: its own zone first, and the owner first among equals. */
+/**
+ * The nodes whose copies answer reads, in the order in which a process in this zone should ask: its own zone first, and
+ * the owner first among equals.
+ */
 export const readersOf = (space: Space, shard: number, zone: string | undefined): ReadonlyArray<string> => {
   const distance = (host: SpaceHost) =>
     (zone !== undefined && host.zone === zone ? 0 : 2) + (host.slot === space.owners[shard] ? 0 : 1)
@@ -79,12 +83,13 @@ export const readersOf = (space: Space, shard: number, zone: string | undefined)
     .map(({ node }) => node)
 }
 
-/** Counts the owners that have not loaded their shards, the standbys that are not warm, and the shards that a crash would leave cold. */
+/**
+ * Counts the owners that have not loaded their shards, the standbys that are not warm, and the shards that a crash
+ * would leave cold.
+ */
 export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet): void => {
   const { copies, hostsSeen } = space
-  const active = new Set(
-    [...space.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) === "active")
-  )
+  const active = new Set([...space.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) === "active"))
   let missing = 0
   for (const [shard, standbys] of copies.standbys.entries()) {
     if (!isOwnerLoaded(space, shard)) missing++
@@ -95,8 +100,7 @@ export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: State
     const standsBy = (host: SpaceHost) => host.slot !== space.owners[shard] && isWarmAt(host, shard)
     return !standbys.some((host) => active.has(host) && standsBy(host)) && !living.some(standsBy)
   }
-  copies.withoutWarmStandby =
-    copySettings(space).standbys === 0 ? 0 : copies.standbys.filter(isExposed).length
+  copies.withoutWarmStandby = copySettings(space).standbys === 0 ? 0 : copies.standbys.filter(isExposed).length
   const { progress } = copies
   if (copies.missing === 0 || missing < progress.missing || hostsSeen !== progress.hostsSeen)
     copies.progress = { hostsSeen, missing, atMillis: nowMillis }

@@ -1,4 +1,7 @@
-/** What the coordinator knows of the copies in a space whose shards have state. It learns all of it from the hosts' renewals. */
+/**
+ * What the coordinator knows of the copies in a space whose shards have state. It learns all of it from the hosts'
+ * renewals.
+ */
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
 import { ownerOfShard, type Space, type SpaceCopies, type SpaceHost } from "../../coordinator/core/space.ts"
 import { copyRole, copyState, type HostCopies } from "../../core/copyMessages.ts"
@@ -54,8 +57,7 @@ export const copySettings = ({ hosts }: Space): Pick<HostCopies, "standbys" | "w
 }
 
 /** The letter of `copyState` that the host has reported for the shard. */
-export const stateAt = ({ copies }: SpaceHost, shard: number): string =>
-  copies?.states[shard] ?? copyState.none
+export const stateAt = ({ copies }: SpaceHost, shard: number): string => copies?.states[shard] ?? copyState.none
 
 /** Whether the host has reported a warm copy. */
 export const isWarmAt = (host: SpaceHost, shard: number): boolean => stateAt(host, shard) === copyState.warm

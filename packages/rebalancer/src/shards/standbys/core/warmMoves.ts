@@ -1,4 +1,7 @@
-/** Moves a shard with state: its target loads it as a learner while the owner keeps working. `reconcileCopies.ts` has an example. */
+/**
+ * Moves a shard with state: its target loads it as a learner while the owner keeps working. `reconcileCopies.ts` has an
+ * example.
+ */
 import type { ShardMove } from "../../../planner/core/plan.ts"
 import { want } from "../../coordinator/core/askToRenew.ts"
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
@@ -21,9 +24,11 @@ export const setLearner = (
   want(turn, learner.host.node)
 }
 
-/** Whether the picture is complete enough for moves that can wait. A move that a later plan takes back would cost a load. */
-export const mayBalance = ({ copies, unowned }: StatefulShardSet): boolean =>
-  copies.isInformed && unowned === 0
+/**
+ * Whether the picture is complete enough for moves that can wait. A move that a later plan takes back would cost a
+ * load.
+ */
+export const mayBalance = ({ copies, unowned }: StatefulShardSet): boolean => copies.isInformed && unowned === 0
 
 /** Turns the queued moves into learners. */
 export const enlistLearners = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
@@ -44,7 +49,10 @@ const planBy = ({ copies }: StatefulShardSet, millis: number): void => {
   copies.planAtMillis = Math.min(copies.planAtMillis, millis)
 }
 
-/** A host whose learner timed out gets no other for `warmUp`, except in a drain. Otherwise it would be loading all the time. */
+/**
+ * A host whose learner timed out gets no other for `warmUp`, except in a drain. Otherwise it would be loading all the
+ * time.
+ */
 const backoffEndMillis = (space: StatefulShardSet, host: SpaceHost): number => {
   let untilMillis = Number.NEGATIVE_INFINITY
   for (const givenUp of space.copies.givenUp.values())
@@ -52,14 +60,16 @@ const backoffEndMillis = (space: StatefulShardSet, host: SpaceHost): number => {
   return untilMillis + copySettings(space).warmUpMillis
 }
 
-/** Stops the owners whose learners are warm, and dismisses the learners that are no longer wanted or have had their time. */
+/**
+ * Stops the owners whose learners are warm, and dismisses the learners that are no longer wanted or have had their
+ * time.
+ */
 export const cutOver = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { nowMillis } = turn
   const { givenUp, learners } = space.copies
   const { warmUpMillis } = copySettings(space)
   // The shard backs off for longer than the host, so that the next attempt is made with another shard.
-  for (const [shard, { atMillis }] of givenUp)
-    if (nowMillis > atMillis + 2 * warmUpMillis) givenUp.delete(shard)
+  for (const [shard, { atMillis }] of givenUp) if (nowMillis > atMillis + 2 * warmUpMillis) givenUp.delete(shard)
   for (const [shard, learner] of learners) {
     if (isWanted(turn, space, shard, learner)) advance(turn, space, { shard, learner, warmUpMillis })
     else dismiss(turn, space, shard)
@@ -77,12 +87,7 @@ const dismiss = (turn: CoordinatorTurn, space: StatefulShardSet, shard: number):
 const isDraining = ({ nowMillis, state }: CoordinatorTurn, host: SpaceHost): boolean =>
   conditionOf(state, host, nowMillis) === "draining"
 
-const isWanted = (
-  turn: CoordinatorTurn,
-  space: StatefulShardSet,
-  shard: number,
-  { cause, host }: Learner
-): boolean => {
+const isWanted = (turn: CoordinatorTurn, space: StatefulShardSet, shard: number, { cause, host }: Learner): boolean => {
   const { nowMillis, state } = turn
   const owner = ownerOfShard(space, shard)
   if (space.slots[host.slot] !== host || host.draining || isDraining(turn, host)) return false
@@ -123,7 +128,10 @@ const advance = (
   }
 }
 
-/** A host loads a few shards at a time. While it gets them warm, the time of those that are waiting for their turn begins again. */
+/**
+ * A host loads a few shards at a time. While it gets them warm, the time of those that are waiting for their turn
+ * begins again.
+ */
 const noteProgress = ({ copies }: StatefulShardSet, host: SpaceHost, nowMillis: number): void => {
   for (const [shard, learner] of copies.learners) {
     const state = stateAt(host, shard)

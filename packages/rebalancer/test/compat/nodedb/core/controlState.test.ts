@@ -51,11 +51,7 @@ describe("a move", () => {
       (s) => ({ ...s, routing: reassignShard(s.routing, 0, 2) }),
       "shard 0 is served by group 2, not by group 1"
     ],
-    [
-      "somebody else leads",
-      (s) => ({ ...s, routing: setLeader(s.routing, 1, "2") }),
-      "group 1 is led by 2, not by 1"
-    ],
+    ["somebody else leads", (s) => ({ ...s, routing: setLeader(s.routing, 1, "2") }), "group 1 is led by 2, not by 1"],
     [
       "nobody knows who leads",
       (s) => ({ ...s, routing: setLeader(s.routing, 1, undefined) }),

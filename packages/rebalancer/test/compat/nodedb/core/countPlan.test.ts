@@ -7,8 +7,7 @@ import { activeTopology, emptyTopology, setNodeState } from "../../../../src/com
 
 const topologyOf = (nodes: ReadonlyArray<string>) =>
   activeTopology(nodes.map((id) => ({ id, address: `${id}.example:7480` })))
-const layout = (groups: number, nodes: ReadonlyArray<string>) =>
-  uniformRouting({ groups, nodes, replicationFactor: 1 })
+const layout = (groups: number, nodes: ReadonlyArray<string>) => uniformRouting({ groups, nodes, replicationFactor: 1 })
 const counted = (plan: CountPlan) => {
   assert.strictEqual(plan._tag, "Counted")
   return plan as Extract<CountPlan, { readonly _tag: "Counted" }>
@@ -50,10 +49,7 @@ describe("count plan", () => {
   })
 
   it("has nothing to do when counts differ by one at most", () => {
-    assert.deepStrictEqual(
-      counted(countPlan(layout(3, ["1", "2", "3"]), topologyOf(["1", "2", "3"]))).moves,
-      []
-    )
+    assert.deepStrictEqual(counted(countPlan(layout(3, ["1", "2", "3"]), topologyOf(["1", "2", "3"]))).moves, [])
   })
 
   it("says so when no node is active", () => {
@@ -92,9 +88,7 @@ describe("count plan", () => {
             1024
           )
           assert.strictEqual(new Set(plan.moves.map(({ shard }) => shard)).size, plan.moves.length)
-          const excess = [...plan.before].map(([node, count]) =>
-            Math.max(0, count - (plan.after.get(node) ?? 0))
-          )
+          const excess = [...plan.before].map(([node, count]) => Math.max(0, count - (plan.after.get(node) ?? 0)))
           assert.strictEqual(
             plan.moves.length,
             excess.reduce((sum, count) => sum + count, 0)

@@ -3,12 +3,7 @@ import { assert, describe, it } from "vitest"
 
 import type { LoadRecord } from "../../../../src/compat/nodedb/core/load.ts"
 import { type LoadPlan, loadPlan, type LoadPlanOptions } from "../../../../src/compat/nodedb/core/loadPlan.ts"
-import {
-  type RoutingTable,
-  setLeader,
-  shardCount,
-  uniformRouting
-} from "../../../../src/compat/nodedb/core/routing.ts"
+import { type RoutingTable, setLeader, shardCount, uniformRouting } from "../../../../src/compat/nodedb/core/routing.ts"
 import { activeTopology, type NodeState, setNodeState } from "../../../../src/compat/nodedb/core/topology.ts"
 import type { PlannedMove } from "../../../../src/sweep/core/plannedMove.ts"
 import { busy, defaultWeights, load } from "../../../support/loads.ts"
@@ -29,15 +24,10 @@ const ledBy = (routing: RoutingTable, leader: string, groups: ReadonlyArray<numb
 const veryHot = busy("1", [200, 1000, 500, 500])
 const oneHot = [veryHot, busy("2", [10, 50, 25, 25]), busy("3", [10, 50, 25, 25])]
 
-const plan = (
-  records: ReadonlyArray<LoadRecord>,
-  routing = layout(6),
-  options = {},
-  nodes = trio
-): LoadPlan => loadPlan({ records, routing, topology: topologyOf(nodes) }, { ...defaults, ...options })
+const plan = (records: ReadonlyArray<LoadRecord>, routing = layout(6), options = {}, nodes = trio): LoadPlan =>
+  loadPlan({ records, routing, topology: topologyOf(nodes) }, { ...defaults, ...options })
 
-const movesOf = (planned: LoadPlan): ReadonlyArray<PlannedMove> =>
-  planned._tag === "Planned" ? planned.moves : []
+const movesOf = (planned: LoadPlan): ReadonlyArray<PlannedMove> => (planned._tag === "Planned" ? planned.moves : [])
 const reasonOf = (planned: LoadPlan) => (planned._tag === "NoPlan" ? planned.reason._tag : undefined)
 
 describe("golden plans", () => {
@@ -67,9 +57,7 @@ describe("golden plans", () => {
   it("the older layout, where group 0 has shards too: six moves, shards 0 to 5", () => {
     const older: RoutingTable = {
       version: 1,
-      groups: new Map(
-        Array.from({ length: 6 }, (_, id) => [id, { leader: "1", members: ["1"], learners: [] }])
-      ),
+      groups: new Map(Array.from({ length: 6 }, (_, id) => [id, { leader: "1", members: ["1"], learners: [] }])),
       shards: Array.from({ length: shardCount }, (_, shard) => shard % 6)
     }
     const moves = movesOf(plan(oneHot, older))
@@ -125,9 +113,7 @@ describe("rules", () => {
 
   it("leave a node exactly at the mean alone: neither source nor target", () => {
     const routing = ledBy(layout(4), "2", [2, 3])
-    const moves = movesOf(
-      plan([scored("1", 200), scored("2", 100), scored("3", 0)], ledBy(routing, "1", [1, 4]))
-    )
+    const moves = movesOf(plan([scored("1", 200), scored("2", 100), scored("3", 0)], ledBy(routing, "1", [1, 4])))
     assert.deepStrictEqual(moves, [
       { shard: 0, source: "1", target: "3", group: 1 },
       { shard: 3, source: "1", target: "3", group: 4 }
@@ -268,10 +254,7 @@ describe("for every cluster", () => {
     fc.assert(
       fc.property(cluster, (world) => {
         const { routing, topology } = viewOf(world)
-        const planned = loadPlan(
-          { records: world.records, routing, topology },
-          { ...defaults, ...world.options }
-        )
+        const planned = loadPlan({ records: world.records, routing, topology }, { ...defaults, ...world.options })
         const moves = movesOf(planned)
         assert.isAtMost(moves.length, world.options.maxMovesTotal)
         const groups = moves.map(({ group }) => group)
@@ -307,9 +290,7 @@ describe("for every cluster", () => {
         fc.constantFrom(...fields),
         fc.constantFrom(Number.NaN, Infinity),
         (world, victim, field, value) => {
-          const records = world.records.map((row, index) =>
-            index === victim ? { ...row, [field]: value } : row
-          )
+          const records = world.records.map((row, index) => (index === victim ? { ...row, [field]: value } : row))
           const planned = loadPlan({ records, ...viewOf(world) }, { ...defaults, ...world.options })
           assert.deepStrictEqual(planned._tag === "NoPlan" && planned.reason, {
             _tag: "unscorable",

@@ -3,14 +3,7 @@ import { assert, it } from "vitest"
 import { compareIds, compareTotal } from "../../../../src/compat/nodedb/core/order.ts"
 
 it("orders node ids by code unit, so that every node agrees whatever its locale", () => {
-  assert.deepStrictEqual(["b", "a", "B", "10", "9", "ä"].toSorted(compareIds), [
-    "10",
-    "9",
-    "B",
-    "a",
-    "b",
-    "ä"
-  ])
+  assert.deepStrictEqual(["b", "a", "B", "10", "9", "ä"].toSorted(compareIds), ["10", "9", "B", "a", "b", "ä"])
 })
 
 it("orders all numbers, -0 before 0 and NaN last", () => {

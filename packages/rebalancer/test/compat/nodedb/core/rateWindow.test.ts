@@ -7,8 +7,7 @@ import {
   requestsPerSecond
 } from "../../../../src/compat/nodedb/core/rateWindow.ts"
 
-const countMany = (window: RateWindow, times: ReadonlyArray<number>): RateWindow =>
-  times.reduce(countRequest, window)
+const countMany = (window: RateWindow, times: ReadonlyArray<number>): RateWindow => times.reduce(countRequest, window)
 
 describe("requests per second", () => {
   it("are unknown, so 0, until the first window has closed", () => {

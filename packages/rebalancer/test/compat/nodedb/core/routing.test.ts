@@ -62,10 +62,7 @@ describe("uniform layout", () => {
 
   it("refuses a layout without groups or replicas", () => {
     assert.throws(() => uniformRouting({ groups: 0, nodes, replicationFactor: 1 }), /groups must be/)
-    assert.throws(
-      () => uniformRouting({ groups: 1, nodes, replicationFactor: 0 }),
-      /replicationFactor must be/
-    )
+    assert.throws(() => uniformRouting({ groups: 1, nodes, replicationFactor: 0 }), /replicationFactor must be/)
   })
 })
 

@@ -35,8 +35,7 @@ describe("a reading outside a Cluster", () => {
     ],
     [
       "an unread min-replicas-to-write",
-      ({ a }) =>
-        Object.assign(a, { settings: undefined, fields: { ...a.fields, min_slaves_good_slaves: "2" } }),
+      ({ a }) => Object.assign(a, { settings: undefined, fields: { ...a.fields, min_slaves_good_slaves: "2" } }),
       ["stop", "failover", "handover"]
     ],
     [
@@ -47,14 +46,10 @@ describe("a reading outside a Cluster", () => {
       },
       []
     ]
-  ])("blocks the steps that depend on %s", (_, change, steps) =>
-    assert.deepStrictEqual(blockedWith(change), steps)
-  )
+  ])("blocks the steps that depend on %s", (_, change, steps) => assert.deepStrictEqual(blockedWith(change), steps))
 
   it("has the zone of a Sentinel", () => {
-    const { members } = sentinelReading(
-      inspectionWith((_, { sentinels }) => (sentinels[1].answer.zone = "east"))
-    )
+    const { members } = sentinelReading(inspectionWith((_, { sentinels }) => (sentinels[1].answer.zone = "east")))
     assert.strictEqual(members.find(({ name }) => name === "b:2")?.zone, "east")
   })
 })

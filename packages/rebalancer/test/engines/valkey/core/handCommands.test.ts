@@ -25,17 +25,10 @@ describe("handCommands", () => {
       "9.1.2",
       "valkey-cli -e -h 10.0.0.1 -p 7001 CLUSTER MIGRATESLOTS SLOTSRANGE 1 3 9 9 NODE b-id || exit 1; while "
     ],
-    [
-      "Redis",
-      "8.4.0",
-      "id=$(redis-cli -e -h ::1 -p 7002 CLUSTER MIGRATION IMPORT 1 3 9 9) || exit 1; while "
-    ],
+    ["Redis", "8.4.0", "id=$(redis-cli -e -h ::1 -p 7002 CLUSTER MIGRATION IMPORT 1 3 9 9) || exit 1; while "],
     ["Redis", "7.0.15", "move_slots 10.0.0.1 7001 a-id ::1 7002 b-id 1 3 9 9 || exit 1"]
   ])("are one line for each pair of shards on %s %s", (name, version, line) => {
-    const servers = [
-      primary("a", "10.0.0.1:7001", { name, version }),
-      primary("b", "[::1]:7002", { name, version })
-    ]
+    const servers = [primary("a", "10.0.0.1:7001", { name, version }), primary("b", "[::1]:7002", { name, version })]
     assert.deepStrictEqual(
       handCommands(servers, moves)
         .filter((each) => !each.startsWith("#"))

@@ -4,12 +4,7 @@ import { assert, describe, it } from "vitest"
 import { explainSlowJob } from "../../../../src/engines/valkey/core/backoff.ts"
 import type { PrimaryView } from "../../../../src/engines/valkey/core/clusterView.ts"
 import { findDrainRefusal } from "../../../../src/engines/valkey/core/drainFit.ts"
-import {
-  allowedBytes,
-  firstTrust,
-  growthRatio,
-  nextTrust
-} from "../../../../src/engines/valkey/core/jobBytes.ts"
+import { allowedBytes, firstTrust, growthRatio, nextTrust } from "../../../../src/engines/valkey/core/jobBytes.ts"
 import { estimateMemory } from "../../../../src/engines/valkey/core/slotMemory.ts"
 import { readUsage, roomOf, type Usage } from "../../../../src/engines/valkey/core/usage.ts"
 
@@ -39,8 +34,7 @@ const primary = (id: string, own: Usage): PrimaryView => ({
 })
 
 describe("a server's room", () => {
-  const info =
-    "used_memory:500\r\nused_memory_startup:100\r\nmaxmemory:1000\r\nmaxmemory_policy:allkeys-lru\r\n"
+  const info = "used_memory:500\r\nused_memory_startup:100\r\nmaxmemory:1000\r\nmaxmemory_policy:allkeys-lru\r\n"
 
   it("ends at the reserve", () => {
     assert.strictEqual(roomOf(readUsage(info), rules), 400)
@@ -52,10 +46,7 @@ describe("a server's room", () => {
   })
 
   it("ends at the machine's memory without maxmemory", () => {
-    assert.strictEqual(
-      roomOf(readUsage("used_memory:500\r\nmaxmemory:0\r\ntotal_system_memory:2000"), rules),
-      1300
-    )
+    assert.strictEqual(roomOf(readUsage("used_memory:500\r\nmaxmemory:0\r\ntotal_system_memory:2000"), rules), 1300)
   })
 
   it("has no end where evictions are accepted, unless the server would refuse writes instead", () => {
@@ -124,20 +115,16 @@ describe("the memory of slots", () => {
 describe("the bytes of jobs", () => {
   it("never take a target past maxmemory, though keys turn out up to 30 times as large as estimated", () => {
     fc.assert(
-      fc.property(
-        fc.integer({ min: 0, max: 89 }),
-        fc.double({ min: 0.01, max: 30, noNaN: true }),
-        (start, ratio) => {
-          let [used, trust] = [start, firstTrust]
-          for (let round = 0; round < 200; round++) {
-            const { job } = allowedBytes({ source: usage(500), target: usage(used) }, trust, rules)
-            if (job <= 0) break
-            used += (job * ratio) / mebibyte
-            trust = nextTrust(trust, growthRatio(job, job * ratio))
-            assert.isAtMost(used, 100)
-          }
+      fc.property(fc.integer({ min: 0, max: 89 }), fc.double({ min: 0.01, max: 30, noNaN: true }), (start, ratio) => {
+        let [used, trust] = [start, firstTrust]
+        for (let round = 0; round < 200; round++) {
+          const { job } = allowedBytes({ source: usage(500), target: usage(used) }, trust, rules)
+          if (job <= 0) break
+          used += (job * ratio) / mebibyte
+          trust = nextTrust(trust, growthRatio(job, job * ratio))
+          assert.isAtMost(used, 100)
         }
-      ),
+      }),
       { seed: 24 }
     )
   })

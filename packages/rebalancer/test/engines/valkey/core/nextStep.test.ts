@@ -2,11 +2,7 @@ import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
 import { ownNode, readClusterNodes } from "../../../../src/engines/valkey/core/clusterNodes.ts"
-import {
-  type ClusterView,
-  type PrimaryView,
-  viewOf
-} from "../../../../src/engines/valkey/core/clusterView.ts"
+import { type ClusterView, type PrimaryView, viewOf } from "../../../../src/engines/valkey/core/clusterView.ts"
 import type { SlotMove } from "../../../../src/engines/valkey/core/cutJobs.ts"
 import { nextStep } from "../../../../src/engines/valkey/core/nextStep.ts"
 import { readMigrations, readShards } from "../../../../src/engines/valkey/core/replies.ts"
@@ -161,10 +157,7 @@ describe("nextStep", () => {
       "127.0.0.1:21001 has slots open for a move key by key (4100)",
       withFirst({ openSlots: ownNode(readClusterNodes(valkey9.openSlot)).openSlots })
     ],
-    [
-      "127.0.0.1:21001 is at migration",
-      withFirst({ migrations: readMigrations(valkey9.migrations.running) })
-    ],
+    ["127.0.0.1:21001 is at migration", withFirst({ migrations: readMigrations(valkey9.migrations.running) })],
     ["127.0.0.1:21001 is down", viewOf(primaries.slice(1), ["127.0.0.1:21001 is down"])],
     [`the primaries do not agree who owns 1 slot (${first})`, withOwners({ [first]: undefined })]
   ])("waits while %s", (reason, obstructed) => {

@@ -1,11 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import {
-  firstJobKeys,
-  longestPause,
-  nextJobKeys,
-  slotKeysMax
-} from "../../../../src/engines/valkey/core/pause.ts"
+import { firstJobKeys, longestPause, nextJobKeys, slotKeysMax } from "../../../../src/engines/valkey/core/pause.ts"
 
 const at = (atMillis: number, isPaused = false) => ({ atMillis, isPaused })
 

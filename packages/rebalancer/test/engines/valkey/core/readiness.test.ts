@@ -20,8 +20,7 @@ const primary = (id: string, changes: Partial<Candidate> = {}, info = following)
   code: new Map(),
   ...changes
 })
-const alone = (id: string, changes: Partial<Candidate> = {}) =>
-  primary(id, { listedReplicas: 0, ...changes }, "")
+const alone = (id: string, changes: Partial<Candidate> = {}) => primary(id, { listedReplicas: 0, ...changes }, "")
 const sentences = (...primaries: Array<Candidate>) =>
   readinessOf(primaries)
     .waits.map(({ sentence }) => sentence)
@@ -32,11 +31,7 @@ const withModules = (id: string, modules: ReadonlyArray<string>, changes = {}) =
   primary(id, changes, following + modules.map((module) => `module:name=${module},api=1\r\n`).join(""))
 
 const counting = (id: string, functions: number, isEmpty = false) =>
-  primary(
-    id,
-    { code: undefined, isEmpty },
-    `${following}number_of_libraries:1\r\nnumber_of_functions:${functions}\r\n`
-  )
+  primary(id, { code: undefined, isEmpty }, `${following}number_of_libraries:1\r\nnumber_of_functions:${functions}\r\n`)
 
 describe("a primary gets no slots", () => {
   it.each([
@@ -80,14 +75,8 @@ describe("a primary gets no slots", () => {
   })
 
   it("without a replica, if most other shards have one", () => {
-    assert.match(
-      sentences(primary("a"), primary("b"), alone("d", empty)),
-      /^d:6379 .*CLUSTER REPLICATE d on a new/
-    )
-    assert.match(
-      sentences(primary("a"), primary("b"), alone("c")),
-      /^c:6379 gets no slots until it has a replica/
-    )
+    assert.match(sentences(primary("a"), primary("b"), alone("d", empty)), /^d:6379 .*CLUSTER REPLICATE d on a new/)
+    assert.match(sentences(primary("a"), primary("b"), alone("c")), /^c:6379 gets no slots until it has a replica/)
     assert.isEmpty(sentences(primary("a"), alone("b"), alone("c")))
     const loading = primary("d", empty, "slave0:ip=10.0.0.9,port=6379,state=wait_bgsave\r\n")
     assert.include(sentences(primary("a"), loading), "until its replica is in sync")

@@ -48,18 +48,13 @@ describe("readShards", () => {
   it.each([
     ["10.0.0.1", "10.0.0.1:6379"],
     ["?", "?:6379"]
-  ])(
-    "does not take the host that was asked for an unknown endpoint with the IP address %s",
-    (ip, address) => {
-      const reply = [["slots", [], "nodes", [["id", "a", "port", 6379, "ip", ip, "endpoint", "?"]]]]
-      assert.strictEqual(readShards(reply, "x:1", false)[0]?.nodes[0]?.address, address)
-    }
-  )
+  ])("does not take the host that was asked for an unknown endpoint with the IP address %s", (ip, address) => {
+    const reply = [["slots", [], "nodes", [["id", "a", "port", 6379, "ip", ip, "endpoint", "?"]]]]
+    assert.strictEqual(readShards(reply, "x:1", false)[0]?.nodes[0]?.address, address)
+  })
 
   it("chooses the port by whether the connection is TLS", () => {
-    const reply = [
-      ["slots", [], "nodes", [["id", "a", "port", 6379, "tls-port", 6380, "endpoint", "valkey-1"]]]
-    ]
+    const reply = [["slots", [], "nodes", [["id", "a", "port", 6379, "tls-port", 6380, "endpoint", "valkey-1"]]]]
     const address = (isTls: boolean) => readShards(reply, "x:1", isTls)[0]?.nodes[0]?.address
     assert.deepStrictEqual([address(false), address(true)], ["valkey-1:6379", "valkey-1:6380"])
   })

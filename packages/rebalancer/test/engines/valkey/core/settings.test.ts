@@ -27,10 +27,7 @@ describe("what a version can do", () => {
     ["Redis", "8.2.3", "keys", true],
     ["Redis", "7.0.15", "keys", false]
   ])("%s %s migrates by its %s and counts by slot: %s", (name, version, migration, counts) => {
-    assert.deepStrictEqual(
-      [migrationOf({ name, version }), countsSlots({ name, version })],
-      [migration, counts]
-    )
+    assert.deepStrictEqual([migrationOf({ name, version }), countsSlots({ name, version })], [migration, counts])
   })
 })
 

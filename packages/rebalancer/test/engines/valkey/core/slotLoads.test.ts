@@ -87,18 +87,12 @@ describe("withoutNegligibleLoads", () => {
   })
 
   it("counts any memory where memory is scarce", () => {
-    assert.deepStrictEqual(
-      Array.from(withoutNegligibleLoads(load, owners, true).subarray(0, 4)),
-      [120, 5000, 0, 7]
-    )
+    assert.deepStrictEqual(Array.from(withoutNegligibleLoads(load, owners, true).subarray(0, 4)), [120, 5000, 0, 7])
   })
 })
 
 describe("slotsAbove", () => {
   it("finds the slots with too many keys", () => {
-    assert.deepStrictEqual(
-      slotsAbove(Float64Array.from([9, 9, 100, 9, 9, 9, 101, 9, 900, 900, 0, 900]), 100),
-      [1]
-    )
+    assert.deepStrictEqual(slotsAbove(Float64Array.from([9, 9, 100, 9, 9, 9, 101, 9, 900, 900, 0, 900]), 100), [1])
   })
 })

@@ -54,10 +54,7 @@ describe("planLeaders", () => {
     assert.deepStrictEqual(leadersBy(plan), { n1: 30, n2: 30, n3: 30 })
     assert.strictEqual(plan.handOvers.length, 30)
     for (const node of threeNodes) {
-      const carried = groups.reduce(
-        (sum, { id, writes: own }) => sum + (plan.wanted.get(id) === node ? own : 0),
-        0
-      )
+      const carried = groups.reduce((sum, { id, writes: own }) => sum + (plan.wanted.get(id) === node ? own : 0), 0)
       assert.isBelow((3 * carried) / total, 1.2, node)
     }
   })
@@ -77,10 +74,7 @@ describe("planLeaders", () => {
 
   it("empties a node that drains, and says which groups have no other place", () => {
     const groups = [group(0, "n1", { voters: ["n1"] }), group(1, "n1"), group(2, "n1"), group(3, "n2")]
-    const plan = planLeaders(
-      { groups, nodes: nodesOf({ n1: "draining", n2: "active", n3: "active" }) },
-      settings
-    )
+    const plan = planLeaders({ groups, nodes: nodesOf({ n1: "draining", n2: "active", n3: "active" }) }, settings)
     assert.strictEqual(leadersBy(plan)["n1"], 1)
     assert.deepStrictEqual(plan.stranded, ["g0"])
     assert.deepStrictEqual(
@@ -143,9 +137,7 @@ const randomReading = (seed: number): LeaderReading => {
 
 /** Where a group may be led from, by the rules as a person would say them. */
 const allowedFor = ({ leader = "", voters, writeMillis }: LeaderGroup, nodes: LeaderReading["nodes"]) => {
-  const open = voters.filter((voter) =>
-    nodes.some(({ condition, id }) => id === voter && condition === "active")
-  )
+  const open = voters.filter((voter) => nodes.some(({ condition, id }) => id === voter && condition === "active"))
   const best = Math.min(...open.map((node) => writeMillis[node] ?? Infinity))
   const near = open.filter((node) => (writeMillis[node] ?? Infinity) <= best + settings.maxDetour)
   return near.length > 0 ? near : [leader]

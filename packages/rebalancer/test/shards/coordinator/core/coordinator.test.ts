@@ -145,10 +145,7 @@ describe("placement", () => {
       const before = cluster.effects.length
       for (let times = 0; times < 12; times++) {
         for (const [node, { shards }] of cluster.hosts) {
-          const amounts = [...shards.keys()].flatMap((shard) => [
-            shard,
-            (busy.has(shard) ? 5 : 1) * (0.5 + random())
-          ])
+          const amounts = [...shards.keys()].flatMap((shard) => [shard, (busy.has(shard) ? 5 : 1) * (0.5 + random())])
           cluster.tell(node, { _tag: "Measured", loads: { dimensions: ["cpu"], amounts } })
         }
         cluster.pass(5000)
@@ -285,11 +282,7 @@ describe("the coordinator", () => {
     cluster.join("client", { capacity: 0 })
     cluster.pass(5500)
     cluster.tell("a", { _tag: "Drain", draining: true })
-    for (
-      let millis = 0;
-      millis < 100 && !(cluster.counts()["b"] === 12 && mayResign(cluster.coordinator));
-      millis++
-    )
+    for (let millis = 0; millis < 100 && !(cluster.counts()["b"] === 12 && mayResign(cluster.coordinator)); millis++)
       cluster.pass(1)
     assert.isTrue(mayResign(cluster.coordinator))
     for (let shard = 0; shard < 12; shard++)
@@ -321,8 +314,7 @@ describe("the coordinator", () => {
 
   it("explains where a shard is, and what is to become of it", () => {
     const cluster = clusterOf(["a", "b"])
-    const explain = (shard: number) =>
-      explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)
+    const explain = (shard: number) => explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)
     const [shard = 0] = cluster.hosts.get("a")?.shards.keys() ?? []
     assert.deepStrictEqual(explain(shard)?.sentences, [
       `a owns shard ${shard}: no process had the shard when this coordinator began`,
@@ -340,8 +332,7 @@ describe("the coordinator", () => {
     const cluster = clusterOf(["a", "b"])
     const [shard = 0] = cluster.hosts.get("b")?.shards.keys() ?? []
     const collectingMs = () => describeSpace(cluster.coordinator, "rooms", cluster.nowMillis)?.collectingMs
-    const explain = () =>
-      explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
+    const explain = () => explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
     cluster.replaceCoordinator(2)
     cluster.pass(500)
     assert.isUndefined(collectingMs())
@@ -350,23 +341,16 @@ describe("the coordinator", () => {
     cluster.replaceCoordinator(3)
     cluster.pass(500)
     assert.strictEqual(collectingMs(), 7000)
-    assert.strictEqual(
-      explain(),
-      `shard ${shard} has no owner: no process has reported it to this coordinator`
-    )
+    assert.strictEqual(explain(), `shard ${shard} has no owner: no process has reported it to this coordinator`)
     cluster.pass(8000)
     assert.isUndefined(collectingMs())
-    assert.strictEqual(
-      explain(),
-      `a owns shard ${shard}: no process had the shard when this coordinator began`
-    )
+    assert.strictEqual(explain(), `a owns shard ${shard}: no process had the shard when this coordinator began`)
   })
 
   it("says who died and left a shard, before and after another node has it", () => {
     const cluster = clusterOf(["a", "b"])
     const [shard = 0] = cluster.hosts.get("b")?.shards.keys() ?? []
-    const explain = () =>
-      explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
+    const explain = () => explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
     cluster.crash("b")
     cluster.held.add("a")
     cluster.decide({ drained: ["a"] })

@@ -120,10 +120,7 @@ describe("a broken release", () => {
 
   it("stays unready although only one shard fails there", () => {
     let broken: number | undefined
-    const { cluster, isReady, join } = oldCluster(
-      12,
-      (node, shard) => node === "new" && (broken ??= shard) === shard
-    )
+    const { cluster, isReady, join } = oldCluster(12, (node, shard) => node === "new" && (broken ??= shard) === shard)
     join("new", 20_000)
     assert.isFalse(isReady("new"))
     assert.isFalse(cluster.hosts.get("new")?.shards.has(broken))

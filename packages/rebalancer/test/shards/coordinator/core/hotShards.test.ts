@@ -1,13 +1,7 @@
 import { assert, describe, it } from "vitest"
 
 import { explainShard } from "../../../../src/shards/coordinator/core/explainShard.ts"
-import {
-  countCall,
-  emptyMeter,
-  levelAt,
-  readMeter,
-  summarize
-} from "../../../../src/shards/host/core/usageMeter.ts"
+import { countCall, emptyMeter, levelAt, readMeter, summarize } from "../../../../src/shards/host/core/usageMeter.ts"
 import { makeCluster } from "../../../support/shardCluster.ts"
 
 /** Three hosts with twelve shards. Three shards of `a` are hot: each takes `hotCpu` of a core wherever it runs. */
@@ -46,8 +40,7 @@ const hotCluster = () => {
     hot,
     serve,
     moves: () => cluster.effects.filter(({ _tag }) => _tag === "Start").length,
-    hotOwners: () =>
-      hot.map((shard) => [...cluster.hosts].find(([, { shards }]) => shards.has(shard))?.[0]).join("")
+    hotOwners: () => hot.map((shard) => [...cluster.hosts].find(([, { shards }]) => shards.has(shard))?.[0]).join("")
   }
 }
 

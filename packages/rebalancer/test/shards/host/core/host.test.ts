@@ -136,9 +136,7 @@ describe("a process that leaves", () => {
   it("stops everything at once, and starts nothing more", () => {
     const { answer, renew, step } = makeHost()
     answer(0, { sentAtMillis: 0, listing: given })
-    assert.deepStrictEqual(step(100, { _tag: "Leave" }), [
-      { _tag: "Stop", shard: 2, token: 101, reason: "leaving" }
-    ])
+    assert.deepStrictEqual(step(100, { _tag: "Leave" }), [{ _tag: "Stop", shard: 2, token: 101, reason: "leaving" }])
     assert.deepStrictEqual(
       answer(200, { sentAtMillis: 100, listing: { since: 1, version: 2, run: [3, 101], stop: [] } }),
       []

@@ -1,6 +1,9 @@
 /** What a trial of shards records. The checker reads nothing else. */
 
-/** What a call asks its handler to do. A `lateWrite` waits first, so that faults catch it between the call and the write. */
+/**
+ * What a call asks its handler to do. A `lateWrite` waits first, so that faults catch it between the call and the
+ * write.
+ */
 export type CallKind = "read" | "write" | "lateWrite" | "throw" | "hang" | "unsendable"
 
 /** The four outcomes of a call. */
@@ -12,7 +15,10 @@ export type Level = "strong" | "eventual" | `bounded_staleness:${number}`
 /** A method of `runShards` other than a call. */
 export type Method = "ready" | "drain" | "stop"
 
-/** What a process records. A promise's `limitMillis` is the time within which it must settle; without one it must settle before the exit. */
+/**
+ * What a process records. A promise's `limitMillis` is the time within which it must settle; without one it must settle
+ * before the exit.
+ */
 export type ProcessReport =
   | {
       readonly _tag: "Called"
@@ -95,7 +101,10 @@ export type StateReport =
 export interface Ownership {
   readonly shard: number
   readonly token: number
-  /** Whether `check()` passed. It is called after the event's time is read, so the process owned the shard at that time or later. */
+  /**
+   * Whether `check()` passed. It is called after the event's time is read, so the process owned the shard at that time
+   * or later.
+   */
   readonly isOwner: boolean
 }
 
@@ -105,7 +114,10 @@ export type ProcessEvent = ProcessReport & {
   readonly process: string
   /** Milliseconds on the machine's monotonic clock, which all processes share. */
   readonly at: number
-  /** Milliseconds for which the process's timers have been firing. Time spent stopped, blocked or starved does not count. */
+  /**
+   * Milliseconds for which the process's timers have been firing. Time spent stopped, blocked or starved does not
+   * count.
+   */
   readonly awakeMillis: number
 }
 

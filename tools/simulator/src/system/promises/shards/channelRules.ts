@@ -4,7 +4,10 @@ import { eventsOf, type Finding, type HistoryEvent, type Rule } from "./History.
 /** How long after its client an owner's end may stay open: a closed connection shows only once a cut has healed. */
 export const closingMillis = 15_000
 
-/** Each item is one above the last. A stream that does not resume starts at 1, also after each reopening that its reader was told of. */
+/**
+ * Each item is one above the last. A stream that does not resume starts at 1, also after each reopening that its reader
+ * was told of.
+ */
 const wrongItem: Rule = ({ events }) => {
   const expected = new Map<string, number | undefined>()
   const resuming = new Set<string>()
@@ -12,8 +15,7 @@ const wrongItem: Rule = ({ events }) => {
   for (const event of events) {
     if (event._tag === "Opening" && event.kind === "resuming") resuming.add(event.id)
     // Before its position has arrived, a stream that resumes is reopened like any other.
-    if ((event._tag === "Opening" || event._tag === "Reopened") && !resuming.has(event.id))
-      expected.set(event.id, 1)
+    if ((event._tag === "Opening" || event._tag === "Reopened") && !resuming.has(event.id)) expected.set(event.id, 1)
     if (event._tag !== "Item") continue
     const { at, id, number } = event
     const wanted = expected.get(id) ?? number
@@ -28,9 +30,7 @@ const failedStream: Rule = ({ events }) =>
   eventsOf(events, "Closed")
     .filter(
       ({ code }) =>
-        ![undefined, "stopped", "noOwner", "unreachable", "starting", "timeout", "shardFailing"].includes(
-          code
-        )
+        ![undefined, "stopped", "noOwner", "unreachable", "starting", "timeout", "shardFailing"].includes(code)
     )
     .map(({ at, code, id }) => ({ at, detail: `${id} failed: ${code}` }))
 
@@ -44,8 +44,7 @@ const servedTwice: Rule = ({ events }) => {
     if (event._tag !== "Echoed") continue
     const { at, id, isOwner, shard, token } = event
     const other = [servedBy.get(id), isOwner ? newest.get(shard) : token].find((one = token) => one !== token)
-    if (other !== undefined)
-      findings.push({ at, detail: `${id} was served with token ${token}, after token ${other}` })
+    if (other !== undefined) findings.push({ at, detail: `${id} was served with token ${token}, after token ${other}` })
     servedBy.set(id, token)
   }
   return findings
@@ -54,22 +53,13 @@ const servedTwice: Rule = ({ events }) => {
 /** At the calm end of a run, no owner still serves what its client has closed, or what belongs to a shard that has left. */
 const leftOpen: Rule = ({ events }) => {
   const calm = eventsOf(events, "CalmBurst").at(-1)?.at ?? -Infinity
-  const lastAt = new Map(
-    events.flatMap((event) => ("awakeMillis" in event ? [[event.process, event.at]] : []))
-  )
-  const clients = new Map(
-    eventsOf(events, "Opening").map(({ id, process }) => [id, lastAt.get(process) ?? Infinity])
-  )
+  const lastAt = new Map(events.flatMap((event) => ("awakeMillis" in event ? [[event.process, event.at]] : [])))
+  const clients = new Map(eventsOf(events, "Opening").map(({ id, process }) => [id, lastAt.get(process) ?? Infinity]))
   for (const { at, id } of eventsOf(events, "Closed")) clients.set(id, at)
   const ended = new Map(eventsOf(events, "Ended").map(({ at, shard, token }) => [`${shard} ${token}`, at]))
-  const served = new Set(
-    eventsOf(events, "Served").flatMap(({ at, id, token }) => (at < calm ? `${id} ${token}` : []))
-  )
+  const served = new Set(eventsOf(events, "Served").flatMap(({ at, id, token }) => (at < calm ? `${id} ${token}` : [])))
   return eventsOf(events, "Serving").flatMap(({ at, id, process, shard, token }) => {
-    const over = Math.max(
-      at,
-      Math.min(clients.get(id) ?? Infinity, ended.get(`${shard} ${token}`) ?? Infinity)
-    )
+    const over = Math.max(at, Math.min(clients.get(id) ?? Infinity, ended.get(`${shard} ${token}`) ?? Infinity))
     const isOpen = !served.has(`${id} ${token}`) && (lastAt.get(process) ?? 0) > calm
     return isOpen && over < calm - closingMillis ? { at: over, detail: `${process} never closed ${id}` } : []
   })
@@ -78,15 +68,16 @@ const leftOpen: Rule = ({ events }) => {
 /** The rules by name. */
 export const channelRules = { wrongItem, failedStream, servedTwice, leftOpen }
 
-/** A stream or a WebSocket of these processes that was open at this time and has neither had an item nor closed since; undefined if there is none. */
+/**
+ * A stream or a WebSocket of these processes that was open at this time and has neither had an item nor closed since;
+ * undefined if there is none.
+ */
 export const stalledChannel = (
   events: ReadonlyArray<HistoryEvent>,
   since: { readonly at: number; readonly processes: ReadonlyArray<string> }
 ): string | undefined => {
   const going = new Set(
-    [...eventsOf(events, "Closed"), ...eventsOf(events, "Item").filter(({ at }) => at > since.at)].map(
-      ({ id }) => id
-    )
+    [...eventsOf(events, "Closed"), ...eventsOf(events, "Item").filter(({ at }) => at > since.at)].map(({ id }) => id)
   )
   const stalled = eventsOf(events, "Opening").find(
     ({ at, id, process }) => at < since.at && since.processes.includes(process) && !going.has(id)

@@ -1,4 +1,7 @@
-/** The checker: which promises of `runShards` a history breaks. Each rule allows for a process that stood still at any moment. */
+/**
+ * The checker: which promises of `runShards` a history breaks. Each rule allows for a process that stood still at any
+ * moment.
+ */
 import { channelRules } from "./channelRules.ts"
 import {
   type Call,
@@ -93,8 +96,8 @@ const lostCall: Rule = ({ events }, calls) =>
   })
 
 /**
- * A token is given out once, and an owner's token is the highest so far. Work that starts late in a process that stood still may have a
- * lower one, but then its `check()` fails.
+ * A token is given out once, and an owner's token is the highest so far. Work that starts late in a process that stood
+ * still may have a lower one, but then its `check()` fails.
  */
 const tokenFell: Rule = ({ events }) =>
   [...Map.groupBy(eventsOf(events, "Started"), ({ shard }) => shard).values()].flatMap((starts) =>
@@ -124,7 +127,10 @@ const twoOwners: Rule = ({ events }) => {
   return findings
 }
 
-/** A promise settles within its limit, and before its process ends by itself. A signal may end a process with promises open. */
+/**
+ * A promise settles within its limit, and before its process ends by itself. A signal may end a process with promises
+ * open.
+ */
 const openPromise: Rule = ({ events }) => {
   const settled = new Map(
     (["Returned", "Settled", "Read", "ReadFailed"] as const)

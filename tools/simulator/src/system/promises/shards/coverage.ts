@@ -1,13 +1,6 @@
 /** What a run put to the test. A run in which little happened breaks no promise, and proves nothing either. */
 import { channelCounts } from "./channelRules.ts"
-import {
-  type CallKind,
-  callsOf,
-  eventsOf,
-  type History,
-  isAcknowledgedWrite,
-  type Outcome
-} from "./History.ts"
+import { type CallKind, callsOf, eventsOf, type History, isAcknowledgedWrite, type Outcome } from "./History.ts"
 import { type AnsweredRead, answeredReadsOf } from "./reads.ts"
 
 /** Counts of one run. */
@@ -19,16 +12,14 @@ export const coverageOf = (history: History): Coverage => ({
 
 const callCounts = ({ events, shards }: History) => {
   const calls = callsOf(events)
-  const ended = (outcome: Outcome): number =>
-    calls.filter(({ returned }) => returned?.outcome === outcome).length
+  const ended = (outcome: Outcome): number => calls.filter(({ returned }) => returned?.outcome === outcome).length
   const ran = (kind: CallKind): number =>
     calls.filter(({ called, handled }) => called.kind === kind && handled.length > 0).length
   const coordinators = eventsOf(events, "Coordinating").filter(({ isCoordinator }) => isCoordinator)
   return {
     faults: eventsOf(events, "Fault").length,
     calls: calls.length,
-    remote: calls.filter(({ called, handled }) => handled.some(({ process }) => process !== called.process))
-      .length,
+    remote: calls.filter(({ called, handled }) => handled.some(({ process }) => process !== called.process)).length,
     answered: ended("answered"),
     failed: ended("failed"),
     notRun: ended("notRun"),
@@ -64,7 +55,10 @@ export type Coverage = ReturnType<typeof callCounts> &
   ReturnType<typeof channelCounts> &
   Partial<ReturnType<typeof readCounts>>
 
-/** Far below the usual counts. Whether a deposed owner tries to write depends on timing, and so does a read's failure: those have no minimum. */
+/**
+ * Far below the usual counts. Whether a deposed owner tries to write depends on timing, and so does a read's failure:
+ * those have no minimum.
+ */
 const minimum: Readonly<Record<Exclude<keyof Coverage, "refusedWrites" | "failedReads">, number>> = {
   faults: 9,
   calls: 2000,

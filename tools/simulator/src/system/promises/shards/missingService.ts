@@ -5,8 +5,8 @@ import { callsOf, type EventOf, type HistoryEvent, isAcknowledgedWrite } from ".
 export const recoveryMillis = 60_000
 
 /**
- * What is still missing within `recoveryMillis` of a calm moment; undefined when nothing is. Each process must have had a write acknowledged
- * by every shard, and must have acknowledged one itself.
+ * What is still missing within `recoveryMillis` of a calm moment; undefined when nothing is. Each process must have had
+ * a write acknowledged by every shard, and must have acknowledged one itself.
  */
 export const missingService = (
   events: ReadonlyArray<HistoryEvent>,

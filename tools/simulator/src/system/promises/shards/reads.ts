@@ -10,8 +10,8 @@ export interface AnsweredRead {
 }
 
 /**
- * Joins the events of each answered read. A commit is recorded after it happened and a read before it begins, so a process that stands still
- * in between only makes the checker more lenient.
+ * Joins the events of each answered read. A commit is recorded after it happened and a read before it begins, so a
+ * process that stands still in between only makes the checker more lenient.
  */
 export const answeredReadsOf = (events: ReadonlyArray<HistoryEvent>): ReadonlyArray<AnsweredRead> => {
   const commits = Map.groupBy(eventsOf(events, "Committed"), ({ shard }) => shard)
@@ -20,8 +20,7 @@ export const answeredReadsOf = (events: ReadonlyArray<HistoryEvent>): ReadonlyAr
     const read = reads.get(asked.id)
     const committedBefore = (seconds: number): number =>
       (commits.get(asked.shard) ?? []).reduce(
-        (highest, { at, position }) =>
-          at < asked.at - 1000 * seconds ? Math.max(highest, position) : highest,
+        (highest, { at, position }) => (at < asked.at - 1000 * seconds ? Math.max(highest, position) : highest),
         0
       )
     return read === undefined ? [] : { asked, read, committedBefore }

@@ -30,9 +30,7 @@ const readBeforeAfter = forEachRead(({ asked: { after = 0 }, read }) =>
 /** `age` is a promise of its own, also at the level `eventual`. */
 const wrongAge = forEachRead((answered) => {
   const { age } = answered.read
-  return age >= 0 && age <= boundOf(answered.asked.level)
-    ? missedCommit(answered, age)
-    : `its age is ${age} s`
+  return age >= 0 && age <= boundOf(answered.asked.level) ? missedCommit(answered, age) : `its age is ${age} s`
 })
 
 const wrongAnswer = forEachRead(({ read }) => {
@@ -48,7 +46,10 @@ const wrongRefusal: Rule = ({ events }) =>
     .filter(({ code }) => !faultCodes.has(code))
     .map(({ at, code, detail, id }) => ({ at, detail: `read ${id} failed with ${code}: ${detail}` }))
 
-/** When `run` starts, the state holds every write of every earlier owner, so the database takes none of theirs afterwards. */
+/**
+ * When `run` starts, the state holds every write of every earlier owner, so the database takes none of theirs
+ * afterwards.
+ */
 const staleOwner: Rule = ({ events }) => {
   const commits = eventsOf(events, "Committed")
   return eventsOf(events, "Started").flatMap(({ at, position = Infinity, process, shard, token }) => {

@@ -21,7 +21,10 @@ export class Operator {
     this.#load = load
   }
 
-  /** Runs commands until the storm is over, each beside an agent that has started. With `onlyLooks`, they change nothing. */
+  /**
+   * Runs commands until the storm is over, each beside an agent that has started. With `onlyLooks`, they change
+   * nothing.
+   */
   async work(agents: () => ReadonlyArray<Process>, onlyLooks: boolean): Promise<void> {
     const { random, timeline } = this.#world
     for (;;) {

@@ -1,6 +1,7 @@
 /**
- * A model of one Raft cluster and its replicas. Leaders need a majority, clients write all the time, and a new replica takes time to copy the data. It accepts
- * more than a real engine does, such as a vote for a replica that is still copying, so that the checker sees every such step.
+ * A model of one Raft cluster and its replicas. Leaders need a majority, clients write all the time, and a new replica
+ * takes time to copy the data. It accepts more than a real engine does, such as a vote for a replica that is still
+ * copying, so that the checker sees every such step.
  */
 import type { GroupStatus, MemberChange, MembersReading } from "@coterie/election"
 
@@ -143,7 +144,10 @@ export class Cluster {
     return 2 * this.voters.filter(test).length > this.members.filter(({ isVoter }) => isVoter).length
   }
 
-  /** Whether the replica is a member with this cluster's log, at the address that the cluster lists. It need not be running. */
+  /**
+   * Whether the replica is a member with this cluster's log, at the address that the cluster lists. It need not be
+   * running.
+   */
   isSeated(replica: Replica): boolean {
     const isThere = replica.exists && this.memberOf(replica)?.peerAddress === replica.peerAddress
     return isThere && replica.cluster === this && replica.breakage === undefined
@@ -157,9 +161,7 @@ export class Cluster {
   /** Whether this log has every write of the replica's. */
   includes({ cluster, position }: Replica): boolean {
     const origin = this.#origin
-    return (
-      cluster === undefined || cluster === this || (cluster === origin.cluster && position <= origin.position)
-    )
+    return cluster === undefined || cluster === this || (cluster === origin.cluster && position <= origin.position)
   }
 
   reaches(one: Replica, other: Replica): boolean {
@@ -216,13 +218,10 @@ export class Cluster {
   }
 
   #replicate(replica: Replica, heard: Replica["heard"], millis: number): void {
-    if (replica.copyMillis > 0 && this.group.conditions.fullDisks.has(replica.host))
-      replica.flaw ??= "damaged"
+    if (replica.copyMillis > 0 && this.group.conditions.fullDisks.has(replica.host)) replica.flaw ??= "damaged"
     replica.copyMillis = Math.max(0, replica.copyMillis - millis)
     if (replica.copyMillis === 0) replica.position = Math.max(replica.position, this.position)
-    replica.heard = replica.listsOnlyItself
-      ? { ...replica.heard, leader: heard.leader, term: heard.term }
-      : heard
+    replica.heard = replica.listsOnlyItself ? { ...replica.heard, leader: heard.leader, term: heard.term } : heard
     replica.heardAtMillis = this.#ledAtMillis
   }
 

@@ -23,9 +23,7 @@ export class Fate {
     const { random } = world
     this.#world = world
     const count = random.pick([0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
-    this.accidents = Array.from({ length: count }, () =>
-      random.pick(Object.keys(accidents) as Array<AccidentName>)
-    )
+    this.accidents = Array.from({ length: count }, () => random.pick(Object.keys(accidents) as Array<AccidentName>))
     this.hazards = (Object.keys(hazards) as Array<HazardName>).filter((name) =>
       random.chance(name === "slowOpening" ? 0.08 : 0.2)
     )
@@ -38,8 +36,7 @@ export class Fate {
     const outside = world.addHost("outside")
     await timeline.sleep(3000)
     if (!world.isStormy) return
-    for (const name of this.hazards)
-      for (const host of hosts.slice(-1)) hazards[name]({ platform, host, outside })
+    for (const name of this.hazards) for (const host of hosts.slice(-1)) hazards[name]({ platform, host, outside })
     this.isPending = this.accidents.length > 0
     await timeline.sleep(random.between(2000, 20_000))
     const untilWhole = async () => {
@@ -58,7 +55,10 @@ export class Fate {
     this.isPending = false
   }
 
-  /** Moves may be under way, but an earlier accident must be over. Nothing can protect a group that its nodes have never seen. */
+  /**
+   * Moves may be under way, but an earlier accident must be over. Nothing can protect a group that its nodes have never
+   * seen.
+   */
   #isWhole(group: Group, { rules, wanted }: Platform, hosts: ReadonlyArray<Host>): boolean {
     const { isStormy, timeline, troubleUntilMillis } = this.#world
     const { voters } = group.rightful
@@ -72,9 +72,7 @@ export class Fate {
     return (
       voters.length >= 3 &&
       living.every(({ isOn }) => isOn) &&
-      voters.every(
-        (voter) => group.rightful.isSound(voter) && isUp(voter, timeline.now) && hasSeen(voter.host)
-      ) &&
+      voters.every((voter) => group.rightful.isSound(voter) && isUp(voter, timeline.now) && hasSeen(voter.host)) &&
       (!group.hadAccident || isOver())
     )
   }

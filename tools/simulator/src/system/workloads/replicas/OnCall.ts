@@ -1,4 +1,7 @@
-/** The operator who is called after an accident. She knows which cluster is the right one, and runs only commands that the agents suggest, unless `check` shows damage. */
+/**
+ * The operator who is called after an accident. She knows which cluster is the right one, and runs only commands that
+ * the agents suggest, unless `check` shows damage.
+ */
 import type { Agent, Shown } from "../../entries/platform.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
@@ -47,9 +50,7 @@ export class OnCall {
     this.#world.log("operator", `reads about ${name}: ${sentences.join(" | ")}`)
     const suggested = (verb: string) =>
       sentences
-        .flatMap((text) => [
-          ...text.matchAll(new RegExp(`coterie group ${verb} ${name} (?:--from )?([\\w.]+)`, "g"))
-        ])
+        .flatMap((text) => [...text.matchAll(new RegExp(`coterie group ${verb} ${name} (?:--from )?([\\w.]+)`, "g"))])
         .map(([, handle]) => handle)
     const isDisputed = clusters.some((one) => one.foundedBy === "hand")
     const isRecognized = !rightful.isRival && rightful.voters.some((voter) => voter.name === named)
@@ -59,9 +60,7 @@ export class OnCall {
     const isCopying = (one: Replica) => one.copyMillis > 0 && rightful.memberOf(one) !== undefined
     const isWrong = (one: Replica) => one.listsOnlyItself || (!rightful.isSound(one) && !isCopying(one))
     for (const replica of replicas.filter(isWrong)) {
-      const isSuggested = suggested("discard").some(
-        (handle) => handle === replica.name || handle === replica.host.name
-      )
+      const isSuggested = suggested("discard").some((handle) => handle === replica.name || handle === replica.host.name)
       // At rest no agent compares the data, so only her own `coterie check` shows this.
       const isFoundByCheck =
         this.#isCalm && replica.flaw === "damaged" && rightful.voters.includes(replica) && replica.isRunning
@@ -76,8 +75,7 @@ export class OnCall {
     const { rightful } = group
     if (!this.#isPatient || rightful.memberOf(replica) !== undefined) return true
     const { now } = this.#world.timeline
-    const isWhole =
-      rightful.voters.filter((one) => rightful.isSound(one)).length === this.#platform.wanted.get(group)
+    const isWhole = rightful.voters.filter((one) => rightful.isSound(one)).length === this.#platform.wanted.get(group)
     const dueAtMillis = Math.min(
       this.#dueAtMillis.get(replica) ?? Infinity,
       now + (isWhole ? patienceMillis.whole : patienceMillis.max)
@@ -97,9 +95,7 @@ export class OnCall {
     rightful.isRival = false
     const outcome = await this.#run("recover", group, survivor.name)
     if (outcome?.includes("stop the other one") === true)
-      for (const other of group.replicas.filter(
-        (one) => one.host === survivor.host && one.cluster !== rightful
-      ))
+      for (const other of group.replicas.filter((one) => one.host === survivor.host && one.cluster !== rightful))
         Object.assign(other, { isRunning: false, joining: undefined })
     if (outcome !== "done") return
     void (async () => {

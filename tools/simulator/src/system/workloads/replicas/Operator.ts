@@ -1,4 +1,7 @@
-/** What happens to a platform beyond the common faults: drains, pauses, new numbers of replicas, and machines that die for long. */
+/**
+ * What happens to a platform beyond the common faults: drains, pauses, new numbers of replicas, and machines that die
+ * for long.
+ */
 import type { Decision } from "@coterie/rebalancer"
 
 import { ledgerOf } from "../../promises/replicas.ts"
@@ -6,7 +9,10 @@ import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import type { Platform } from "./Platform.ts"
 
-/** Acts while the world is stormy, and then leaves at most one machine drained and one dead. Neither is one of the agents' voters. */
+/**
+ * Acts while the world is stormy, and then leaves at most one machine drained and one dead. Neither is one of the
+ * agents' voters.
+ */
 export class Operator {
   /** The machine that stays drained. */
   readonly drained: Host | undefined
@@ -89,7 +95,6 @@ export class Operator {
     if (this.#platform.site.joinsAs === "learner" || random.chance(0.5)) return
     for (const { rightful } of groups)
       for (const voter of rightful.voters)
-        if (voter.host === host && rightful.isSound(voter))
-          voter.joining = { role: "voter", isOrdered: false }
+        if (voter.host === host && rightful.isSound(voter)) voter.joining = { role: "voter", isOrdered: false }
   }
 }

@@ -71,8 +71,7 @@ export class Platform {
 
   /** The highest fencing token that any agent has held. */
   highestToken(): number {
-    for (const [{ isAlive }, { token }] of this.#agents)
-      if (isAlive) this.#token = Math.max(this.#token, token() ?? 0)
+    for (const [{ isAlive }, { token }] of this.#agents) if (isAlive) this.#token = Math.max(this.#token, token() ?? 0)
     return this.#token
   }
 

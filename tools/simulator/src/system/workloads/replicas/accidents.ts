@@ -1,4 +1,7 @@
-/** What befalls replicas and machines beyond the common faults. No accident destroys the last sound copy of a group's data. */
+/**
+ * What befalls replicas and machines beyond the common faults. No accident destroys the last sound copy of a group's
+ * data.
+ */
 import { ledgerOf } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
@@ -57,8 +60,7 @@ const resetState = (host: Host, scene: Scene, texts = new Map<string, string | u
   platform.powerOff(host, world.random.between(500, 8000))
   platform.rules.forgetFence(host)
   for (const { group } of platform.replicasOn(host)) markAccident(group, platform)
-  for (const path of new Set([...stateFiles(host, scene), ...texts.keys()]))
-    host.disk.replace(path, texts.get(path))
+  for (const path of new Set([...stateFiles(host, scene), ...texts.keys()])) host.disk.replace(path, texts.get(path))
 }
 
 const markAccident = (name: string, { groups }: Platform) =>

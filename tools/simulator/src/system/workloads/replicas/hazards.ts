@@ -14,15 +14,12 @@ interface Place {
   readonly outside: Host
 }
 
-const slowOpening = ({ host, platform }: Place) =>
-  void platform.site.conditions.openMillis.set(host, slowOpenMillis)
+const slowOpening = ({ host, platform }: Place) => void platform.site.conditions.openMillis.set(host, slowOpenMillis)
 
 /** Somebody enlarges it after a while. */
 const smallDisk = ({ host, platform: { site } }: Place) => {
   site.conditions.fullDisks.add(host)
-  site.world.timeline.after(site.world.random.between(15_000, 35_000), () =>
-    site.conditions.fullDisks.delete(host)
-  )
+  site.world.timeline.after(site.world.random.between(15_000, 35_000), () => site.conditions.fullDisks.delete(host))
 }
 
 /** A cluster that no agent can read still lists the machine's next address, and has a longer log than any group. */
@@ -41,10 +38,7 @@ const foreignMember = ({ outside, platform }: Place) => {
   for (const replica of group.makeFounders([{ host: outside, name: "reader.20261230" }], 0)) {
     const { name, peerAddress } = replica
     platform.rules.foreign.add(Object.assign(replica, { cluster: rightful }))
-    rightful.members = [
-      ...rightful.members,
-      { id: name, peerAddress, isVoter: joinsAs === "learner", replica }
-    ]
+    rightful.members = [...rightful.members, { id: name, peerAddress, isVoter: joinsAs === "learner", replica }]
   }
 }
 

@@ -42,8 +42,7 @@ export const localEngine = (platform: Platform, process: Process): LocalEngine =
       const idOf = (replica: Replica) => cluster.memberOf(replica)?.id ?? replica.name
       const reading = { self: idOf(self), leader: idOf(leader), joinsAs: cluster.group.joinsAs }
       const onStep = (what: string) => {
-        if (isRival)
-          world.violate("rivalStep", `${group.name}: ${what} in the rival cluster of ${leader.name}`)
+        if (isRival) world.violate("rivalStep", `${group.name}: ${what} in the rival cluster of ${leader.name}`)
       }
       await travel()
       return {
@@ -78,8 +77,7 @@ const leaderFor = (self: Replica) => {
 
 const see = (member: Member, cluster: Cluster, leader: Replica, self: Replica): SeenMember => {
   const { id, isVoter, peerAddress, replica } = member
-  const isThere =
-    replica?.peerAddress === peerAddress && [leader, self].every((one) => cluster.reaches(one, replica))
+  const isThere = replica?.peerAddress === peerAddress && [leader, self].every((one) => cluster.reaches(one, replica))
   // etcd's members refuse another cluster's requests.
   const answers = isThere && (replica.cluster === cluster || cluster.group.joinsAs === "voter")
   const seen = { id, name: nameOf(member), peerAddress, isVoter, answers }
@@ -95,10 +93,12 @@ const see = (member: Member, cluster: Cluster, leader: Replica, self: Replica): 
 }
 
 /** A reading waits a moment for a follower that is a few entries behind. */
-const positionFor = (replica: Replica, cluster: Cluster) =>
-  replica.cluster === cluster ? cluster.position : 0
+const positionFor = (replica: Replica, cluster: Cluster) => (replica.cluster === cluster ? cluster.position : 0)
 
-/** Only a reading of the data shows a flaw, and only in a replica that has copied all of it. Data cannot be compared beyond the leader's log. */
+/**
+ * Only a reading of the data shows a flaw, and only in a replica that has copied all of it. Data cannot be compared
+ * beyond the leader's log.
+ */
 const diagnose = (self: Replica, readsData: boolean): EngineReading => {
   const { cluster } = self
   if (cluster === undefined) throw new Error("it has not joined")

@@ -50,8 +50,8 @@ export const localHost = (platform: Platform, process: Process): SoundHost => {
 }
 
 /**
- * A reinstalled machine may hand out the address of a member that nobody replaces. The agents then keep the cancelled replica, so that it
- * reserves that address, until an operator discards it.
+ * A reinstalled machine may hand out the address of a member that nobody replaces. The agents then keep the cancelled
+ * replica, so that it reserves that address, until an operator discards it.
  */
 const isListedForGood = ({ peerAddress }: Replica, { rules }: Platform): boolean =>
   [...rules.unwanted].some(({ rightful }) => rightful.members.some((one) => one.peerAddress === peerAddress))

@@ -47,9 +47,7 @@ export class Client {
     const { keys, process, record } = this.#member
     const id = this.#idOf(prefix)
     record({ _tag: "Called", id, kind, limitMillis })
-    const limit = process.random.chance(0.8)
-      ? { timeout: limitMillis }
-      : { signal: this.#abortIn(limitMillis) }
+    const limit = process.random.chance(0.8) ? { timeout: limitMillis } : { signal: this.#abortIn(limitMillis) }
     const result = await this.#shards.tryCall(keys[shard] ?? "", { id, kind }, limit)
     const { outcome } = result
     if (outcome !== "answered") {
@@ -94,11 +92,7 @@ export class Client {
     const { keys, leaseMillis, process, record } = this.#member
     const { random } = process
     const onReopen = () => record({ _tag: "Reopened", id })
-    for await (const { position = 0 } of this.#shards.subscribe(
-      random.pick(keys),
-      { id, kind },
-      { onReopen }
-    )) {
+    for await (const { position = 0 } of this.#shards.subscribe(random.pick(keys), { id, kind }, { onReopen })) {
       record({ _tag: "Item", id, number: position })
       if (random.chance(0.04)) return undefined
       if (random.chance(0.1)) await process.sleep(random.between(0, leaseMillis))

@@ -32,11 +32,7 @@ export const runShard = async (member: Member, shard: number, owned: Owned): Pro
 }
 
 /** Goes on writing while the next owner starts, until the database refuses the token. */
-const writeLate = async (
-  { ledger, process, record }: Member,
-  shard: number,
-  token: number
-): Promise<void> => {
+const writeLate = async ({ ledger, process, record }: Member, shard: number, token: number): Promise<void> => {
   for (let count = 1; count <= 30; count++) {
     const id = `late-${process.name}-${shard}-${token}-${count}`
     const position = await ledger.append(process, { shard, token, id }).catch(() => undefined)
@@ -46,12 +42,7 @@ const writeLate = async (
 }
 
 /** Neither `check()` nor the signal guards a write: only the token does. */
-const answer = async (
-  member: Member,
-  shard: number,
-  owned: Owned,
-  { id, kind }: Question
-): Promise<Answer> => {
+const answer = async (member: Member, shard: number, owned: Owned, { id, kind }: Question): Promise<Answer> => {
   const { ledger, process, record } = member
   const { catchUp, token } = owned
   if (kind === "throw") throw new UserError(id)
@@ -66,12 +57,11 @@ const answer = async (
   return { id, position: await catchUp().catch(() => Promise.reject(new UserError(id))) }
 }
 
-/** A stream that resumes yields the ticks of the true clock: all owners agree on them, as on a committed log. Others count from 1. */
-const serveStreams = (
-  { leaseMillis, process, record }: Member,
-  shard: number,
-  { stream, token }: Owned
-): void =>
+/**
+ * A stream that resumes yields the ticks of the true clock: all owners agree on them, as on a committed log. Others
+ * count from 1.
+ */
+const serveStreams = ({ leaseMillis, process, record }: Member, shard: number, { stream, token }: Owned): void =>
   stream(async function* ({ last, question: { id, kind }, resume, signal }) {
     const { timeline } = process.world
     const tickMillis = leaseMillis / 4
@@ -90,14 +80,14 @@ const serveStreams = (
   })
 
 /** The option `state`. */
-export const stateOf = (
-  member: Member
-): StateOptions<Copy, string, Readonly<Copy> & { readonly id: string }> => {
+export const stateOf = (member: Member): StateOptions<Copy, string, Readonly<Copy> & { readonly id: string }> => {
   const { badShare, handOverMillis, ledger, process } = member
   const misbehave = (share: number) => endAs(drawManner(process, share), process, handOverMillis)
-  /** A load or a catch-up may take any time, so Coterie cannot tell one that hangs from one that is slow. The manual says that they must finish. */
-  const misbehaveForAWhile = (share = badShare) =>
-    Promise.race([misbehave(share), process.sleep(4 * handOverMillis)])
+  /**
+   * A load or a catch-up may take any time, so Coterie cannot tell one that hangs from one that is slow. The manual
+   * says that they must finish.
+   */
+  const misbehaveForAWhile = (share = badShare) => Promise.race([misbehave(share), process.sleep(4 * handOverMillis)])
   return {
     open: async (shard) => {
       await misbehaveForAWhile()

@@ -1,6 +1,6 @@
 /**
- * A voter keeps responding, although it is damaged or cut off. It must lose its clients, leave no backup, and be replaced.
- * Signs that prove nothing must cost no replica its port, and set no mark.
+ * A voter keeps responding, although it is damaged or cut off. It must lose its clients, leave no backup, and be
+ * replaced. Signs that prove nothing must cost no replica its port, and set no mark.
  */
 import type { EngineReading, Finding } from "@coterie/election"
 import type { Decision, ReplicaHost } from "@coterie/rebalancer"
@@ -15,15 +15,7 @@ import type { Platform } from "../replicas/Platform.ts"
 import { untilHealed } from "./Breakdowns.ts"
 import type { Ports } from "./Ports.ts"
 
-const kinds = [
-  "corruptFile",
-  "snapshotOnFullDisk",
-  "twoSigns",
-  "cut",
-  "cut",
-  "allDisksFull",
-  "bareDifference"
-] as const
+const kinds = ["corruptFile", "snapshotOnFullDisk", "twoSigns", "cut", "cut", "allDisksFull", "bareDifference"] as const
 
 type Kind = (typeof kinds)[number]
 type Sign = NonNullable<Finding["evidence"]>["kind"]
@@ -71,8 +63,7 @@ export class Ailments {
     const { voters } = group.rightful
     this.#world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)
     // A quick rebuild would close the port too, and hide a mark that has no effect.
-    if (kind !== "cut")
-      await this.#decide({ _tag: "pause", untilMillis: victim.host.wallMillis() + 86_400_000 })
+    if (kind !== "cut") await this.#decide({ _tag: "pause", untilMillis: victim.host.wallMillis() + 86_400_000 })
     this.#victim = victim
     this.#signs = signsOf[kind]
     this.#hasBadSnapshot = kind === "snapshotOnFullDisk"
@@ -209,10 +200,7 @@ export class Ailments {
       take: async ({ group, name }, approve) => {
         const id = (await host.list()).find((one) => one.name === name)?.spec?.id ?? ""
         const verdict = await approve?.({})
-        if (
-          name === this.#victim?.name &&
-          (this.#victim.flaw !== undefined || this.#signs.includes("differs"))
-        )
+        if (name === this.#victim?.name && (this.#victim.flaw !== undefined || this.#signs.includes("differs")))
           this.#world.violate("damagedBackup", `a backup of the damaged ${name} of ${group} appears`)
         const file = {
           ...verdict,

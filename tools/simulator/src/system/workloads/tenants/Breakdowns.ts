@@ -1,4 +1,7 @@
-/** A disk fails or a voter hangs, while its agent stays alive. Nobody gives a command, and every group must get all its voters back. */
+/**
+ * A disk fails or a voter hangs, while its agent stays alive. Nobody gives a command, and every group must get all its
+ * voters back.
+ */
 import type { ReplicaHost } from "@coterie/rebalancer"
 
 import { unsettledGroup } from "../../promises/replicas.ts"
@@ -24,11 +27,7 @@ const missing = ({ hosts, timeline }: World, groups: ReadonlyArray<Group>): stri
   })[0]
 
 /** Every group must get three sound voters that respond. */
-export const untilHealed = async (
-  world: World,
-  groups: ReadonlyArray<Group>,
-  cause: string
-): Promise<void> => {
+export const untilHealed = async (world: World, groups: ReadonlyArray<Group>, cause: string): Promise<void> => {
   const { timeline } = world
   const endMillis = timeline.now + healMillis
   for (let lack; (lack = missing(world, groups)) !== undefined; await timeline.sleep(250))
@@ -70,9 +69,7 @@ export class Breakdowns {
     return {
       ...sound,
       list: async () =>
-        (await sound.list()).map((one) =>
-          Object.assign({}, one, kind() && one.isRunning && { process: process() })
-        ),
+        (await sound.list()).map((one) => Object.assign({}, one, kind() && one.isRunning && { process: process() })),
       disk: () => onDisk(async () => ({ totalBytes, freeBytes: kind() === "fullDisk" ? 0 : totalBytes })),
       prepare: (...args) => onDisk(() => sound.prepare(...args)),
       start: (...args) => onDisk(() => sound.start(...args)),

@@ -42,9 +42,7 @@ export class Owner {
       const left = group?.replicas
         .filter(({ host }) => !this.#tenants.platform.rules.lost.has(host))
         .find((one) => !isKept || (one.isRunning && !group.rightful.memberOf(one)))
-      const problem = left
-        ? `${left.name} of ${name} is left over`
-        : isKept && group && unsettledGroup(group, 3, goal)
+      const problem = left ? `${left.name} of ${name} is left over` : isKept && group && unsettledGroup(group, 3, goal)
       if (typeof problem === "string") return problem
     }
     return undefined
@@ -66,8 +64,7 @@ export class Owner {
     await timeline.sleep(world.troubleUntilMillis - timeline.now)
     for (const name of names) while (!(await this.#settle(name))) await timeline.sleep(2000)
     while (this.#unsettled() !== undefined) await timeline.sleep(500)
-    if (this.wanted.size > 0 && random.chance(0.6))
-      await this.#bringBackOld(random.pick([...this.wanted.keys()]))
+    if (this.wanted.size > 0 && random.chance(0.6)) await this.#bringBackOld(random.pick([...this.wanted.keys()]))
     this.#isDone = true
   }
 
@@ -91,7 +88,10 @@ export class Owner {
     }
   }
 
-  /** Notices the machines that are off. Clients keep trying the old addresses, at which nothing may respond after a boot. */
+  /**
+   * Notices the machines that are off. Clients keep trying the old addresses, at which nothing may respond after a
+   * boot.
+   */
   async watchMachines(): Promise<never> {
     const world = this.#world
     for (;;) {
@@ -100,14 +100,14 @@ export class Owner {
       for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((it) => it.host === one)))
         for (const replica of this.#tenants.platform.replicasOn(host)) this.#tenants.holdUntilAllowed(replica)
       if (this.#old !== undefined && isUp(this.#old, world.timeline.now))
-        world.violate(
-          "oldReplicaServes",
-          `${this.#old.name} responds after a boot, although its id has ended`
-        )
+        world.violate("oldReplicaServes", `${this.#old.name} responds after a boot, although its id has ended`)
     }
   }
 
-  /** A machine returns with a replica from before a recovery, or from an image that is older than a deletion. It can reach the other agents. */
+  /**
+   * A machine returns with a replica from before a recovery, or from an image that is older than a deletion. It can
+   * reach the other agents.
+   */
   async #bringBackOld(name: string): Promise<void> {
     const [world, { platform }] = [this.#world, this.#tenants]
     const [survivor, old] = platform.groups.get(name)?.rightful.voters ?? []
@@ -129,8 +129,7 @@ export class Owner {
     for (const [path, text] of image) host.disk.replace(path, text)
     this.#old = Object.assign(old, { exists: true, isRunning: true })
     await world.timeline.sleep(8000)
-    if (await this.#change("set", name, 3))
-      world.violate("groupRevived", `an old image has brought ${name} back`)
+    if (await this.#change("set", name, 3)) world.violate("groupRevived", `an old image has brought ${name} back`)
     await remove()
   }
 
@@ -164,7 +163,10 @@ export class Owner {
     return isConfirmed
   }
 
-  /** One voter's machine dies, and the other voters but one hang. They all return, sometimes during the copy. She then repeats her command. */
+  /**
+   * One voter's machine dies, and the other voters but one hang. They all return, sometimes during the copy. She then
+   * repeats her command.
+   */
   async recover(name: string): Promise<boolean> {
     const { platform } = this.#tenants
     const { hosts, isStormy, random, timeline } = this.#world
@@ -177,8 +179,7 @@ export class Owner {
     const recover = () =>
       this.#send(`${name} (recover ${from})`, async ({ settle }) => {
         const refusal = await settle("recover", name, from)
-        if (refusal?.includes(`has failed, and ${survivor.name}`) === true)
-          this.#tenants.noteFailure(survivor)
+        if (refusal?.includes(`has failed, and ${survivor.name}`) === true) this.#tenants.noteFailure(survivor)
         return refusal
       })
     for (let tries = 0; tries < 4; tries++) {
@@ -215,9 +216,7 @@ export class Owner {
       by: "owner",
       request: { replacement: { name: spare }, isDead: true }
     }
-    return this.#send(`${node} (replace with ${spare})`, ({ order }) =>
-      order("decommission.request", request)
-    )
+    return this.#send(`${node} (replace with ${spare})`, ({ order }) => order("decommission.request", request))
   }
 
   #change(verb: "create" | "set", name: string, replicas: number): Promise<boolean> {

@@ -32,8 +32,7 @@ export class Ports {
             ports.find(({ group, name }) => group === replica.group && name === replica.name)
           )
       },
-      isSteady: () =>
-        [...this.#ports.keys()].every((replica) => replica.host !== machine || this.serves(replica)),
+      isSteady: () => [...this.#ports.keys()].every((replica) => replica.host !== machine || this.serves(replica)),
       status: async () => ({
         address: machine.address,
         range: { first: 40_000, last: 40_999 },

@@ -63,9 +63,7 @@ export class StatusWatch {
       name,
       wanted,
       listed: rightful.voters.length,
-      working: rightful.voters.flatMap((one) =>
-        isUp(one, now) && rightful.isSound(one) ? one.host.name : []
-      ),
+      working: rightful.voters.flatMap((one) => (isUp(one, now) && rightful.isSound(one) ? one.host.name : [])),
       openPorts: replicas
         .filter((replica) => this.#ports.serves(replica))
         .map((replica) => ({ machine: replica.host.name, hasGroupsData: rightful.isSound(replica) }))

@@ -95,14 +95,10 @@ export class Tenants {
     const violate = (rule: string, why: string) =>
       group.world.violate(rule, `${group.name} continues from ${copy.source?.name}, ${why}`)
     if (this.#refused.has(id)) violate("refusalTookEffect", "although that recovery has failed")
-    if (
-      copy.source !== undefined &&
-      [...this.#recovered].some((one) => this.#copies.get(one)?.source === copy.source)
-    )
+    if (copy.source !== undefined && [...this.#recovered].some((one) => this.#copies.get(one)?.source === copy.source))
       violate("repeatedRecovery", "for the second time")
     this.#recovered.add(id)
-    if (group.clusters.indexOf(copy.cluster) > group.clusters.indexOf(group.rightful))
-      group.rightful = copy.cluster
+    if (group.clusters.indexOf(copy.cluster) > group.clusters.indexOf(group.rightful)) group.rightful = copy.cluster
   }
 
   #release(replica: Replica): void {
@@ -181,8 +177,7 @@ export class Tenants {
       },
       stop: async (named) => {
         const replica = find(named)
-        if (replica !== undefined)
-          this.#release(Object.assign(replica, { isRunning: false, joining: undefined }))
+        if (replica !== undefined) this.#release(Object.assign(replica, { isRunning: false, joining: undefined }))
       },
       destroy: async (named) => {
         const [replica, id = ""] = [find(named), specOf(named)?.id]
@@ -197,8 +192,7 @@ export class Tenants {
         lastEntry: async (named) => ({ term: 1, index: find(named)?.position ?? 0 }),
         resume: async (named) => void Object.assign(find(named) ?? {}, { isRunning: true }),
         allowStarts: (mayStart) => {
-          for (const replica of platform.replicasOn(host))
-            if (mayStart(specOf(replica))) this.#release(replica)
+          for (const replica of platform.replicasOn(host)) if (mayStart(specOf(replica))) this.#release(replica)
         },
         found: async (named, source) => {
           const [group, replica] = [platform.groups.get(named.group), find(named)]

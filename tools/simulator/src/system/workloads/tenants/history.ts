@@ -1,4 +1,7 @@
-/** Failures and operators' work follow each other. After each, the status must return to ok, and be true. In the end, a machine or zone is lost. */
+/**
+ * Failures and operators' work follow each other. After each, the status must return to ok, and be true. In the end, a
+ * machine or zone is lost.
+ */
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import { eraseState } from "../machines.ts"
@@ -20,11 +23,7 @@ type Step = (scene: Scene, target: { readonly group: string; readonly host: Host
 /** A vote takes `replaceAfter` to leave, and as long to return. */
 const patienceMillis = 120_000
 
-const until = async (
-  { world }: Scene,
-  event: string,
-  lack: () => Promise<string | undefined>
-): Promise<void> => {
+const until = async ({ world }: Scene, event: string, lack: () => Promise<string | undefined>): Promise<void> => {
   const { timeline } = world
   const endMillis = timeline.now + patienceMillis
   for (let found; (found = await lack()) !== undefined; await timeline.sleep(1000))

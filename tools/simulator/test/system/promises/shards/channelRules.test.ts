@@ -1,19 +1,13 @@
 import { assert, it } from "vitest"
 
-import {
-  channelRules,
-  closingMillis,
-  stalledChannel
-} from "../../../../src/system/promises/shards/channelRules.ts"
+import { channelRules, closingMillis, stalledChannel } from "../../../../src/system/promises/shards/channelRules.ts"
 import type { HistoryEvent } from "../../../../src/system/promises/shards/History.ts"
 
 const eventsIn = (steps: ReadonlyArray<object>) =>
   steps.map((step, at) => ({ at, id: "x", process: "a", awakeMillis: 0, shard: 0, ...step }) as HistoryEvent)
 const broken = (...steps: ReadonlyArray<object>) =>
   Object.entries(channelRules).flatMap(([name, rule]) =>
-    rule({ shards: 1, hasState: false, stored: new Set(), events: eventsIn(steps) }, []).length > 0
-      ? name
-      : []
+    rule({ shards: 1, hasState: false, stored: new Set(), events: eventsIn(steps) }, []).length > 0 ? name : []
   )
 
 const opening = (kind: string) => ({ _tag: "Opening", kind })

@@ -2,12 +2,7 @@ import { assert, describe, it } from "vitest"
 
 import { checkHistory, graceMillis } from "../../../../src/system/promises/shards/checkHistory.ts"
 import { coverageOf, gapsIn } from "../../../../src/system/promises/shards/coverage.ts"
-import type {
-  CallKind,
-  HistoryEvent,
-  Outcome,
-  ProcessReport
-} from "../../../../src/system/promises/shards/History.ts"
+import type { CallKind, HistoryEvent, Outcome, ProcessReport } from "../../../../src/system/promises/shards/History.ts"
 
 /** Events in the order in which they are listed, 1 ms apart unless they name a time. */
 type Step = Partial<HistoryEvent>
@@ -28,8 +23,7 @@ const by = (process: string, report: ProcessReport, awakeMillis = 0): Step => ({
 })
 const started = (process: string, token: number, { isOwner = true, shard = 0 } = {}) =>
   by(process, { _tag: "Started", shard, token, isOwner })
-const called = (kind: CallKind, id = "x", process = "a") =>
-  by(process, { _tag: "Called", id, kind, limitMillis: 500 })
+const called = (kind: CallKind, id = "x", process = "a") => by(process, { _tag: "Called", id, kind, limitMillis: 500 })
 const handled = (process = "b", { id = "x", isOwner = true, shard = 0, token = 1 } = {}) =>
   by(process, { _tag: "Handled", id, shard, token, isOwner })
 const returned = (outcome: Outcome, { awakeMillis = 0, id = "x", isIntact = true, process = "a" } = {}) =>
@@ -57,9 +51,7 @@ describe("checkHistory, on calls", () => {
   })
 
   it.each(["b", "c"])("finds a handler that ran again in %s", (process) => {
-    assert.deepStrictEqual(broken([called("read"), handled("b"), handled(process), returned("answered")]), [
-      "ranTwice"
-    ])
+    assert.deepStrictEqual(broken([called("read"), handled("b"), handled(process), returned("answered")]), ["ranTwice"])
   })
 
   it("finds a call that was reported as not run, and ran before or after that", () => {
@@ -120,9 +112,7 @@ describe("checkHistory, on promises", () => {
 
   it("finds a call that is open past its limit, whether it settles later or not", () => {
     assert.deepStrictEqual(broken([called("hang"), laterOn]), ["openPromise"])
-    assert.deepStrictEqual(broken([called("hang"), returned("unknown", { awakeMillis: tooLate })]), [
-      "openPromise"
-    ])
+    assert.deepStrictEqual(broken([called("hang"), returned("unknown", { awakeMillis: tooLate })]), ["openPromise"])
     assert.isEmpty(broken([called("hang"), returned("unknown", { awakeMillis: tooLate - 1 }), laterOn]))
   })
 
@@ -162,10 +152,7 @@ describe("checkHistory, after a fault", () => {
   it.each([
     ["never", [calm, ...allButOne]],
     ["only before", [...write("b", 1), calm, ...allButOne]],
-    [
-      "only after a minute",
-      [calm, ...allButOne, ...write("b", 1).map((step) => Object.assign(step, { at: 60_001 }))]
-    ]
+    ["only after a minute", [calm, ...allButOne, ...write("b", 1).map((step) => Object.assign(step, { at: 60_001 }))]]
   ])("finds a shard that a process reached %s", (_, steps) => {
     assert.deepStrictEqual(details(steps), [`${notRunning} b could not write to shards 1`])
   })

@@ -16,8 +16,7 @@ const historyOf = (events: ReadonlyArray<HistoryEvent>, hasState = true) => ({
   events: events.toSorted((left, right) => left.at - right.at),
   stored: new Set(["w1", "w2"])
 })
-const broken = (...events: ReadonlyArray<HistoryEvent>) =>
-  checkHistory(historyOf(events)).map(({ rule }) => rule)
+const broken = (...events: ReadonlyArray<HistoryEvent>) => checkHistory(historyOf(events)).map(({ rule }) => rule)
 
 const committed = (at: number, position: number, { shard = 0, token = 1 } = {}) =>
   event(at, { _tag: "Committed", id: `w${position}`, shard, token, position })

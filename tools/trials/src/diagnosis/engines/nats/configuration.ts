@@ -50,11 +50,7 @@ const configurationOf = (server: Server, setup: Setup, all: ReadonlyArray<Server
       SYS: { users: [{ user: "sys", password: setup.password }, ...restrictedUsers("SYS")] },
       APP: {
         jetstream: { max_file: 16e6 },
-        users: [
-          { user: "app", password },
-          { user: "coterie", password: setup.password },
-          ...restrictedUsers("APP")
-        ]
+        users: [{ user: "app", password }, { user: "coterie", password: setup.password }, ...restrictedUsers("APP")]
       }
     },
     system_account: "SYS",

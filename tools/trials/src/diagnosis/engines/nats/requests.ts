@@ -18,11 +18,7 @@ const withConnection = keptConnections<Server, NatsConnection>(
 )
 
 /** Asks as the user `app`. Rejects if JetStream answers with an error. */
-export const request = async <Reply>(
-  via: Server,
-  subject: string,
-  body: object | string = ""
-): Promise<Reply> => {
+export const request = async <Reply>(via: Server, subject: string, body: object | string = ""): Promise<Reply> => {
   const text = typeof body === "string" ? body : JSON.stringify(body)
   const reply = await withConnection(via, (open) => open.request(subject, text, { timeout: requestMillis }))
   const { error } = reply.json<{ readonly error?: { readonly description: string } }>()

@@ -17,8 +17,7 @@ type Arrange = (target: Target, folder: string) => Promise<unknown>
 
 const loginOf = (folder: string, user: string, systemUser?: string): Way => {
   const file = join(folder, "password")
-  const system =
-    systemUser === undefined ? [] : ["--system-username", systemUser, "--system-password-file", file]
+  const system = systemUser === undefined ? [] : ["--system-username", systemUser, "--system-password-file", file]
   return { login: ["--username", user, "--password-file", file, ...system] }
 }
 
@@ -36,8 +35,7 @@ const withEitherLogin = (name: string, arrange: Arrange): ReadonlyArray<Scene> =
   scene(name, arrange),
   {
     name: `${name}, without the system account`,
-    arrange: (target, folder) =>
-      arrange(target, folder).then(() => pause(settleMillis, loginOf(folder, "coterie")))
+    arrange: (target, folder) => arrange(target, folder).then(() => pause(settleMillis, loginOf(folder, "coterie")))
   }
 ]
 
@@ -80,18 +78,8 @@ const withRouteTls =
         const odd = oddOf(server)
         if (odd === "none") return server.start()
         const { host = server.host, usage = "serverAuth,clientAuth" } = odd ?? {}
-        const extensions = [
-          `subjectAltName=IP:${host}`,
-          `extendedKeyUsage=${usage}`,
-          "basicConstraints=CA:FALSE"
-        ]
-        const signed = [
-          "-CA",
-          ca.cert_file,
-          "-CAkey",
-          ca.key_file,
-          ...extensions.flatMap((one) => ["-addext", one])
-        ]
+        const extensions = [`subjectAltName=IP:${host}`, `extendedKeyUsage=${usage}`, "basicConstraints=CA:FALSE"]
+        const signed = ["-CA", ca.cert_file, "-CAkey", ca.key_file, ...extensions.flatMap((one) => ["-addext", one])]
         const tls = { ...issue(server.name, ...signed), ca_file: ca.cert_file }
         const pid_file = join(folder, `${server.name}.pid`)
         return restart(server, ({ cluster }) => ({ cluster: { ...cluster, tls }, pid_file }))
@@ -99,11 +87,7 @@ const withRouteTls =
     )
   }
 
-const consume = (
-  via: Server,
-  of: string,
-  config: { readonly durable_name: string; [key: string]: unknown }
-) =>
+const consume = (via: Server, of: string, config: { readonly durable_name: string; [key: string]: unknown }) =>
   request(via, `$JS.API.CONSUMER.CREATE.${of}.${config.durable_name}`, {
     stream_name: of,
     config: { ack_policy: "explicit", ...config }
@@ -114,9 +98,7 @@ const healthy: ReadonlyArray<Scene> = [
   ...Object.keys(optionalRights.SYS).map((key) =>
     asUser(`healthy without the right to ${key}`, "coterie", `no-${key}`)
   ),
-  ...Object.keys(optionalRights.APP).map((key) =>
-    asUser(`healthy without the right to ${key}`, `no-${key}`, "sys")
-  ),
+  ...Object.keys(optionalRights.APP).map((key) => asUser(`healthy without the right to ${key}`, `no-${key}`, "sys")),
   scene("healthy single server", async ({ servers: [first, ...others] }) => {
     await Promise.all([first.start({ isStranger: true }), ...others.map((server) => server.kill())])
     await retry(() => configure(first, "CREATE", stream("ORDERS", 1)))
@@ -179,8 +161,7 @@ const unlike: ReadonlyArray<Scene> = [
     await retry(() => request(target.leader, "ORDERS", "order"))
     await pause(settleMillis)
     for (const { name } of target.servers.slice(1)) {
-      for (const type of ["crt", "key"])
-        copyFileSync(join(folder, `n1.${type}`), join(folder, `${name}.${type}`))
+      for (const type of ["crt", "key"]) copyFileSync(join(folder, `n1.${type}`), join(folder, `${name}.${type}`))
       process.kill(Number(readFileSync(join(folder, `${name}.pid`), "utf8")), "SIGHUP")
     }
   }),
@@ -191,9 +172,7 @@ const unlike: ReadonlyArray<Scene> = [
 ]
 
 const faulty: ReadonlyArray<Scene> = [
-  scene("server killed, without JetStream", (target) =>
-    withoutJetStream(target).then(() => target.servers[2].kill())
-  ),
+  scene("server killed, without JetStream", (target) => withoutJetStream(target).then(() => target.servers[2].kill())),
   ...withEitherLogin("disk of every server full", async ({ leader, servers }) => {
     for (const server of servers) server.fillDisk()
     for (let count = 0; count < 4; count++) await request(leader, "ORDERS", largeValue).catch(() => undefined)

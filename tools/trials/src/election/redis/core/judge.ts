@@ -30,18 +30,12 @@ export const judge = (reigns: ReadonlyArray<Reign>, fromMillis: number, untilMil
         reign.fromMillis < untilMillis &&
         ordered.slice(0, index).some((earlier) => breaks(reign, earlier))
     ).length
-  const moments = [
-    fromMillis,
-    untilMillis,
-    ...reigns.flatMap((reign) => [reign.fromMillis, reign.untilMillis])
-  ]
+  const moments = [fromMillis, untilMillis, ...reigns.flatMap((reign) => [reign.fromMillis, reign.untilMillis])]
     .filter((moment) => moment >= fromMillis && moment <= untilMillis)
     .toSorted((one, other) => one - other)
   const timeWith = (matches: (leaders: number) => boolean) =>
     moments.reduce((sum, moment, index) => {
-      const leaders = reigns.filter(
-        (reign) => reign.fromMillis <= moment && moment < reign.untilMillis
-      ).length
+      const leaders = reigns.filter((reign) => reign.fromMillis <= moment && moment < reign.untilMillis).length
       return matches(leaders) ? sum + (moments[index + 1] ?? moment) - moment : sum
     }, 0)
   return {

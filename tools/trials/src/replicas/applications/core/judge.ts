@@ -8,14 +8,7 @@ export const applicationsOf = {
 export type ApplicationName = (typeof applicationsOf)[EngineName][number]
 
 /** In the order in which they run. */
-export const stepNames = [
-  "drains",
-  "rollingRestart",
-  "agentsDown",
-  "deadMachine",
-  "recovery",
-  "ownRestart"
-] as const
+export const stepNames = ["drains", "rollingRestart", "agentsDown", "deadMachine", "recovery", "ownRestart"] as const
 export type StepName = (typeof stepNames)[number]
 
 export interface Plan {

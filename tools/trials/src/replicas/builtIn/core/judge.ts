@@ -1,7 +1,10 @@
 /** Adds the promises about a group's life cycle to those about its moves. */
 import { brokenPromises, type History as MovesHistory, nodeOf } from "../../core/brokenPromises.ts"
 
-/** What an agent told a client that asked for a group's endpoints. One client asks each agent, one request after the other. */
+/**
+ * What an agent told a client that asked for a group's endpoints. One client asks each agent, one request after the
+ * other.
+ */
 export interface Direction {
   readonly node: string
   readonly group: string
@@ -32,7 +35,10 @@ export interface AgentRestart {
   readonly after: ReadonlyArray<string>
 }
 
-/** The move of a large group's leading replica, from the drain until the cluster was at rest, or the defragmentation of all its voters. */
+/**
+ * The move of a large group's leading replica, from the drain until the cluster was at rest, or the defragmentation of
+ * all its voters.
+ */
 export interface LargeMove {
   readonly verb: "moved" | "defragmented"
   readonly megabytes: number
@@ -117,9 +123,7 @@ const misdirections = ({ confirmed, fromMs, group, id, urls }: Ending, all: Read
       node === confirmed.node ? confirmed.atMs : Infinity,
       directions.find((direction) => direction.id !== id)?.askedMs ?? Infinity
     )
-    const wrong = directions.find(
-      (one) => one.askedMs >= knowsMs && one.urls.some((url) => urls.includes(url))
-    )
+    const wrong = directions.find((one) => one.askedMs >= knowsMs && one.urls.some((url) => urls.includes(url)))
     return wrong === undefined
       ? []
       : `${node} sent a client to the old replicas of ${group} at ${(wrong.askedMs / 1000).toFixed(1)} s, though it knew of their end`
@@ -130,9 +134,7 @@ const brokenInRestart = ({ after, before, failures, writes }: AgentRestart): Rea
   ...before
     .filter((process) => !after.includes(process))
     .map((process) => `${process} did not outlive the restart of the agents`),
-  ...(failures.length > 0
-    ? [`${failures.length} writes failed during the restart of the agents: ${failures[0]}`]
-    : []),
+  ...(failures.length > 0 ? [`${failures.length} writes failed during the restart of the agents: ${failures[0]}`] : []),
   ...(writes === 0 ? ["no write was acknowledged during the restart of the agents"] : [])
 ]
 
@@ -147,9 +149,7 @@ const brokenInRound = (now: Usage, index: number, all: ReadonlyArray<Usage>): Re
       .filter((program) => before.pids[program] !== undefined && before.pids[program] !== now.pids[program])
       .map((program) => `the ${program} of ${now.node} had exited`),
     ...now.backupAges
-      .filter(
-        ({ ms, replica }) => ms > backupAgeMaxMs && before.backupAges.some((one) => one.replica === replica)
-      )
+      .filter(({ ms, replica }) => ms > backupAgeMaxMs && before.backupAges.some((one) => one.replica === replica))
       .map(({ replica }) => `the backup of ${replica} was overdue`)
   ].map((sentence) => `${sentence} after ${Math.round(now.minute)} min`)
 }
@@ -159,14 +159,11 @@ const brokenInBackup = ({ damage, lacks, name }: BackupReading): ReadonlyArray<s
   ...(lacks > 0 ? [`the backup ${name} lacks ${lacks} acknowledged writes`] : [])
 ]
 
-/** A snapshot on a full disk may lack dropped writes, and no replay brings those back. Such a replica is rightly marked and rebuilt. */
-const falseAlarms = ({
-  deleted,
-  fullDisks = [],
-  marks,
-  mayMove = false,
-  story
-}: Noise): ReadonlyArray<string> => {
+/**
+ * A snapshot on a full disk may lack dropped writes, and no replay brings those back. Such a replica is rightly marked
+ * and rebuilt.
+ */
+const falseAlarms = ({ deleted, fullDisks = [], marks, mayMove = false, story }: Noise): ReadonlyArray<string> => {
   const isRight = ({ reason, replica }: Mark) =>
     reason.includes("snapshot") && fullDisks.includes(nodeOf(replica.replace(/ .*/, "")))
   const rebuilt = new Set(marks.filter(isRight).map(({ replica }) => replica))

@@ -27,7 +27,10 @@ export type AccidentKind = (typeof accidentSeries)[number][number]
 /** Each of them once. */
 export const machineAccidents: ReadonlyArray<AccidentKind> = [...new Set(accidentSeries.flat())]
 
-/** A seed has them before its accidents. It damages only one replica, because damage to a rebuilt one is left to the operator. */
+/**
+ * A seed has them before its accidents. It damages only one replica, because damage to a rebuilt one is left to the
+ * operator.
+ */
 const ailmentSeries = [
   ["damagedPage", "repeatedKills"],
   ["brieflyFullDisk", "hungDisk"],
@@ -51,13 +54,7 @@ export type FullDiskKind = (typeof fullDiskKinds)[number]
 export const tenantKinds: ReadonlyArray<StepKind> = [...fullDiskKinds, "discard", "restore"]
 
 /** A seed with confined replicas takes these steps, in this order. */
-export const confinedKinds: ReadonlyArray<StepKind> = [
-  "restartAgents",
-  "reboot",
-  "move",
-  "restore",
-  "recover"
-]
+export const confinedKinds: ReadonlyArray<StepKind> = ["restartAgents", "reboot", "move", "restore", "recover"]
 
 /** Only a history and a seed with real tenants or confined replicas have these. `history.ts` describes each. */
 export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace", "discard"] as const
@@ -83,8 +80,7 @@ export const isUnattended = ({ isConfined = false, isHistory = false, steps }: P
   isConfined || isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
 /** No command belongs to such a step. */
-export const isAccident = (kind: StepKind): kind is AccidentKind =>
-  machineAccidents.some((one) => one === kind)
+export const isAccident = (kind: StepKind): kind is AccidentKind => machineAccidents.some((one) => one === kind)
 
 const faultKinds = ["crash", "reboot", "cut", "kill"] as const
 
@@ -115,7 +111,10 @@ export interface Plan {
   readonly steps: ReadonlyArray<Step>
   /** The steps, which are accidents, repeat for this long. */
   readonly minutes?: number | undefined
-  /** Instead of five. As after `coterie init`, one disk holds a machine's state, replicas and backups. No spare is set up. */
+  /**
+   * Instead of five. As after `coterie init`, one disk holds a machine's state, replicas and backups. No spare is set
+   * up.
+   */
   readonly hasThreeMachines?: boolean | undefined
   /** The machines are in three zones, and the status must be ok again after the operator's work. */
   readonly isHistory?: boolean | undefined
@@ -130,14 +129,7 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<
   Plan,
-  | "groups"
-  | "hasTenants"
-  | "hasThreeMachines"
-  | "isConfined"
-  | "isHistory"
-  | "megabytes"
-  | "minutes"
-  | "noiseMinutes"
+  "groups" | "hasTenants" | "hasThreeMachines" | "isConfined" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has ailments and accidents instead. */
@@ -175,7 +167,10 @@ const planHistory = (seed: number): ReadonlyArray<StepKind> => [
   "death"
 ]
 
-/** In any three seeds in a row, the leader loses its power with one, two and three full disks. It returns before or after there is room. */
+/**
+ * In any three seeds in a row, the leader loses its power with one, two and three full disks. It returns before or
+ * after there is room.
+ */
 const planTenants = (seed: number, steps: Size["steps"]): ReadonlyArray<Step> => {
   const draw = drawFrom(seed)
   const kinds =
@@ -206,8 +201,7 @@ export const planSteps = (
   if (size.hasTenants === true) return { engine, seed, ...size, steps: planTenants(seed, steps) }
   const draw = drawFrom(seed)
   const { hasThreeMachines = false, minutes } = size
-  const ailments =
-    hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
+  const ailments = hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
   const series = minutes === undefined ? accidentSeries[seed % accidentSeries.length] : machineAccidents
   const blocks: Blocks = hasAccidents
     ? (series ?? []).map((kind) => [kind])

@@ -1,4 +1,7 @@
-/** What a run did and observed. Times are milliseconds since the run began, all by the trial's own clock. Shards are indexes. */
+/**
+ * What a run did and observed. Times are milliseconds since the run began, all by the trial's own clock. Shards are
+ * indexes.
+ */
 
 /** The time in which an order took effect. */
 interface Asked {
@@ -81,7 +84,10 @@ export interface History {
   readonly evictedKeys: number
   /** Oldest first. */
   readonly promotions: ReadonlyArray<Promotion>
-  /** The failovers in the agents' history at the end, oldest first. The cause is `locality` for placement, and `operator` for an order. */
+  /**
+   * The failovers in the agents' history at the end, oldest first. The cause is `locality` for placement, and
+   * `operator` for an order.
+   */
   readonly recorded: ReadonlyArray<{ readonly address: string; readonly cause: string | undefined }>
   /** What else the run waited for in vain, such as "the new shard got no slots". */
   readonly missed: ReadonlyArray<string>

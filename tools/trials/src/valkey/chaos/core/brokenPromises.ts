@@ -11,7 +11,10 @@ const namedMillisMax = 10_000
 /** Most ranges that the slot map may have. Every client loads it, at about 100 bytes a range. */
 const rangesMax = 200
 
-/** A drain must be carried out if it fills no target beyond this: the agents' reserve of 10 %, and 5 % for their estimates. */
+/**
+ * A drain must be carried out if it fills no target beyond this: the agents' reserve of 10 %, and 5 % for their
+ * estimates.
+ */
 const fillThatFits = 0.85
 
 /** The part of `maxmemory` that a server may use without any keys. It does not move with the slots. */
@@ -19,8 +22,8 @@ const overheadMax = 0.1
 
 /** One sentence for each broken promise; none for a run that passes. */
 export const brokenPromises = (history: History): ReadonlyArray<string> =>
-  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, wrongFailovers, hiddenProblems, vacuity].flatMap(
-    (check) => check(history).filter((sentence) => sentence !== false)
+  [harm, unwantedJobs, emptiedWithoutDrain, wrongDrains, wrongFailovers, hiddenProblems, vacuity].flatMap((check) =>
+    check(history).filter((sentence) => sentence !== false)
   )
 
 type Check = (history: History) => ReadonlyArray<string | false>
@@ -146,8 +149,7 @@ const surelyBeganIn = (job: Pick<Job, "listedAt" | "unlistedAt">, { begin, end }
 
 const mayServeDrain = (job: Job, orders: ReadonlyArray<Order>): boolean =>
   drainsOf(orders, job.from).some(
-    ({ begin, end }) =>
-      job.listedAt >= begin.askedAt && job.unlistedAt <= (end?.answeredAt ?? Infinity) + graceMillis
+    ({ begin, end }) => job.listedAt >= begin.askedAt && job.unlistedAt <= (end?.answeredAt ?? Infinity) + graceMillis
   )
 
 const roomBelow = (limit: number, { otherFills }: DrainOrder): number =>

@@ -20,9 +20,7 @@ export interface ServerPlace {
 
 /** A primary on each host, and then its replica on the next host. */
 export const ringOf = (hosts: number): ReadonlyArray<ServerPlace> =>
-  [0, 1].flatMap((copy) =>
-    Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts }))
-  )
+  [0, 1].flatMap((copy) => Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts })))
 
 /** What a shard holds at the start. */
 export interface ShardData {
@@ -102,8 +100,9 @@ const valueSizes: ReadonlyArray<ShardData["valueBytes"]> = [
 ]
 
 /**
- * The script of a seed. Servers join and a host fails. Episodes that leave all shards in place follow, in any order. Then one drain runs to its
- * end through a failover and a killed agent. The last drain cannot fit. Only at the end does the new shard get the clients' functions.
+ * The script of a seed. Servers join and a host fails. Episodes that leave all shards in place follow, in any order.
+ * Then one drain runs to its end through a failover and a killed agent. The last drain cannot fit. Only at the end does
+ * the new shard get the clients' functions.
  */
 export const scriptOf = (seed: number): Script => {
   const draw = drawFrom(seed)
@@ -161,7 +160,10 @@ const setupOf = (draw: Draw): Setup => {
   }
 }
 
-/** An operator misplaces a primary, and then the loss of a host does. Both happen in a pause, where no job and no placement may begin. */
+/**
+ * An operator misplaces a primary, and then the loss of a host does. Both happen in a pause, where no job and no
+ * placement may begin.
+ */
 const lostHost = (draw: Draw, { servers }: Setup): ReadonlyArray<Step> => {
   const server = servers.findIndex(({ isLate }) => isLate === true)
   const [shard = 0, host = 0] = shuffled(
@@ -208,11 +210,7 @@ const stuckDrain = (draw: Draw, shard: number, user: User): ReadonlyArray<Step> 
 
 const drain = (draw: Draw, shard: number): Step => ({ _tag: "Drain", shard, byAgent: toss(draw) })
 
-const paused = (steps: ReadonlyArray<Step>): ReadonlyArray<Step> => [
-  { _tag: "Pause" },
-  ...steps,
-  { _tag: "Resume" }
-]
+const paused = (steps: ReadonlyArray<Step>): ReadonlyArray<Step> => [{ _tag: "Pause" }, ...steps, { _tag: "Resume" }]
 
 const toss = (draw: Draw): boolean => draw.next() < 0.5
 

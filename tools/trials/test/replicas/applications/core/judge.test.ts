@@ -9,8 +9,5 @@ it.each([
   [{ step: "drains", failedWrites: 1 }, 0],
   [{ step: "deadMachine", gapMs: 20_000, hasLostRole: true }, 0]
 ])("%o breaks %i promises", (seen, count) => {
-  assert.lengthOf(
-    judge({ observations: [{ gapMs: 100, failedWrites: 0, hasLostRole: false, ...seen }] }),
-    count
-  )
+  assert.lengthOf(judge({ observations: [{ gapMs: 100, failedWrites: 0, hasLostRole: false, ...seen }] }), count)
 })

@@ -92,10 +92,7 @@ describe("a machine that stays up in a long run", () => {
     [{ backupAges: [{ replica: "a", ms: 180_000 }] }, ["the backup of a was overdue after 4 min"]],
     [{ backupAges: [{ replica: "new", ms: 180_000 }] }, []]
   ])("with %j gives %j", (change, broken) => {
-    assert.deepStrictEqual(
-      judge({ ...calm, usages: [before, other, { ...before, minute: 4, ...change }] }),
-      broken
-    )
+    assert.deepStrictEqual(judge({ ...calm, usages: [before, other, { ...before, minute: 4, ...change }] }), broken)
   })
 })
 

@@ -73,10 +73,7 @@ describe("the checker of the chaos trial", () => {
     ["4 acknowledged writes were lost", { writes: { ...writes, lost: 4 } }],
     ["5 keys are gone or have another size", { writes: { ...writes, keysDamaged: 5 } }],
     ["the slot map grew to 201 ranges, more than 200", { rangesMax: 201 }],
-    [
-      "the drain of shard 3 was accepted, and left 7 slots there",
-      { unfinished: [{ shard: 3, slotsLeft: 7 }] }
-    ],
+    ["the drain of shard 3 was accepted, and left 7 slots there", { unfinished: [{ shard: 3, slotsLeft: 7 }] }],
     [
       "status still names the right cluster|migration, which was given back",
       { stuck: [{ ...stuck, isStillNamed: true }] }
@@ -89,10 +86,7 @@ describe("the checker of the chaos trial", () => {
     ["6 calls failed for a function that their primary lacked", { writes: { ...writes, lacking: 6 } }],
     ["a future replica was given slots", { jobs: [job(5, 0, -1), ...good.jobs] }],
     ["a host kept two primaries", { missed: ["a host kept two primaries"] }],
-    [
-      "the failover to x:1 at 95.2 s is not in the agents' history",
-      { promotions: [promotion(90), promotion(95)] }
-    ],
+    ["the failover to x:1 at 95.2 s is not in the agents' history", { promotions: [promotion(90), promotion(95)] }],
     [
       "the agents started the failover to x:1 at 90.2 s in a pause",
       { orders: [pause(80), resume(99), ...good.orders] }
@@ -142,10 +136,9 @@ describe("the checker of the chaos trial", () => {
   })
 
   it("finds a job that fills a draining shard", () => {
-    assert.deepStrictEqual(
-      after([drain(10, 1), undrain(20, 1)], [job(11, 0, 1), job(12, 0, 1), job(20, 0, 1)]),
-      ["a job of 10 slots from shard 0 to shard 1 began after 12.0 s, while shard 1 was draining"]
-    )
+    assert.deepStrictEqual(after([drain(10, 1), undrain(20, 1)], [job(11, 0, 1), job(12, 0, 1), job(20, 0, 1)]), [
+      "a job of 10 slots from shard 0 to shard 1 began after 12.0 s, while shard 1 was draining"
+    ])
   })
 
   it("lets only a job of the drain take a shard's last slot, also outside a pause", () => {

@@ -24,9 +24,7 @@ describe("the script of a seed", () => {
   it("covers both eviction policies and both users within 20 seeds", () => {
     const scripts = seeds.map(scriptOf)
     assert.strictEqual(new Set(scripts.map(({ setup }) => setup.policy)).size, 2)
-    const users = scripts.flatMap(({ steps }) =>
-      steps.flatMap((step) => (step._tag === "Revoke" ? [step.user] : []))
-    )
+    const users = scripts.flatMap(({ steps }) => steps.flatMap((step) => (step._tag === "Revoke" ? [step.user] : [])))
     assert.strictEqual(new Set(users).size, 2)
   })
 })

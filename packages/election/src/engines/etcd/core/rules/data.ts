@@ -8,9 +8,7 @@ import { comparableHashes } from "../hashes.ts"
 
 /** A linearizable read never returns a lower revision than one that ended before it began. */
 const byRevision = ({ running }: EtcdFacts) => {
-  const read = running.filter(
-    ({ last, millisBetween }) => millisBetween !== undefined && last.revision !== undefined
-  )
+  const read = running.filter(({ last, millisBetween }) => millisBetween !== undefined && last.revision !== undefined)
   const earlier = Math.max(0, ...read.map(({ first }) => first.revision ?? 0))
   const low = read.filter(({ last }) => (last.revision ?? 0) < earlier)
   const high = read.filter((member) => !low.includes(member))
@@ -34,8 +32,7 @@ export const diverged = rule({
   detect: (facts: EtcdFacts) => [...byRevision(facts), ...byHash(facts)].slice(0, 1).map(withWitnesses),
   summary: ({ members, others, sign }) =>
     `the data of ${listed(members)} differs from that of ${listed(others)}: ${sign}`,
-  remedy: ({ members }, facts) =>
-    `compare them with etcdctl endpoint hashkv --cluster; ${reconciling(facts, members)}`,
+  remedy: ({ members }, facts) => `compare them with etcdctl endpoint hashkv --cluster; ${reconciling(facts, members)}`,
   page: {
     meaning:
       "A member's data differs from that of the others, so clients get different answers from different members.",

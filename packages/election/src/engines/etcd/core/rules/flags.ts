@@ -6,8 +6,7 @@ import type { EtcdFacts } from "../EtcdFacts.ts"
 import { outsiders, sharedFlags, withFlags } from "../flags.ts"
 import { differingSettings } from "../settings.ts"
 
-const commandLine =
-  "`check` reads each member's command line in `/debug/vars`, but no environment and no file."
+const commandLine = "`check` reads each member's command line in `/debug/vars`, but no environment and no file."
 
 const runningOutside = (facts: EtcdFacts) =>
   outsiders(facts, facts.data?.flags).filter(({ name, origin }) => {
@@ -16,9 +15,7 @@ const runningOutside = (facts: EtcdFacts) =>
     // A port that demands a peer's certificate shows no list. A member's former address may now be a stranger's.
     if (theirs === undefined) return facts.members.length === 1
     // Nodes that were restored with the default flags all have one id.
-    const isOurs = theirs.every((one) =>
-      facts.members.some(({ id, name: own }) => id === one.id && own === one.name)
-    )
+    const isOurs = theirs.every((one) => facts.members.some(({ id, name: own }) => id === one.id && own === one.name))
     return !isOurs && theirs.some((member) => member.name === name)
   })
 
@@ -39,8 +36,7 @@ const split = rule({
   remedy:
     "back up both sides, and keep clients on the side with the right data; then add each other node to that side again, with an empty data directory and --initial-cluster-state=existing",
   page: {
-    meaning:
-      "A node that `--initial-cluster` names runs outside this cluster. Both sides take writes, and share none.",
+    meaning: "A node that `--initial-cluster` names runs outside this cluster. Both sides take writes, and share none.",
     seen: `${commandLine} It then asks the peer ports of the nodes that are not members.`,
     remedy:
       "Back up both sides, and keep clients on the side with the right data. Add each other node to that side again, with an empty data directory and `--initial-cluster-state=existing`."

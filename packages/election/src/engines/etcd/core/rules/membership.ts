@@ -97,8 +97,7 @@ const learner = rule({
   detect: ({ leader, running }: EtcdFacts) =>
     running
       .filter(
-        ({ isVoter, last, state }) =>
-          leader !== undefined && !isVoter && state === "current" && last.lacksVote !== true
+        ({ isVoter, last, state }) => leader !== undefined && !isVoter && state === "current" && last.lacksVote !== true
       )
       .map(({ id, name }) => ({ members: [name], id })),
   summary: ({ members }) =>
@@ -139,8 +138,7 @@ const downgrading = rule({
       .slice(0, 1)
       .map((version) => ({ members: [], version })),
   summary: ({ version }) => `a downgrade to ${version} is enabled`,
-  remedy: (_, { leader }) =>
-    leader === undefined ? undefined : "finish it, or run etcdctl downgrade cancel",
+  remedy: (_, { leader }) => (leader === undefined ? undefined : "finish it, or run etcdctl downgrade cancel"),
   page: {
     meaning: "A downgrade is enabled. It is a note, and becomes a problem after 24 hours.",
     seen: "The members' status has the target version.",

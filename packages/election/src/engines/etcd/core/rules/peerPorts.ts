@@ -81,8 +81,7 @@ const peerScheme = rule({
     meaning:
       "A member's peer port has TLS and its URL in the list of members has none, or the reverse. That happens when a member gets TLS between peers, and its entry is not updated.",
     seen: "Its peer port answers only with the other scheme.",
-    remedy:
-      "Give `--listen-peer-urls` the listed scheme, or run `etcdctl member update` with the new `--peer-urls`."
+    remedy: "Give `--listen-peer-urls` the listed scheme, or run `etcdctl member update` with the new `--peer-urls`."
   }
 })
 

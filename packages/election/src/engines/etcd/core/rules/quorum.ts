@@ -37,9 +37,7 @@ const linearizableRead = "The read counts the key `coterie/reads`, and needs no 
 
 /** A member whose disk or outgoing connections hang still shows a leader in its status. */
 const failingReads = ({ leader, running }: EtcdView) =>
-  running.filter(
-    ({ last }) => leader !== undefined && last.isConfirmed === false && last.leader === leader.id
-  )
+  running.filter(({ last }) => leader !== undefined && last.isConfirmed === false && last.leader === leader.id)
 
 const isConfirmed = ({ running }: EtcdView): boolean => running.some(({ last }) => last.isConfirmed === true)
 
@@ -50,10 +48,8 @@ const noCommit = rule({
     view.leader !== undefined && failingReads(view).length > 0 && !isConfirmed(view)
       ? [{ members: [view.leader.name] }]
       : [],
-  summary: ({ members }) =>
-    `${listed(members)} leads, but no member completes a linearizable read, so writes fail too`,
-  remedy: ({ members }) =>
-    `check the disk of ${listed(members)}, and the network to it from the other members`,
+  summary: ({ members }) => `${listed(members)} leads, but no member completes a linearizable read, so writes fail too`,
+  remedy: ({ members }) => `check the disk of ${listed(members)}, and the network to it from the other members`,
   page: {
     meaning: "The cluster has a leader, but the leader cannot commit, as when disks hang or are full.",
     seen: `No member completes a linearizable read. ${linearizableRead}`,
@@ -79,7 +75,10 @@ const readsFail = (view: EtcdView): ReadonlyArray<Stall> =>
         : `unless it is catching up, ${diskAndNetwork}`
     }))
 
-/** Any message of a later term ends a member's own, unless its Raft loop waits for the disk. A member that is cut off names no leader. */
+/**
+ * Any message of a later term ends a member's own, unless its Raft loop waits for the disk. A member that is cut off
+ * names no leader.
+ */
 const inOldTerm = ({ leader, running }: EtcdView): ReadonlyArray<Stall> => {
   const lead = leader?.answers?.first
   if (leader === undefined || lead?.log === undefined) return []
@@ -100,8 +99,7 @@ const inOldTerm = ({ leader, running }: EtcdView): ReadonlyArray<Stall> => {
 const givesNoStatus = ({ running }: EtcdView): ReadonlyArray<Stall> =>
   running
     .filter(
-      ({ last: { metrics, status } }) =>
-        status === undefined && metrics?.hasLeader === true && !metrics.isDefragmenting
+      ({ last: { metrics, status } }) => status === undefined && metrics?.hasLeader === true && !metrics.isDefragmenting
     )
     .map(({ name }) => ({
       members: [name],
@@ -113,15 +111,13 @@ const givesNoStatus = ({ running }: EtcdView): ReadonlyArray<Stall> =>
 const storesNothing = ({ members }: EtcdView): ReadonlyArray<Stall> =>
   members
     .filter(
-      ({ isOutOfReach, progress, silence }) =>
-        progress === "lags" && silence?.cause === "timedOut" && !isOutOfReach
+      ({ isOutOfReach, progress, silence }) => progress === "lags" && silence?.cause === "timedOut" && !isOutOfReach
     )
     .map(({ name }) => ({
       members: [name],
       cause: "timedOut",
       fault: "does not answer in time, and stores none of the leader's new entries",
-      remedy:
-        "the other members still count it as up; check its disk, whether its process hangs, and the network to it"
+      remedy: "the other members still count it as up; check its disk, whether its process hangs, and the network to it"
     }))
 
 const stalled = rule({
@@ -196,11 +192,8 @@ const elections = rule({
   level: "note",
   detect: ({ leader, members, running }: EtcdView) => {
     const isSettled =
-      leader !== undefined &&
-      running.every(({ last, state }) => state !== "cutOff" && last.isConfirmed !== false)
-    const hasTermRisen = running.some(
-      ({ first, last }) => (last.log?.term ?? 0) > (first.log?.term ?? Infinity)
-    )
+      leader !== undefined && running.every(({ last, state }) => state !== "cutOff" && last.isConfirmed !== false)
+    const hasTermRisen = running.some(({ first, last }) => (last.log?.term ?? 0) > (first.log?.term ?? Infinity))
     const areMany = running.every(({ last }) => (last.metrics?.leaderChanges ?? 0) >= changesMin)
     return !isSettled && hasTermRisen && areMany && running.length === members.length ? [{ members: [] }] : []
   },

@@ -109,14 +109,12 @@ const slowDisk = rule({
   explains: ["etcd.stalled", ...notFollowing],
   detect: ({ running }: EtcdFacts) => running.flatMap(slowSyncs),
   summary: ({ fault, members }) => `the log syncs of ${listed(members)} ${fault}`,
-  remedy: ({ level }) =>
-    `${level === "note" ? "unless that is fixed, " : ""}give it a faster disk, or one of its own`,
+  remedy: ({ level }) => `${level === "note" ? "unless that is fixed, " : ""}give it a faster disk, or one of its own`,
   page: {
     meaning:
       "A member's disk is slow to sync the write-ahead log, which delays writes and can cost the cluster its leader. While syncs take more than 1 s, `ok-to-stop` does not count on that member.",
     seen: "`/metrics` counts the syncs since the member's start. If over 1 % took more than 256 ms, that is a note. If over 10 % did, Coterie reads them again a second later, and it is a problem if the new syncs are slow too. A cluster without writes shows only the note.",
-    remedy:
-      "Give the member a faster disk, or one of its own. Further writes or a restart then clear the note."
+    remedy: "Give the member a faster disk, or one of its own. Further writes or a restart then clear the note."
   }
 })
 

@@ -10,7 +10,10 @@ import { type EtcdFacts, type EtcdRunning, noteShare, problemShare, quotaOf } fr
 const shareOf = ({ last }: EtcdRunning, size: "sizeBytes" | "usedBytes"): number =>
   (last.status?.[size] ?? 0) / (quotaOf(last) ?? Infinity)
 
-/** The members that have raised the alarm, if it is on. A member that is cut off or behind may still show one that was disarmed. */
+/**
+ * The members that have raised the alarm, if it is on. A member that is cut off or behind may still show one that was
+ * disarmed.
+ */
 const raised = ({ members, running }: EtcdFacts, kind: string): ReadonlyArray<ReadonlyArray<string>> => {
   const names = running
     .filter(({ state }) => state === "current")
@@ -23,7 +26,10 @@ const raised = ({ members, running }: EtcdFacts, kind: string): ReadonlyArray<Re
 const makeRoom =
   "make room with etcdctl compact REVISION (endpoint status -w json shows it) or del, and then etcdctl defrag --cluster, or raise --quota-backend-bytes"
 
-/** Each member has its own quota, and the smallest stops the whole cluster. If the others' has room, no data needs to go. */
+/**
+ * Each member has its own quota, and the smallest stops the whole cluster. If the others' has room, no data needs to
+ * go.
+ */
 const raiseQuota = (running: ReadonlyArray<EtcdRunning>): string | undefined => {
   const full = running.filter((member) => shareOf(member, "sizeBytes") >= noteShare)
   const sizeMax = Math.max(...running.map(({ last }) => last.status?.sizeBytes ?? 0))
@@ -50,12 +56,7 @@ const endAlarm = (facts: EtcdFacts): Advice => {
   const soon = running.some((member) => shareOf(member, "usedBytes") >= 0.5)
     ? "the alarm will soon return unless you also compact old revisions or delete keys; for now, "
     : ""
-  return advise(
-    facts,
-    `${soon}defragment ${listed(namesOf(large))}, and disarm the alarm`,
-    [large, "defrag"],
-    disarm
-  )
+  return advise(facts, `${soon}defragment ${listed(namesOf(large))}, and disarm the alarm`, [large, "defrag"], disarm)
 }
 
 const noSpace = rule({
@@ -65,9 +66,7 @@ const noSpace = rule({
   explainsAll: ["etcd.nearQuota"],
   detect: (facts: EtcdFacts) => raised(facts, "NOSPACE").map((members) => ({ members })),
   summary: ({ members }, facts) => {
-    const names = members.map((name) =>
-      namesOf(facts.members).includes(name) ? name : `the former member ${name}`
-    )
+    const names = members.map((name) => (namesOf(facts.members).includes(name) ? name : `the former member ${name}`))
     return `etcd refuses writes: ${listed(names)} ran out of space and raised the alarm NOSPACE`
   },
   remedy: (_, facts) => endAlarm(facts).remedy,

@@ -57,8 +57,7 @@ const noJetStream = rule({
     return [dead.length === 0 ? { members: [], level: "note" } : { members: [], level: "problem", dead }]
   },
   summary: ({ dead }, { isCore, streams }) => {
-    if (dead !== undefined)
-      return `nothing answers at the route ${namesOf(dead)}, and no running server has JetStream`
+    if (dead !== undefined) return `nothing answers at the route ${namesOf(dead)}, and no running server has JetStream`
     return isCore
       ? "no server runs JetStream, so there are no streams to check"
       : `JetStream does not serve this account${"detail" in streams ? ` (${streams.detail})` : ""}`
@@ -74,9 +73,7 @@ const noJetStream = rule({
 })
 
 const withUnlistedConsumers = ({ consumers }: NatsFacts, failure: ListFailure["failure"]) =>
-  [...consumers].flatMap(([stream, listing]) =>
-    "failure" in listing && listing.failure === failure ? [stream] : []
-  )
+  [...consumers].flatMap(([stream, listing]) => ("failure" in listing && listing.failure === failure ? [stream] : []))
 
 const unlisted = (
   facts: NatsFacts
@@ -192,8 +189,7 @@ const noAnswer = rule({
       ? `${subjectOf("stream", names)} missing consumers that no answering server holds`
       : `${subjectOf(kind, names)} not answering`,
   remedy: ({ absent, kind }) => {
-    if (kind === undefined)
-      return `bring back ${namesOf(absent)}; only if that is impossible, recreate these consumers`
+    if (kind === undefined) return `bring back ${namesOf(absent)}; only if that is impossible, recreate these consumers`
     return absent.length > 0
       ? `bring back ${namesOf(absent)}, which may hold the only copies`
       : "start any server that is missing, and keep its data; if all run, their logs say why"

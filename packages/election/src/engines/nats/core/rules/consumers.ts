@@ -19,7 +19,10 @@ const perConsumer =
       )
     )
 
-/** The stream answered at another moment, so one of the two must have stood still. Until its first delivery, a consumer may wait for a later start. */
+/**
+ * The stream answered at another moment, so one of the two must have stood still. Until its first delivery, a consumer
+ * may wait for a later start.
+ */
 const isAhead = ({ ack_floor, created, delivered, ts }: Consumer, of: StreamAsset): boolean =>
   delivered?.consumer_seq !== 0 &&
   Math.max(delivered?.stream_seq ?? 0, ack_floor?.stream_seq ?? 0) > of.stream.state.last_seq &&
@@ -29,8 +32,7 @@ const consumerAhead = rule({
   code: "nats.consumerAhead",
   level: "problem",
   detect: perConsumer((consumer, stream) => stream !== undefined && isAhead(consumer, stream) && {}),
-  summary: ({ names }) =>
-    `${subjectOf("consumer", names)} past the end of the stream, so new messages are skipped`,
+  summary: ({ names }) => `${subjectOf("consumer", names)} past the end of the stream, so new messages are skipped`,
   remedy: "the stream has lost messages; recreate the consumer",
   page: {
     meaning:
@@ -41,16 +43,7 @@ const consumerAhead = rule({
 })
 
 const blockageOf = (consumer: Consumer): Partial<Detection> | false => {
-  const {
-    ack_floor,
-    config,
-    created,
-    num_ack_pending = 0,
-    num_pending = 0,
-    num_redelivered = 0,
-    paused,
-    ts
-  } = consumer
+  const { ack_floor, config, created, num_ack_pending = 0, num_pending = 0, num_redelivered = 0, paused, ts } = consumer
   if (paused === true || num_pending === 0 || num_ack_pending !== config?.max_ack_pending) return false
   return {
     level: num_redelivered > 0 && isSettled(ack_floor?.last_active ?? created, ts) ? "problem" : "note"

@@ -44,11 +44,7 @@ const differenceOf = (asset: StreamAsset, copy: Held<Stream>, { later }: NatsFac
   const again = later?.ledStreams.get(asset.name)
   if (isQuiet && endsElsewhere(state, copy)) return "certain"
   if (startsElsewhere(stream, asset, copy) && !keepsMessages)
-    return later === undefined
-      ? "possible"
-      : isUnchanged([asset, again], copy, earliestStarts)
-        ? "certain"
-        : undefined
+    return later === undefined ? "possible" : isUnchanged([asset, again], copy, earliestStarts) ? "certain" : undefined
   if (own.last_seq !== state.last_seq || own.messages === state.messages) return undefined
   if (!keepsMessages) return isQuiet ? "possible" : undefined
   return isQuiet ||
@@ -58,7 +54,10 @@ const differenceOf = (asset: StreamAsset, copy: Held<Stream>, { later }: NatsFac
     : "possible"
 }
 
-/** Whether a measure of the leader's and this copy's states is the same at both looks. A deletion that was in progress has changed it. */
+/**
+ * Whether a measure of the leader's and this copy's states is the same at both looks. A deletion that was in progress
+ * has changed it.
+ */
 const isUnchanged = (
   [first, again]: readonly [Asset, Asset | undefined],
   { server: { name } }: Held<Stream>,
@@ -66,9 +65,7 @@ const isUnchanged = (
 ): boolean => {
   const measured = ({ copies = [], leader }: Asset) =>
     measure(
-      [leader, name].flatMap(
-        (holder) => copies.find(({ server }) => server.name === holder)?.held.state ?? []
-      )
+      [leader, name].flatMap((holder) => copies.find(({ server }) => server.name === holder)?.held.state ?? [])
     ).join()
   return again !== undefined && again.leader === first.leader && measured(again) === measured(first)
 }

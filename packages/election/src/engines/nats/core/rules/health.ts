@@ -7,8 +7,7 @@ import { graceMillis } from "../times.ts"
 import { namesOf } from "../words.ts"
 
 /** The states of the copies show these already, and with less flicker. */
-const isShownElsewhere = (error: string): boolean =>
-  isAboutProgress(error) || isAboutMeta(error) || isAboutOff(error)
+const isShownElsewhere = (error: string): boolean => isAboutProgress(error) || isAboutMeta(error) || isAboutOff(error)
 
 const aboutStorage =
   /(write|apply|assignment) error|could not be recovered|corrupt|permission denied|no space|read-only/i
@@ -78,7 +77,10 @@ const streamIn = ({ system }: NatsFacts, error: string) => {
 const stillServes = (facts: NatsFacts, name: string, error: string): boolean =>
   lacksRoom.test(error) && streamIn(facts, error).holders.includes(name)
 
-/** A stream that its only server could not load is in no report, and so is no group. One that it cannot write looks healthy there. */
+/**
+ * A stream that its only server could not load is in no report, and so is no group. One that it cannot write looks
+ * healthy there.
+ */
 const lostStream = (facts: NatsFacts, name: string, errors: ReadonlyArray<string>): string | undefined =>
   errors
     .map((error) => ({ ...streamIn(facts, error), isUnwritable: error.includes("write error") }))
@@ -100,9 +102,7 @@ const remedyOf = ({ account, error, lasts }: Failure): string => {
     return "raise its limit of open files (LimitNOFILE), and restart it; keep its files"
   if (lacksRoom.test(error))
     return "free its disk or raise its max_file_store, which by default follows the free space at its start; then restart it, and keep its files"
-  const disk = /write error|no space/i.test(error)
-    ? "check that its store_dir has free space and can be written, "
-    : ""
+  const disk = /write error|no space/i.test(error) ? "check that its store_dir has free space and can be written, " : ""
   return `${disk}fix the error in its log, and then restart it; keep its files`
 }
 
@@ -111,8 +111,7 @@ export const unhealthy = rule({
   level: "problem",
   impairs: "copy",
   explains: ofCopies,
-  detect: (facts: NatsFacts) =>
-    (facts.system?.health ?? []).flatMap(({ server }) => failureOf(facts, server.name)),
+  detect: (facts: NatsFacts) => (facts.system?.health ?? []).flatMap(({ server }) => failureOf(facts, server.name)),
   summary: ({ account, error, lost, members }) => {
     const fault =
       account === undefined

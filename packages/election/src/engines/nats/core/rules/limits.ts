@@ -14,8 +14,7 @@ const streamLimit = rule({
       const max = limits?.max_streams ?? 0
       return max > 0 && streams >= max ? [{ members: [], subject: owner, max }] : []
     }),
-  summary: ({ max, subject }) =>
-    `${subject} has reached its limit of ${max} streams, so new ones are refused`,
+  summary: ({ max, subject }) => `${subject} has reached its limit of ${max} streams, so new ones are refused`,
   remedy: "raise the account's limit, or delete what you can spare",
   page: {
     meaning: "The account has as many streams as its `max_streams` allows, so new ones are refused.",
@@ -30,8 +29,7 @@ const consumerLimit = rule({
   detect: (facts: NatsFacts) =>
     perStream(facts, ({ name, stream: { config, state } }) => {
       const { limits } = facts
-      const ofAccount =
-        name === config.name ? (limits?.tiers?.[`R${config.num_replicas}`] ?? limits) : undefined
+      const ofAccount = name === config.name ? (limits?.tiers?.[`R${config.num_replicas}`] ?? limits) : undefined
       const max = Math.min(
         ...[config.max_consumers ?? 0, ofAccount?.limits?.max_consumers ?? 0].filter((one) => one > 0)
       )
@@ -65,9 +63,7 @@ const connectionLimit = rule({
       ),
       ...contacts.filter(isFull).map(({ address, info }) => [info?.server_name ?? address, 1] as const)
     ])
-    return [...shares]
-      .filter(([, share]) => share >= nearly)
-      .map(([name, share]) => ({ members: [name], share }))
+    return [...shares].filter(([, share]) => share >= nearly).map(([name, share]) => ({ members: [name], share }))
   },
   summary: ({ members, share }) =>
     `${namesOf(members)} has ${share >= 1 ? "reached max_connections, and refuses new clients" : "over 90 % of its max_connections"}`,
@@ -96,14 +92,8 @@ const slowConsumers = rule({
     meaning:
       "Since it started, a server has had more to send over a connection than the network or the other end could take. Such a connection loses messages. The fault may be long over.",
     seen: "`VARZ` counts slow consumers until the server restarts. That needs the system account.",
-    remedy:
-      "The server's log names the connections. If they are routes, check the network and the other server."
+    remedy: "The server's log names the connections. If they are routes, check the network and the other server."
   }
 })
 
-export const limitRules: ReadonlyArray<Rule<NatsFacts>> = [
-  streamLimit,
-  consumerLimit,
-  connectionLimit,
-  slowConsumers
-]
+export const limitRules: ReadonlyArray<Rule<NatsFacts>> = [streamLimit, consumerLimit, connectionLimit, slowConsumers]

@@ -22,8 +22,7 @@ const jetStreamOff = rule({
   explains: ["copy.cutOff", "copy.behind"],
   detect: (facts: NatsFacts) =>
     [...new Set([...facts.turnedOff, ...maybeTurnedOff(facts)])].map((name) => ({ members: [name] })),
-  summary: ({ members }) =>
-    `${namesOf(members)} runs with JetStream turned off, so its replicas are unavailable`,
+  summary: ({ members }) => `${namesOf(members)} runs with JetStream turned off, so its replicas are unavailable`,
   remedy:
     "fix the error in its log, and restart it: a server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no jetstream block",
   page: {
@@ -38,9 +37,7 @@ const renameDeletes =
   "a server that joins under a new name deletes its replicas, and a stream that has lost them all needs a backup"
 
 /** Under a new name a server is no peer, or one without streams, and its old name stays behind as a voter that is down. */
-const findRenamed = (
-  facts: NatsFacts
-): ReadonlyArray<Detection & { readonly empty?: ReadonlyArray<string> }> => {
+const findRenamed = (facts: NatsFacts): ReadonlyArray<Detection & { readonly empty?: ReadonlyArray<string> }> => {
   const { assets, members, meta } = facts
   const size = metaSizeOf(facts)
   const missing = members.flatMap(({ isReachedByPeers, name, silence }) =>
@@ -50,9 +47,7 @@ const findRenamed = (
   if (meta.leader === undefined)
     return members.length > size ? [{ members: missing, level: "outage", cause: "unknown" }] : []
   const holders = new Set(assets.filter((asset) => asset !== meta).flatMap(holdersOf))
-  const empty = members.flatMap(({ name, silence }) =>
-    silence === undefined && !holders.has(name) ? [name] : []
-  )
+  const empty = members.flatMap(({ name, silence }) => (silence === undefined && !holders.has(name) ? [name] : []))
   return empty.length === missing.length && missing.every((name) => holders.has(name))
     ? [{ members: missing, empty }]
     : []
@@ -86,8 +81,7 @@ const duplicateName = rule({
         ? []
         : [{ members: [name], addresses: same.map(({ address }) => address) }]
     ),
-  summary: ({ addresses, members }) =>
-    `several servers are called ${namesOf(members)}: ${namesOf(addresses)}`,
+  summary: ({ addresses, members }) => `several servers are called ${namesOf(members)}: ${namesOf(addresses)}`,
   remedy: "give each its own server_name, and the former one if it had one",
   page: {
     meaning: "Two servers have the same `server_name`, so JetStream takes them for one peer.",
@@ -98,16 +92,14 @@ const duplicateName = rule({
 
 /** Containers have their own files, and show that by listening at the same address and port. */
 const findSharedStores = ({ members, system }: NatsFacts) => {
-  const servers = members.flatMap(
-    ({ address, host = URL.parse(`tcp://${address ?? ""}`)?.hostname, name }) => {
-      const directory = system?.jetStream.find(({ server }) => server.name === name)?.data.config?.store_dir
-      const varz = system?.servers.find(({ server }) => server.name === name)?.data
-      const ports = [varz?.port, varz?.cluster.cluster_port]
-      return host === undefined || host === "" || directory?.startsWith("/") !== true
-        ? []
-        : [{ name, host, directory, ports }]
-    }
-  )
+  const servers = members.flatMap(({ address, host = URL.parse(`tcp://${address ?? ""}`)?.hostname, name }) => {
+    const directory = system?.jetStream.find(({ server }) => server.name === name)?.data.config?.store_dir
+    const varz = system?.servers.find(({ server }) => server.name === name)?.data
+    const ports = [varz?.port, varz?.cluster.cluster_port]
+    return host === undefined || host === "" || directory?.startsWith("/") !== true
+      ? []
+      : [{ name, host, directory, ports }]
+  })
   return [...Map.groupBy(servers, ({ directory, host }) => `${host} ${directory}`).values()]
     .filter((same) => same.length > 1 && new Set(same.flatMap(({ ports }) => ports)).size === 2 * same.length)
     .map((same) => ({ members: same.map(({ name }) => name), subject: same[0]?.directory }))
@@ -127,8 +119,7 @@ const sharedStore = rule({
     meaning:
       "Servers on one host have the same `store_dir`, so they overwrite each other's files. That is the default when none is set.",
     seen: "`JSZ` shows the same absolute path for servers that listen on different ports of one host. That needs the system account. Containers on the host's network look the same, although each has its own files; mute the finding for them.",
-    remedy:
-      "Back up the streams with `nats stream backup`. Then give each server its own `store_dir`, and restart it."
+    remedy: "Back up the streams with `nats stream backup`. Then give each server its own `store_dir`, and restart it."
   }
 })
 
@@ -139,16 +130,11 @@ const notMember = rule({
   detect: (facts: NatsFacts) => {
     const known = new Set([...facts.members.map(({ name }) => name), ...maybeTurnedOff(facts)])
     const running = routedServers(facts)
-      .filter(
-        ({ jetstream, server_name }) => jetstream === true || errorsOf(facts, server_name).some(isAboutOff)
-      )
+      .filter(({ jetstream, server_name }) => jetstream === true || errorsOf(facts, server_name).some(isAboutOff))
       .map(({ server_name }) => server_name)
-    return [...new Set(running)]
-      .filter((name) => !known.has(name))
-      .map((subject) => ({ members: [], subject }))
+    return [...new Set(running)].filter((name) => !known.has(name)).map((subject) => ({ members: [], subject }))
   },
-  summary: ({ subject }) =>
-    `${subject} is set up for JetStream, but is not in the meta group, so it gets no replicas`,
+  summary: ({ subject }) => `${subject} is set up for JetStream, but is not in the meta group, so it gets no replicas`,
   remedy:
     "if it was removed, stop it; to bring it back, restart it with a new store_dir, at the earliest five minutes after its removal",
   page: {
@@ -165,10 +151,7 @@ const othersUnknown = rule({
   level: "note",
   explainsAll: ["host.singlePointOfFailure"],
   detect: ({ contacts, entry, isolation, members, system }: NatsFacts) =>
-    entry?.cluster !== undefined &&
-    members.length === 1 &&
-    contacts.length === 1 &&
-    (system ?? isolation) === undefined
+    entry?.cluster !== undefined && members.length === 1 && contacts.length === 1 && (system ?? isolation) === undefined
       ? [{ members: [entry.server_name], cluster: entry.cluster }]
       : [],
   summary: ({ cluster, members }) =>
@@ -182,7 +165,10 @@ const othersUnknown = rule({
   }
 })
 
-/** A server that has run longer has deleted its orphans. A stream that it holds was then created or deleted between the two answers. */
+/**
+ * A server that has run longer has deleted its orphans. A stream that it holds was then created or deleted between the
+ * two answers.
+ */
 const orphanMillis = 60_000
 
 const findOrphans = ({ account, assets, streams, system }: NatsFacts) => {

@@ -10,9 +10,7 @@ type Shared<Fault> = Fault & Detection & { readonly names: ReadonlyArray<string>
 export const merged = <Fault extends object>(
   faults: ReadonlyArray<readonly [name: string, fault: (Fault & Partial<Detection>) | false | undefined]>
 ): ReadonlyArray<Shared<Fault>> => {
-  const found = faults.flatMap(([name, fault]) =>
-    fault === undefined || fault === false ? [] : [{ name, fault }]
-  )
+  const found = faults.flatMap(([name, fault]) => (fault === undefined || fault === false ? [] : [{ name, fault }]))
   return [...Map.groupBy(found, ({ fault }) => JSON.stringify(fault)).values()].flatMap((same) => {
     const [first] = same
     const names = same.map(({ name }) => name)
@@ -26,5 +24,4 @@ export const merged = <Fault extends object>(
 export const perStream = <Fault extends object>(
   { ledStreams }: NatsFacts,
   faultOf: (asset: StreamAsset) => (Fault & Partial<Detection>) | false | undefined
-): ReadonlyArray<Shared<Fault>> =>
-  merged<Fault>([...ledStreams].map(([name, asset]) => [name, faultOf(asset)]))
+): ReadonlyArray<Shared<Fault>> => merged<Fault>([...ledStreams].map(([name, asset]) => [name, faultOf(asset)]))

@@ -79,12 +79,11 @@ const harmless = (difference: Difference): Unlike => ({
   subject: difference.setting
 })
 
-/** The servers whose value is `isTooLittle` could not take over the others' clients. They may restart, to get the right value. */
-const refusing = (
-  difference: Difference,
-  victim: string,
-  isTooLittle: (value: string) => boolean
-): Unlike => {
+/**
+ * The servers whose value is `isTooLittle` could not take over the others' clients. They may restart, to get the right
+ * value.
+ */
+const refusing = (difference: Difference, victim: string, isTooLittle: (value: string) => boolean): Unlike => {
   const short = difference.sides.filter(({ value }) => isTooLittle(value))
   return short.length === 0 || short.length === difference.sides.length
     ? harmless(difference)
@@ -154,19 +153,13 @@ const accountLimits = [
 const findUnlikeAccounts = (facts: NatsFacts): ReadonlyArray<Unlike> => {
   // With a resolver, a server loads an account only when it needs it.
   const servers = serversOf(facts).flatMap(({ jsz, name, varz }) =>
-    jsz === undefined ||
-    jsz.disabled === true ||
-    varz === undefined ||
-    (varz.trusted_operators_claim ?? []).length > 0
+    jsz === undefined || jsz.disabled === true || varz === undefined || (varz.trusted_operators_claim ?? []).length > 0
       ? []
       : [{ name, accounts: new Map((jsz.account_details ?? []).map((account) => [account.id, account])) }]
   )
   return [...new Set(servers.flatMap(({ accounts }) => [...accounts.keys()]))].flatMap((id) => {
     const all = servers.flatMap(({ accounts }) => accounts.get(id) ?? [])
-    const compare = (
-      key: string,
-      valueOf: (account: (typeof all)[number] | undefined) => string | undefined
-    ) =>
+    const compare = (key: string, valueOf: (account: (typeof all)[number] | undefined) => string | undefined) =>
       differences(
         servers.map(({ accounts, name }) => ({
           name,
@@ -200,8 +193,7 @@ const accountsDiffer = rule({
     meaning:
       "An account has JetStream on some servers only, or has different storage limits. Every rolling change does that, so this is a note. It is a problem if the account has streams and a server lacks it, or if it stores more than a server's limit allows: that server would refuse its messages as a leader.",
     seen: "Each server lists its accounts in `JSZ`, which needs the system account. Accounts that come from a resolver are not compared.",
-    remedy:
-      "Give every server the same `accounts` block, and reload. The server that needs the change may restart."
+    remedy: "Give every server the same `accounts` block, and reload. The server that needs the change may restart."
   }
 })
 

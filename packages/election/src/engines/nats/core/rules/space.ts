@@ -31,13 +31,15 @@ const serverStores = ({ system }: NatsFacts) =>
     })
   )
 
-/** The own account's usage, or that of each of its tiers. A tier's limit is for each replica, and its usage counts them all. */
+/**
+ * The own account's usage, or that of each of its tiers. A tier's limit is for each replica, and its usage counts them
+ * all.
+ */
 export const tiersOf = ({
   limits
 }: NatsFacts): ReadonlyArray<{ owner: string; copies: number; usage: AccountReport }> => {
   const tiers = Object.entries(limits?.tiers ?? {})
-  if (tiers.length === 0)
-    return limits === undefined ? [] : [{ owner: "the account", copies: 1, usage: limits }]
+  if (tiers.length === 0) return limits === undefined ? [] : [{ owner: "the account", copies: 1, usage: limits }]
   return tiers.map(([tier, usage]) => ({
     owner: `the account's tier ${tier}`,
     copies: Number(tier.slice(1)) || 1,
@@ -50,9 +52,7 @@ const accountStores = (facts: NatsFacts) =>
     stores.map(({ type, ...keys }) => {
       const [reserved, max] = [usage[keys.reserved] ?? 0, usage.limits?.[keys.max] ?? 0]
       const fill =
-        max > 0
-          ? fillOf(usage[keys.used] ?? 0, reserved * copies, max * copies, nextSize(facts, type))
-          : undefined
+        max > 0 ? fillOf(usage[keys.used] ?? 0, reserved * copies, max * copies, nextSize(facts, type)) : undefined
       return { members: [], subject: `${type} storage of ${owner}`, owner, type, fill, reserved, max }
     })
   )
@@ -142,8 +142,7 @@ const accountNearlyFull = rule({
   summary: ({ owner, type }) => `${owner} has used over 90 % of its ${type} storage`,
   remedy: raiseAccountLimit,
   page: {
-    meaning:
-      "The account has used 90 % of its file or memory storage. At the limit, its streams refuse messages.",
+    meaning: "The account has used 90 % of its file or memory storage. At the limit, its streams refuse messages.",
     ...accountPage
   }
 })
@@ -196,8 +195,7 @@ const streamFull = rule({
   level: "outage",
   atStop: "tolerated",
   detect: (facts: NatsFacts) => perStream(facts, (asset) => streamFillOf(asset) === "full" && {}),
-  summary: ({ names }) =>
-    `${subjectOf("stream", names)} full, and with discard: new every further message is refused`,
+  summary: ({ names }) => `${subjectOf("stream", names)} full, and with discard: new every further message is refused`,
   remedy: raiseStreamLimit,
   page: { meaning: "A stream with `discard: new` is full, and refuses every further message.", ...streamPage }
 })

@@ -52,8 +52,7 @@ const noRaftGroup = rule({
   code: "nats.noRaftGroup",
   level: "outage",
   isWaivable: true,
-  detect: (facts: NatsFacts) =>
-    perStream(facts, (asset) => loners(asset).length > 1 && { members: loners(asset) }),
+  detect: (facts: NatsFacts) => perStream(facts, (asset) => loners(asset).length > 1 && { members: loners(asset) }),
   summary: ({ members, names }) =>
     `${subjectOf("stream", names)} loaded without a Raft group on ${namesOf(members)}, so messages are refused`,
   remedy: "restart these servers, and keep their data",
@@ -72,14 +71,9 @@ const tooFewReplicas = rule({
     perStream(facts, (asset) => {
       const { cluster, config } = asset.stream
       const isShort = holdersOf(asset).length < config.num_replicas
-      return (
-        isShort &&
-        loners(asset).length <= 1 &&
-        cluster?.desired === undefined && { wanted: config.num_replicas }
-      )
+      return isShort && loners(asset).length <= 1 && cluster?.desired === undefined && { wanted: config.num_replicas }
     }),
-  summary: ({ names, wanted }) =>
-    `${subjectOf("stream", names)} on fewer than the configured ${wanted} servers`,
+  summary: ({ names, wanted }) => `${subjectOf("stream", names)} on fewer than the configured ${wanted} servers`,
   remedy: "add a server that fits the placement, or lower the number of replicas",
   page: {
     meaning: "A stream has fewer replicas than it is configured to have, as after a server was removed.",
@@ -97,8 +91,7 @@ interface SourceFault extends Partial<Detection> {
   readonly error?: string | undefined
 }
 
-const sourcesOf = ({ mirror, sources }: Stream) =>
-  [mirror, ...(sources ?? [])].flatMap((source) => source ?? [])
+const sourcesOf = ({ mirror, sources }: Stream) => [mirror, ...(sources ?? [])].flatMap((source) => source ?? [])
 
 const silentSource = (asset: StreamAsset): SourceFault | undefined => {
   const { cluster, created } = asset.stream
@@ -107,8 +100,7 @@ const silentSource = (asset: StreamAsset): SourceFault | undefined => {
   )
   if (broken === undefined) return undefined
   const { active = 0, error, external, name } = broken
-  const isNew =
-    error === undefined && active < 0 && !isSettled(cluster?.leader_since ?? created, leadersTime(asset))
+  const isNew = error === undefined && active < 0 && !isSettled(cluster?.leader_since ?? created, leadersTime(asset))
   return {
     origin: name,
     state: external === undefined ? "silent" : "silentFromAfar",
@@ -139,8 +131,7 @@ const rewoundSource = ({ name, stream }: StreamAsset, { ledStreams }: NatsFacts)
 const sourceBroken = rule({
   code: "nats.sourceBroken",
   level: "problem",
-  detect: (facts: NatsFacts) =>
-    perStream(facts, (asset) => rewoundSource(asset, facts) ?? silentSource(asset)),
+  detect: (facts: NatsFacts) => perStream(facts, (asset) => rewoundSource(asset, facts) ?? silentSource(asset)),
   summary: ({ error, names, origin, state }) =>
     state === "ahead"
       ? `${subjectOf("stream", names)} ahead of the source ${origin}, so its new messages may be skipped`

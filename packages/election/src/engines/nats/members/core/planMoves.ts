@@ -21,8 +21,8 @@ export const steeringTags = (tags: ReadonlyArray<string>): ReadonlyArray<string>
   tags.filter((tag) => !tag.startsWith("!"))
 
 /**
- * The move of each stream off the server `from`, with targets by name. Each move leaves less room for those after it, so a dry run shows
- * whether all of them fit. `running` are the servers that respond.
+ * The move of each stream off the server `from`, with targets by name. Each move leaves less room for those after it,
+ * so a dry run shows whether all of them fit. `running` are the servers that respond.
  */
 export const planMoves = (
   from: string,
@@ -36,9 +36,7 @@ export const planMoves = (
     return move
   })
   const source = running.find(({ name }) => name === from)
-  const stranded = streams
-    .filter((_, index) => moves[index]?.targets.length === 0)
-    .map(({ stream }) => stream)
+  const stranded = streams.filter((_, index) => moves[index]?.targets.length === 0).map(({ stream }) => stream)
   const newcomerNeeds = source && storageNeeded(source, stranded)
   return moves.map((move) => Object.assign(move, { newcomerNeeds }))
 }

@@ -1,4 +1,7 @@
-/** Data that a running server should hold, but omits from its list of streams. That data cannot move, so it would be lost with the server. */
+/**
+ * Data that a running server should hold, but omits from its list of streams. That data cannot move, so it would be
+ * lost with the server.
+ */
 import type { GroupMember, ReplicaSet } from "../../../members/core/MembersReading.ts"
 import { errorsIn, isAboutProgress, isAboutUnassigned, subjectOfError } from "../../core/healthErrors.ts"
 import type { HealthReport } from "../../reports.ts"

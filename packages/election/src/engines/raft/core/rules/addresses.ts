@@ -39,7 +39,10 @@ const foundElsewhere = (view: View): ReadonlyArray<WrongAddress> =>
     }
   })
 
-/** If every member announces such an address, their clients may run beside them. Only the configured URL shows that some don't. */
+/**
+ * If every member announces such an address, their clients may run beside them. Only the configured URL shows that some
+ * don't.
+ */
 const localClientAddresses = (view: View): ReadonlyArray<WrongAddress> => {
   const local = view.members.filter((member) => isHiddenFromClients(view, member))
   const isEverywhere = local.length === view.members.length
@@ -109,8 +112,7 @@ export const addressRules = (
           ? [{ members: [name], cause: "unknown" as const, origin }]
           : []
       ),
-    summary: ({ members, origin }) =>
-      `${listed(members)} announces ${origin}, without TLS, so Coterie does not ask it`,
+    summary: ({ members, origin }) => `${listed(members)} announces ${origin}, without TLS, so Coterie does not ask it`,
     remedy: "give it the TLS settings of the other members",
     page: {
       meaning:

@@ -10,17 +10,11 @@ export const certificateRules = (engine: string): ReadonlyArray<Rule<RaftFacts>>
     code: `${engine}.certificateExpires`,
     level: "problem",
     detect: ({ handshakes, nowMillis, ownChain }: RaftFacts) =>
-      [
-        { chain: ownChain, members: [] },
-        ...handshakes.map(({ chain, name }) => ({ chain, members: [name] }))
-      ].flatMap(({ chain, members }) =>
-        expiryOf(chain, nowMillis).map((expiry) => ({ members, level: expiry.level, expiry }))
+      [{ chain: ownChain, members: [] }, ...handshakes.map(({ chain, name }) => ({ chain, members: [name] }))].flatMap(
+        ({ chain, members }) => expiryOf(chain, nowMillis).map((expiry) => ({ members, level: expiry.level, expiry }))
       ),
     summary: ({ expiry, members: [name] }) =>
-      describeExpiry(
-        name === undefined ? "Coterie's client certificate" : `the certificate of ${name}`,
-        expiry
-      ),
+      describeExpiry(name === undefined ? "Coterie's client certificate" : `the certificate of ${name}`, expiry),
     remedy: "renew it",
     page: {
       meaning: `A member's certificate for clients, a CA behind it, or Coterie's own client certificate expires soon. ${expiryLevels}`,

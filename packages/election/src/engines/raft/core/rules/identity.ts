@@ -27,10 +27,7 @@ const strays = (view: View): ReadonlyArray<Outsider> => {
   // Without a word from the members, such a node may have the only data that is left.
   const isSilent = view.running.length === 0 && view.members.every(({ state }) => state === "down")
   return view.strays
-    .filter(
-      ({ last, origin }) =>
-        twinOf(view, last) === undefined && (origin === view.local || wasMember(view, last))
-    )
+    .filter(({ last, origin }) => twinOf(view, last) === undefined && (origin === view.local || wasMember(view, last)))
     .map(({ last, origin }) =>
       isSilent && last.members.length > 0
         ? {
@@ -53,9 +50,7 @@ const strays = (view: View): ReadonlyArray<Outsider> => {
 const unlisted = ({ leader, running }: View, recovery: string): ReadonlyArray<Outsider> =>
   running
     .flatMap(({ last: { members }, name }) => {
-      const missing = namesOf(
-        running.filter(({ id }) => members.length > 0 && members.every((one) => one.id !== id))
-      )
+      const missing = namesOf(running.filter(({ id }) => members.length > 0 && members.every((one) => one.id !== id)))
       if (leader !== undefined || missing.length === 0) return []
       return {
         members: [name, ...missing],

@@ -17,12 +17,15 @@ interface Cut extends Detection {
 /** A member that has just started needs a moment to connect. */
 const linkMillisMax = 30_000
 
-/** The state of a link that the members report as up, but that was watched and carries nothing. It has failed for a while already. */
+/**
+ * The state of a link that the members report as up, but that was watched and carries nothing. It has failed for a
+ * while already.
+ */
 export const silentLink = { cause: "unknown", detail: "its probes fail, and no heartbeats arrive" } as const
 
 /**
- * An etcd member whose peer port is closed still works, over the connections that it opens. Without that refusal, one end's word is not enough:
- * etcd 3.7 goes on counting a connection whose packets are dropped.
+ * An etcd member whose peer port is closed still works, over the connections that it opens. Without that refusal, one
+ * end's word is not enough: etcd 3.7 goes on counting a connection whose packets are dropped.
  */
 const dialsOut = ({ last, peerPort }: View["running"][number], to: string): boolean =>
   peerPort?.state === "refused" && last.links.get(to) === "up"
@@ -42,10 +45,7 @@ const betweenWorking = ({ leader, running }: View): ReadonlyArray<Cut> => {
       // Each end has a finding of its own.
       subject: name,
       impairs: same.every((other) => dialsOut(other, id)) ? undefined : "link",
-      lasts:
-        (leader === undefined && why !== "") || same.some(({ link }) => link === silentLink)
-          ? 0
-          : linkMillisMax,
+      lasts: (leader === undefined && why !== "") || same.some(({ link }) => link === silentLink) ? 0 : linkMillisMax,
       fault: `has no connection to ${listed(same.map((one) => (why === "" ? one.name : `${one.name} at ${one.peerAddress}`)))}${why}`,
       remedy: same[0]?.remedy
     }))
@@ -83,11 +83,12 @@ const fromLeader = (
 }
 
 const cutOff = ({ leader, running }: View): ReadonlyArray<Cut> =>
-  running.flatMap((member) =>
-    leader !== undefined && member.state === "cutOff" ? fromLeader(member, leader) : []
-  )
+  running.flatMap((member) => (leader !== undefined && member.state === "cutOff" ? fromLeader(member, leader) : []))
 
-/** The rule of the engine with this prefix. `source` is the path at which a member reports its connections, and `more` is other evidence. */
+/**
+ * The rule of the engine with this prefix. `source` is the path at which a member reports its connections, and `more`
+ * is other evidence.
+ */
 export const linkDown = (engine: string, source: string, more = ""): Rule<View> =>
   rule({
     code: `${engine}.linkDown`,

@@ -23,8 +23,7 @@ const refused = ({ name, silence }: PeerChain, explains: ReadonlyArray<string>) 
 const signedPeers = ({ peers }: PeerFacts): ReadonlyArray<PeerChain & { readonly leaf: Validity }> =>
   peers.flatMap((peer) => (peer.chain[0]?.signer === undefined ? [] : [{ ...peer, leaf: peer.chain[0] }]))
 
-const peersWithProblems = (facts: PeerFacts) =>
-  signedPeers(facts).filter(({ mustFitHost }) => mustFitHost === true)
+const peersWithProblems = (facts: PeerFacts) => signedPeers(facts).filter(({ mustFitHost }) => mustFitHost === true)
 
 const onlyWithProblems =
   "Coterie reads the certificate at the peer port of a member that lacks a connection to its peers."
@@ -87,8 +86,7 @@ const usage: PeerRule = (engine, explains) =>
       peersWithProblems(facts)
         .filter(({ leaf }) => leaf.lacksUsage === true)
         .map((peer) => refused(peer, explains)),
-    summary: ({ members }) =>
-      `the peer certificate of ${listed(members)} is not for both serverAuth and clientAuth`,
+    summary: ({ members }) => `the peer certificate of ${listed(members)} is not for both serverAuth and clientAuth`,
     remedy: "issue one with both extended key usages",
     page: {
       meaning:
@@ -106,12 +104,10 @@ const early: PeerRule = (engine, explains) =>
       peersWithProblems(facts)
         .filter(({ leaf }) => leaf.fromMillis > facts.nowMillis)
         .map((peer) => refused(peer, explains)),
-    summary: ({ members }) =>
-      `the peer certificate of ${listed(members)} is not valid yet, by the clock here`,
+    summary: ({ members }) => `the peer certificate of ${listed(members)} is not valid yet, by the clock here`,
     remedy: "correct the clocks, or reissue it",
     page: {
-      meaning:
-        "A member's peer certificate becomes valid only in the future, so the other members refuse it.",
+      meaning: "A member's peer certificate becomes valid only in the future, so the other members refuse it.",
       seen: `${onlyWithProblems} It judges by its own clock.`,
       remedy: "Correct the clocks of the members and of the CA, or reissue the certificate."
     }
@@ -135,8 +131,7 @@ const authority: PeerRule = (engine) =>
       meaning:
         "A member's peer certificate is from another CA than those of the other members. They refuse it unless they trust both CAs.",
       seen: onlyWithProblems,
-      remedy:
-        "Issue all peer certificates from the CA that the members trust, or have every member trust both CAs."
+      remedy: "Issue all peer certificates from the CA that the members trust, or have every member trust both CAs."
     }
   })
 

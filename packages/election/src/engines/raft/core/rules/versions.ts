@@ -20,10 +20,7 @@ export const mixedVersions = (engine: string, series: keyof typeof patterns): Ru
       differences(running.map(({ last, name }) => ({ name, settings: { version: last.version } }))).map(
         ({ sides }) => ({
           members: [],
-          level:
-            new Set(sides.map(({ value }) => patterns[series].exec(value)?.[0])).size === 1
-              ? "note"
-              : "problem",
+          level: new Set(sides.map(({ value }) => patterns[series].exec(value)?.[0])).size === 1 ? "note" : "problem",
           sides
         })
       ),

@@ -40,7 +40,10 @@ export interface AskedMember<State extends NodeState> extends ListedMember {
 /** A member, and the state of its copy. */
 export interface MemberView<State extends NodeState> extends AskedMember<State> {
   readonly state: ReplicaCopy["state"]
-  /** It is silent only from here: nothing but the configured URL answers, and the cluster works and reports this member as up. */
+  /**
+   * It is silent only from here: nothing but the configured URL answers, and the cluster works and reports this member
+   * as up.
+   */
   readonly isOutOfReach: boolean
 }
 
@@ -70,8 +73,7 @@ export const isChanging = ({ leader, members, running }: ClusterView<NodeState>)
 /** Whether the leader is gone, and a quorum of voters that reach each other is left to elect another. */
 export const isElecting = ({ leader, members, running }: ClusterView<NodeState>): boolean => {
   const voters = running.filter(({ isVoter, last }) => isVoter && last.log !== undefined)
-  const isGone = (id: string | undefined) =>
-    members.some((member) => member.id === id && member.state === "down")
+  const isGone = (id: string | undefined) => members.some((member) => member.id === id && member.state === "down")
   return (
     leader === undefined &&
     voters.length >= quorumOf(members) &&
@@ -98,14 +100,14 @@ export const unwellOf = <State extends NodeState>({
       )
   )
 
-/** Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data go. */
-export const canSpare = (
-  { leader, members, running }: ClusterView<NodeState>,
-  names: ReadonlyArray<string>
-): boolean =>
+/**
+ * Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data
+ * go.
+ */
+export const canSpare = ({ leader, members, running }: ClusterView<NodeState>, names: ReadonlyArray<string>): boolean =>
   leader !== undefined &&
-  running.filter(({ isVoter, name, state }) => isVoter && state === "current" && !names.includes(name))
-    .length >= quorumOf(members)
+  running.filter(({ isVoter, name, state }) => isVoter && state === "current" && !names.includes(name)).length >=
+    quorumOf(members)
 
 /** The member whose id this node has, at another peer address. */
 export const twinOf = ({ members }: ClusterView<NodeState>, { id, peerAddress }: NodeState) =>
@@ -113,15 +115,14 @@ export const twinOf = ({ members }: ClusterView<NodeState>, { id, peerAddress }:
 
 /** The address that a member announces to clients. The configured node may have been asked at another. */
 export const announcedBy = ({ running }: ClusterView<NodeState>, id: string): string | undefined =>
-  running
-    .flatMap(({ last }) => last.members)
-    .find((member) => member.id === id && member.origin !== undefined)?.origin
+  running.flatMap(({ last }) => last.members).find((member) => member.id === id && member.origin !== undefined)?.origin
 
-/** Whether the list shows that clients on other hosts cannot use this member. On one machine, any loopback address will do. */
-export const isHiddenFromClients = (
-  view: ClusterView<NodeState>,
-  { id, peerAddress }: ListedMember
-): boolean => isLocalOnly(announcedBy(view, id) ?? "") && !isLoopback(peerAddress)
+/**
+ * Whether the list shows that clients on other hosts cannot use this member. On one machine, any loopback address will
+ * do.
+ */
+export const isHiddenFromClients = (view: ClusterView<NodeState>, { id, peerAddress }: ListedMember): boolean =>
+  isLocalOnly(announcedBy(view, id) ?? "") && !isLoopback(peerAddress)
 
 /** How many voters a majority takes. */
 export const quorumOf = (members: ReadonlyArray<ListedMember>): number =>

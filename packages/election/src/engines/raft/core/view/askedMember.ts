@@ -19,8 +19,7 @@ export const askedMember = <State extends NodeState>(
   const found = own
     .filter(({ last }) => isNode(member, last))
     .toSorted(
-      (a, b) =>
-        appliedBy(b) - appliedBy(a) || Number(b.origin === survey.local) - Number(a.origin === survey.local)
+      (a, b) => appliedBy(b) - appliedBy(a) || Number(b.origin === survey.local) - Number(a.origin === survey.local)
     )
   const answers = found[0] ?? own.find((node) => node.origin === origin && node.last.id === undefined)
   const peerPort = survey.peerPorts?.get(member.id)
@@ -42,9 +41,7 @@ export const askedMember = <State extends NodeState>(
   const link = links.find((one) => one !== "up")
   const movedTo = own.find(({ last }) => last.id === member.id && !isNode(member, last))?.last.peerAddress
   const moved: MemberSilence | undefined =
-    movedTo === undefined
-      ? undefined
-      : { cause: "staleAddress", detail: `it runs with the Raft address ${movedTo}` }
+    movedTo === undefined ? undefined : { cause: "staleAddress", detail: `it runs with the Raft address ${movedTo}` }
   return {
     ...member,
     origin,
@@ -53,10 +50,7 @@ export const askedMember = <State extends NodeState>(
     movedTo,
     renamed: own.find(({ last }) => hasNewId(member, last))?.last,
     silence:
-      moved ??
-      foreignAt(peerPort, own) ??
-      silenceAt(origin, survey, own) ??
-      silenceByPeers(member, link, survey),
+      moved ?? foreignAt(peerPort, own) ?? silenceAt(origin, survey, own) ?? silenceByPeers(member, link, survey),
     isHeard: own.some(({ last }) => last.leader === member.id && last.hearsLeader === true),
     progress: reportedProgress(member, links, survey),
     isReachedByPeers: links.length === 0 ? undefined : links.includes("up")
@@ -69,11 +63,7 @@ const silenceByPeers = (
   { silences }: Survey<NodeState>
 ): MemberSilence => silences.get(peerAddress) ?? (link && { ...link, isOfPeerPort: true }) ?? notAsked
 
-const reportedProgress = (
-  { id }: ListedMember,
-  links: ReadonlyArray<unknown>,
-  { leaderReport }: Survey<NodeState>
-) => {
+const reportedProgress = ({ id }: ListedMember, links: ReadonlyArray<unknown>, { leaderReport }: Survey<NodeState>) => {
   const progress = leaderReport && progressOf(leaderReport).get(id)
   // Each failed snapshot makes the leader drop its connection for a moment.
   return links.every((link) => link === "up") || progress === "snapshotsFail" ? progress : undefined
@@ -92,10 +82,7 @@ const isElsewhere = (found: ReadonlyArray<Answers<NodeState>>, origins: Readonly
 const hasNewId = (member: ListedMember, { id, members, peerAddress }: NodeState): boolean =>
   peerAddress === member.peerAddress && [member, ...members].every((one) => one.id !== id)
 
-const foreignAt = (
-  port: PeerPort | undefined,
-  own: ReadonlyArray<Answers<NodeState>>
-): MemberSilence | undefined => {
+const foreignAt = (port: PeerPort | undefined, own: ReadonlyArray<Answers<NodeState>>): MemberSilence | undefined => {
   const ours = own.flatMap(({ last }) => last.clusterId ?? [])
   return port?.clusterId === undefined || ours.length === 0 || ours.includes(port.clusterId)
     ? undefined

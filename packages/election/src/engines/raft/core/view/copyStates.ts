@@ -20,9 +20,7 @@ export const leaderOf = <State extends NodeState>(members: ReadonlyArray<AskedMe
     .flatMap(({ isConfirmed, leader }) =>
       members.filter((member) => {
         if (member.id !== leader) return false
-        return member.answers
-          ? member.answers.last.leader === leader
-          : mayTakePart(member) || isConfirmed === true
+        return member.answers ? member.answers.last.leader === leader : mayTakePart(member) || isConfirmed === true
       })
     )[0]
 
@@ -33,12 +31,7 @@ export const outOfReach = (
   local: string
 ): ReadonlyArray<string> => {
   const [only, second] = members.flatMap(({ answers }) => answers ?? [])
-  if (
-    only?.origin !== local ||
-    second !== undefined ||
-    leader === undefined ||
-    only.last.isConfirmed === false
-  )
+  if (only?.origin !== local || second !== undefined || leader === undefined || only.last.isConfirmed === false)
     return []
   const own = only.last.members.find(({ id }) => id === only.last.id)?.origin ?? local
   // Such an address fails from here by design, if the member that answers announces the same kind.
@@ -53,10 +46,7 @@ export const outOfReach = (
     .map(({ id }) => id)
 }
 
-const silentState = (
-  member: AskedMember<NodeState>,
-  leader: ListedMember | undefined
-): ReplicaCopy["state"] => {
+const silentState = (member: AskedMember<NodeState>, leader: ListedMember | undefined): ReplicaCopy["state"] => {
   // Peers notice a frozen process only after seconds.
   const isFrozen = leader === undefined && member.silence?.cause === "timedOut"
   if (mayTakePart(member) && !isFrozen) return "unknown"
@@ -73,20 +63,14 @@ export const withStates = <State extends NodeState>(
   // Later answers are compared with the first ones, so steady writes leave no member behind.
   const target = Math.max(0, ...members.map(({ answers }) => answers?.first.log?.committed ?? 0))
   const isConfirmed = members.some(({ answers }) => answers?.last.isConfirmed === true)
-  const counted = members.filter(
-    (member) => member.isVoter && (member.answers !== undefined || mayTakePart(member))
-  )
+  const counted = members.filter((member) => member.isVoter && (member.answers !== undefined || mayTakePart(member)))
   const hidesQuorum = leader !== undefined && isConfirmed && counted.length < quorumOf(members)
   const unanswered = (member: AskedMember<State>): ReplicaCopy["state"] => {
     // A leader has every committed entry, and a follower's linearizable read has passed through it.
     const isProven = members.some(
       ({ answers }) => answers?.last.leader === member.id && answers.last.isConfirmed === true
     )
-    if (
-      (isProven || hidden.includes(member.id)) &&
-      member.id === leader?.id &&
-      member.isReachedByPeers === true
-    )
+    if ((isProven || hidden.includes(member.id)) && member.id === leader?.id && member.isReachedByPeers === true)
       return "current"
     // Raft sends entries and asks for votes by address.
     const { leader: followed, log } = member.renamed ?? {}

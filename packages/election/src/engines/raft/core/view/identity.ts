@@ -6,8 +6,7 @@ import type { Survey } from "./ClusterView.ts"
 export const isNode = (member: ListedMember, node: Pick<NodeState, "id" | "peerAddress">): boolean =>
   member.id === node.id && (node.peerAddress ?? member.peerAddress) === member.peerAddress
 
-const lists = ({ members }: NodeState, node: NodeState): boolean =>
-  members.some((member) => isNode(member, node))
+const lists = ({ members }: NodeState, node: NodeState): boolean => members.some((member) => isNode(member, node))
 
 const areOneCluster = (a: NodeState, b: NodeState): boolean =>
   (a.clusterId ?? b.clusterId) === (b.clusterId ?? a.clusterId) &&
@@ -15,8 +14,8 @@ const areOneCluster = (a: NodeState, b: NodeState): boolean =>
   (b.members.length === 0 || lists(b, a))
 
 /**
- * The node whose list of members counts: the most advanced one of the largest set of nodes that list each other. The local node only breaks a
- * tie, because it may be the one that was removed, or bootstrapped again.
+ * The node whose list of members counts: the most advanced one of the largest set of nodes that list each other. The
+ * local node only breaks a tie, because it may be the one that was removed, or bootstrapped again.
  */
 export const referenceOf = ({ answers, local }: Survey<NodeState>): NodeState | undefined => {
   const nodes = answers
@@ -33,12 +32,11 @@ export const referenceOf = ({ answers, local }: Survey<NodeState>): NodeState | 
   )[0]
 }
 
-/** Whether a node belongs to another cluster. `--force-new-cluster` keeps etcd's cluster id, and rqlite has none; such a node shares no other member with ours. */
-export const isForeign = (
-  node: NodeState,
-  listed: ReadonlyArray<ListedMember>,
-  clusterId: string | undefined
-) => {
+/**
+ * Whether a node belongs to another cluster. `--force-new-cluster` keeps etcd's cluster id, and rqlite has none; such a
+ * node shares no other member with ours.
+ */
+export const isForeign = (node: NodeState, listed: ReadonlyArray<ListedMember>, clusterId: string | undefined) => {
   if ((node.clusterId ?? clusterId) !== (clusterId ?? node.clusterId)) return true
   const others = listed.filter(({ id }) => id !== node.id)
   return (

@@ -25,7 +25,10 @@ interface Move extends Detection {
   readonly remedy: string
 }
 
-/** The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones may have too. */
+/**
+ * The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones
+ * may have too.
+ */
 const moved = ({ leader, members }: RqliteView): ReadonlyArray<Move> => {
   const known = members.filter(({ movedTo }) => movedTo !== undefined)
   if (known.length === 0) return []
@@ -35,9 +38,7 @@ const moved = ({ leader, members }: RqliteView): ReadonlyArray<Move> => {
   // A join at another member's address removes the node, and then fails.
   const isTaken = known.some(({ movedTo }) => members.some(({ peerAddress }) => peerAddress === movedTo))
   const rest =
-    others.length === 0
-      ? ""
-      : `; nothing answers for ${listed(namesOf(others))} at the known addresses either`
+    others.length === 0 ? "" : `; nothing answers for ${listed(namesOf(others))} at the known addresses either`
   return [
     {
       members: namesOf([...known, ...others]),
@@ -74,15 +75,11 @@ const addressChanged = rule({
   detect: bySigns<RqliteView, Move>(moved, leaderMoved),
   summary: ({ moves }) =>
     moves
-      .map(
-        ({ from, name, to }) =>
-          `${name} runs with the Raft address ${to}, but the cluster knows it at ${from}`
-      )
+      .map(({ from, name, to }) => `${name} runs with the Raft address ${to}, but the cluster knows it at ${from}`)
       .join("; "),
   remedy: ({ remedy }) => remedy,
   page: {
-    meaning:
-      "A node has another Raft address than the cluster knows, so the other nodes cannot connect to it.",
+    meaning: "A node has another Raft address than the cluster knows, so the other nodes cannot connect to it.",
     seen: "Coterie compares the address in the node's `/status` with the list of members.",
     remedy:
       "While there is a leader, restart the node with its data and `-join`. Otherwise give the nodes their former addresses, or stop all of them and start them with a `raft/peers.json`."
@@ -96,8 +93,7 @@ export const dialsItself = ({ members, running }: ClusterView<NodeState>): Reado
       const [own, other] = [id, target].map((one) => last.members.find((entry) => entry.id === one)?.origin)
       return id !== target && own !== undefined && own === other
     })
-    const isAloneLocal =
-      isLocalOnly(peerAddress) && !members.every((member) => isLocalOnly(member.peerAddress))
+    const isAloneLocal = isLocalOnly(peerAddress) && !members.every((member) => isLocalOnly(member.peerAddress))
     if (!isVoter || !isAloneLocal || misled.length === 0) return []
     return {
       members: [name],
@@ -126,8 +122,7 @@ const isolated = rule({
       ({ isReachedByPeers, silence }) => silence?.isOfPeerPort === true && isReachedByPeers === false
     )
     const link = unseen.find(({ silence }) => leader !== undefined || silence?.cause !== "refused")?.silence
-    if (link === undefined || running.length === 0 || votes(unseen) < quorumSize(Math.max(1, votes(members))))
-      return []
+    if (link === undefined || running.length === 0 || votes(unseen) < quorumSize(Math.max(1, votes(members)))) return []
     const level: Detection["level"] = leader === undefined ? "outage" : "problem"
     return [
       {
@@ -174,9 +169,7 @@ const cutFromLeader = ({ leader, running }: RqliteView): ReadonlyArray<NotForwar
   const cut = running.filter((member) => member.last.leader === leader?.id && isCutFromLeader(member))
   const link = leader && cut[0]?.last.links.get(leader.id)
   if (leader === undefined || link === undefined || link === "up") return []
-  const { remedy, why } = link.detail.includes("broken pipe")
-    ? deadConnections
-    : linkFault(link, leader.peerAddress)
+  const { remedy, why } = link.detail.includes("broken pipe") ? deadConnections : linkFault(link, leader.peerAddress)
   // Its heartbeats show that it runs, though no node can name its URL.
   const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
   return [
@@ -226,9 +219,7 @@ const alone = rule({
     const caller = foreignLeaderOf(only.last)
     const expects = Number(/-bootstrap-expect.(\d+)/.exec(only.last.counters?.joinFlags ?? "")?.[1] ?? 0)
     if (caller === undefined && expects < 2) return []
-    return [
-      { members: [only.name], impairs: caller === undefined ? undefined : ("view" as const), caller, expects }
-    ]
+    return [{ members: [only.name], impairs: caller === undefined ? undefined : ("view" as const), caller, expects }]
   },
   summary: ({ caller, expects, members }) =>
     `${listed(members)} is its cluster's only member, though ${caller === undefined ? `it was started with -bootstrap-expect ${expects}` : `the leader at ${caller} counts it as a member`}`,

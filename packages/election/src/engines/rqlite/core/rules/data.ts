@@ -4,18 +4,11 @@ import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { withWitnesses } from "../../../raft/core/copyComparison.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
-import {
-  differingComputed,
-  differingData,
-  oddSizes,
-  oddSizesUnderWrites,
-  varyingParts
-} from "../divergence.ts"
+import { differingComputed, differingData, oddSizes, oddSizesUnderWrites, varyingParts } from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
 
-const reading =
-  "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."
+const reading = "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."
 
 const corrupt = rule({
   code: "rqlite.corrupt",
@@ -39,8 +32,7 @@ const corrupt = rule({
 const errorsOf = ({ counters }: RqliteState) => counters?.statementErrors
 
 /** A statement that names a row by such a value finds it on only one node, and may break a constraint only there. */
-const randomIn = ({ data = [] }: RqliteFacts): string | undefined =>
-  data.flatMap(({ random = [] }) => random)[0]
+const randomIn = ({ data = [] }: RqliteFacts): string | undefined => data.flatMap(({ random = [] }) => random)[0]
 
 const tolerated = { level: "note", impairs: undefined, atStop: "tolerated", explains: [] } as const
 
@@ -50,9 +42,7 @@ const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
     ({ last, millisBetween }) => millisBetween !== undefined && last.counters !== undefined
   )
   // A node that accepts what the others rightly refuse is the one at fault.
-  const odd = differingSettings(facts).flatMap((difference) =>
-    difference.harm === "diverges" ? difference.odd : []
-  )
+  const odd = differingSettings(facts).flatMap((difference) => (difference.harm === "diverges" ? difference.odd : []))
   return current
     .filter(({ name }) => odd.length === 0 || odd.includes(name))
     .flatMap(({ first, id, last, name }) => {
@@ -60,8 +50,7 @@ const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
         (other) => last.looks.withNewErrors >= 2 && errorsOf(other.first) === errorsOf(other.last)
       )
       const havePassed = current.filter(
-        ({ last: { counters } }) =>
-          counters?.ranWholeLog === true && counters.statementErrors < (errorsOf(first) ?? 0)
+        ({ last: { counters } }) => counters?.ranWholeLog === true && counters.statementErrors < (errorsOf(first) ?? 0)
       )
       const witnesses = namesOf([...new Set([...passingNow, ...havePassed])])
       if (witnesses.length === 0) return []
@@ -101,13 +90,10 @@ interface Divergence extends Detection {
 const bySize = (facts: RqliteFacts): ReadonlyArray<Divergence> => {
   // A status is not read atomically, so only nodes at rest can be compared.
   const resting = currentOf(facts).filter(
-    ({ first, last, millisBetween }) =>
-      millisBetween !== undefined && first.log?.applied === last.log?.applied
+    ({ first, last, millisBetween }) => millisBetween !== undefined && first.log?.applied === last.log?.applied
   )
   const [compared, odd] =
-    resting.length > 1
-      ? [resting, oddSizes(resting)]
-      : [currentOf(facts), oddSizesUnderWrites(currentOf(facts))]
+    resting.length > 1 ? [resting, oddSizes(resting)] : [currentOf(facts), oddSizesUnderWrites(currentOf(facts))]
   const members = namesOf(odd)
   const others = namesOf(compared).filter((name) => !members.includes(name))
   const [sign, hint] = [

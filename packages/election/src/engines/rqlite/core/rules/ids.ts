@@ -46,8 +46,7 @@ export const idRules = [
     remedy: ({ subject }, view) =>
       `stop the node at ${subject}, and ${canSpare(view, []) ? "let it join with an id of its own and a new data directory" : keepData}`,
     page: {
-      meaning:
-        "Two nodes have one id. The one that joined last has displaced the other, which gets no more writes.",
+      meaning: "Two nodes have one id. The one that joined last has displaced the other, which gets no more writes.",
       seen: "No list of members shows the node that was displaced, so `check` finds it only at that node's own URL. An agent remembers where it was.",
       remedy:
         "Stop the node that was displaced. Once the cluster has a quorum of up-to-date members, let it join with an id of its own and a new data directory."

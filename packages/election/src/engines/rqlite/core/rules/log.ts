@@ -28,8 +28,7 @@ const logStuck = rule({
   detect: (view: RqliteView) =>
     watched(view, storesNothing).map(({ last, name }) => ({
       members: [name],
-      needsSnapshot:
-        (last.health?.lastLogIndex ?? 0) < (view.leader?.answers?.first.health?.lastSnapshotIndex ?? 0)
+      needsSnapshot: (last.health?.lastLogIndex ?? 0) < (view.leader?.answers?.first.health?.lastSnapshotIndex ?? 0)
     })),
   summary: ({ members }) => `${listed(members)} hears from the leader, but stores none of its new entries`,
   remedy: ({ needsSnapshot }, { leader }) =>
@@ -52,9 +51,7 @@ const blocked = ({ leader, running }: RqliteView) =>
       impairs: "copy" as const,
       // A long write holds every node, and the leader's finding reports it.
       lasts:
-        id !== leader?.id && leader?.answers !== undefined && leader.answers.last.health === undefined
-          ? 30_000
-          : 0,
+        id !== leader?.id && leader?.answers !== undefined && leader.answers.last.health === undefined ? 30_000 : 0,
       fault: `runs, but its database is busy, and ${id === leader?.id ? "all writes wait" : "applies no new writes"}`,
       remedy:
         "if this persists, look for a long write, read or VACUUM, a replay of its log, or another process that locks its SQLite file, and check its disk and processor"
@@ -90,8 +87,8 @@ const walBytesDue = 4 * 2 ** 20
 const snapshotFailuresMax = 3
 
 /**
- * The counters do not say which snapshot came last, and under heavy writes a healthy node passes its thresholds too. So a snapshot that is due
- * counts only where most have failed; elsewhere it must be several times overdue.
+ * The counters do not say which snapshot came last, and under heavy writes a healthy node passes its thresholds too. So
+ * a snapshot that is due counts only where most have failed; elsewhere it must be several times overdue.
  */
 const failingSnapshots = ({
   last: { counters, health },

@@ -15,9 +15,7 @@ const effects: Readonly<Record<Harm, string>> = {
 const lackingExtensions = ({ leader, running }: RqliteView): ReadonlyArray<string> => {
   const needed = leader?.answers?.last.health?.database?.extensions ?? []
   return namesOf(
-    running.filter(({ last }) =>
-      needed.some((one) => last.health?.database?.extensions.includes(one) === false)
-    )
+    running.filter(({ last }) => needed.some((one) => last.health?.database?.extensions.includes(one) === false))
   )
 }
 
@@ -39,16 +37,14 @@ export const settingsDiffer = rule({
       }
     }),
   summary: ({ difference }) =>
-    describeDifference(difference) +
-    (difference.harm === undefined ? "" : `, so ${effects[difference.harm]}`),
+    describeDifference(difference) + (difference.harm === undefined ? "" : `, so ${effects[difference.harm]}`),
   remedy: ({ level }) =>
     `${level === "note" ? "unless a rolling change is under way, " : ""}start all nodes with the same flags and files`,
   page: {
     meaning:
       "The nodes differ in a setting that they should share. It is a problem for `-fk`, `PRAGMA foreign_keys` and the extensions, because a write can then succeed on one node and fail on another; and for the use of `-auth` and `-node-cert`. It is a note for `-auto-backup`, `-cdc-config`, `-http-verify-client`, `-raft-election-timeout` and `-raft-reap-node-timeout`, which mostly matter once another node leads.",
     seen: "Coterie compares each node's `/status`, and its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
-    remedy:
-      "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
+    remedy: "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
   }
 })
 

@@ -25,7 +25,10 @@ export const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | u
     : undefined
 }
 
-/** Since when no node can have led, by the last read. A lease in our name has had no other holder since we lost or claimed it. */
+/**
+ * Since when no node can have led, by the last read. A lease in our name has had no other holder since we lost or
+ * claimed it.
+ */
 export const vacantSince = (state: ContenderState, nowMillis: number): number => {
   const holder = state.sighting?.lease?.holder
   if (holder === undefined) return nowMillis
@@ -33,8 +36,8 @@ export const vacantSince = (state: ContenderState, nowMillis: number): number =>
 }
 
 /**
- * Leads after a successful takeover, unless the answer came after the lease had expired, or the epoch did not rise because the store was
- * restored. In both cases the next read shows our own name, and we take the lease again.
+ * Leads after a successful takeover, unless the answer came after the lease had expired, or the epoch did not rise
+ * because the store was restored. In both cases the next read shows our own name, and we take the lease again.
  */
 export const taken = (
   state: ContenderState,

@@ -1,9 +1,11 @@
 /**
- * In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. `failsafe.ts` has the timing.
+ * In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. `failsafe.ts`
+ * has the timing.
  *
- * A contender asks only the holder in its last sighting, and only once it has seen that holder take or renew the lease. Suppose that a leads in
- * production, and b starts on a copy of that database. The copied record names a, but a never writes to the copy. If the record were enough, b
- * would follow a, and so join a cluster whose store it does not share.
+ * A contender asks only the holder in its last sighting, and only once it has seen that holder take or renew the lease.
+ * Suppose that a leads in production, and b starts on a copy of that database. The copied record names a, but a never
+ * writes to the copy. If the record were enough, b would follow a, and so join a cluster whose store it does not
+ * share.
  */
 import { coverUntil, givesCovers } from "../cover.ts"
 import {
@@ -23,8 +25,7 @@ export const follow = (state: ContenderState, nowMillis: number): Step => {
   const { asked, following, holder: follower, sighting, timing } = state
   if (timing.outageMillis === undefined || sighting?.isConfirmed !== true) return [state, nothing]
   const { epoch = 0, holder = follower } = sighting.lease ?? {}
-  if (holder === follower || (asked?.epoch === epoch && nowMillis < asked.againAtMillis))
-    return [state, nothing]
+  if (holder === follower || (asked?.epoch === epoch && nowMillis < asked.againAtMillis)) return [state, nothing]
   const reply = isSameTerm(following?.reply, sighting.lease) ? following?.reply : undefined
   const request = {
     holder,

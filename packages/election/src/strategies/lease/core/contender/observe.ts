@@ -5,8 +5,7 @@ import type { ContenderState, Lease } from "../leaseContenderState.ts"
 /** Records the lease that a read has returned. */
 export const seen = (state: ContenderState, lease: Lease | undefined, nowMillis: number): ContenderState => {
   const { sighting } = state
-  const isSame =
-    sighting !== undefined && sighting.lease?.epoch === lease?.epoch && sighting.lease?.seq === lease?.seq
+  const isSame = sighting !== undefined && sighting.lease?.epoch === lease?.epoch && sighting.lease?.seq === lease?.seq
   const isAnothers = lease?.holder !== undefined && lease.holder !== state.holder
   return {
     ...state,
@@ -56,8 +55,5 @@ const isConfirmed = ({ highestEpoch, sighting }: ContenderState, lease: Lease | 
 }
 
 /** Whether the store has lost the lease, or shows an earlier one than before. */
-const wasForgotten = (
-  { highestEpoch, keepsReleased, sighting }: ContenderState,
-  lease: Lease | undefined
-): boolean =>
+const wasForgotten = ({ highestEpoch, keepsReleased, sighting }: ContenderState, lease: Lease | undefined): boolean =>
   lease === undefined ? keepsReleased === true : lease.epoch < (sighting?.lease?.epoch ?? highestEpoch)

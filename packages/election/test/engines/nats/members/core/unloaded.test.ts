@@ -50,13 +50,8 @@ it.each([
 })
 
 it("a health check or a list that is denied or late leaves the server unchecked", () => {
-  assert.deepStrictEqual(needsOf({ health: { needs: "HEALTHZ" }, unserved: { needs: "NAMES" } }), [
-    "HEALTHZ",
-    "NAMES"
-  ])
-  assert.deepStrictEqual(needsOf({ health: [report("n2")], unserved: [] }), [
-    "a response from n1 to its health check"
-  ])
+  assert.deepStrictEqual(needsOf({ health: { needs: "HEALTHZ" }, unserved: { needs: "NAMES" } }), ["HEALTHZ", "NAMES"])
+  assert.deepStrictEqual(needsOf({ health: [report("n2")], unserved: [] }), ["a response from n1 to its health check"])
 })
 
 it("a listed stream that no server serves counts against each server that does not deny holding it", () => {

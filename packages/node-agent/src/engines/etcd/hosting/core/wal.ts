@@ -1,6 +1,6 @@
 /**
- * etcd's write-ahead log, as of 3.4 to 3.7. A file is a sequence of frames: a length of 8 bytes, a record in Protocol Buffers, and padding to a
- * multiple of 8 bytes. Each record has a CRC-32C that continues the one before.
+ * etcd's write-ahead log, as of 3.4 to 3.7. A file is a sequence of frames: a length of 8 bytes, a record in Protocol
+ * Buffers, and padding to a multiple of 8 bytes. Each record has a CRC-32C that continues the one before.
  */
 
 /** A position in a Raft log. */
@@ -54,19 +54,16 @@ const hasUnwrittenSector = (file: Uint8Array, start: number, end: number): boole
   return false
 }
 
-/** The frames that commit the whole log when they follow `tail`. They add an empty entry, so that etcd always has one to apply. */
-export const commitAll = (
-  tail: Tail,
-  last: Entry
-): { readonly frames: Uint8Array; readonly index: number } => {
+/**
+ * The frames that commit the whole log when they follow `tail`. They add an empty entry, so that etcd always has one to
+ * apply.
+ */
+export const commitAll = (tail: Tail, last: Entry): { readonly frames: Uint8Array; readonly index: number } => {
   const index = last.index + 1
   const entry = Uint8Array.from([...field(2, last.term), ...field(3, index)])
   const state = Uint8Array.from([...field(1, Math.max(tail.term, last.term)), ...field(3, index)])
   const crc = crc32c(tail.crc, entry)
-  const frames = [
-    ...frame(recordTypes.entry, crc, entry),
-    ...frame(recordTypes.state, crc32c(crc, state), state)
-  ]
+  const frames = [...frame(recordTypes.entry, crc, entry), ...frame(recordTypes.state, crc32c(crc, state), state)]
   return { frames: Uint8Array.from(frames), index }
 }
 
@@ -111,7 +108,6 @@ const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
 
 const crc32c = (before: number, data: Uint8Array): number => {
   let crc = ~before
-  for (let at = 0; at < data.length; at += 1)
-    crc = (crcTable[(crc ^ (data[at] ?? 0)) & 255] ?? 0) ^ (crc >>> 8)
+  for (let at = 0; at < data.length; at += 1) crc = (crcTable[(crc ^ (data[at] ?? 0)) & 255] ?? 0) ^ (crc >>> 8)
   return ~crc >>> 0
 }

@@ -45,10 +45,7 @@ const unmarked: Marks = {
 }
 
 /** The shards in the order of their slots, the same at every agent. */
-export const clusterTable = (
-  { servers, shards }: ClusterSurvey,
-  marks = unmarked
-): ReadonlyArray<ShardRow> => {
+export const clusterTable = ({ servers, shards }: ClusterSurvey, marks = unmarked): ReadonlyArray<ShardRow> => {
   const surveyed = new Map(servers.map((server) => [server.id, server]))
   const rowOf = (server: Server): ServerRow => {
     const { address, answer, failure = lostAddress, zone } = surveyed.get(server.id) ?? {}
@@ -63,9 +60,7 @@ export const clusterTable = (
     }
   }
   const ownsSlots = ({ id }: Server): boolean =>
-    servers.some(
-      ({ answer }) => answer?.nodes.some((node) => node.id === id && node.slots.length > 0) === true
-    )
+    servers.some(({ answer }) => answer?.nodes.some((node) => node.id === id && node.slots.length > 0) === true)
   const shardRowOf = (shard: Shard): ShardRow => {
     // `CLUSTER SHARDS` calls both a failed primary and its failed successor primaries.
     const owner = shard.primary === undefined ? shard.servers?.find(ownsSlots) : undefined
@@ -113,5 +108,4 @@ const lostAddress = { isRefusal: false, detail: "another server has its address"
 
 const firstSlot = ({ ranges }: Shard): number => ranges?.[0]?.first ?? Number.MAX_SAFE_INTEGER
 
-const bySlots = (one: Shard, other: Shard): number =>
-  firstSlot(one) - firstSlot(other) || (one.id < other.id ? -1 : 1)
+const bySlots = (one: Shard, other: Shard): number => firstSlot(one) - firstSlot(other) || (one.id < other.id ? -1 : 1)

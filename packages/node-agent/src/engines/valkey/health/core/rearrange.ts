@@ -5,12 +5,7 @@
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
-import {
-  type Client,
-  clientFor,
-  clusterCommand,
-  serverCommand
-} from "@coterie/rebalancer/core/valkeyCommands"
+import { type Client, clientFor, clusterCommand, serverCommand } from "@coterie/rebalancer/core/valkeyCommands"
 
 import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
 import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
@@ -41,8 +36,7 @@ export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
   const movable = reading.members.filter((member) => shards[0]?.candidates?.includes(member.name) !== false)
   const steps = plan(layout, new Set(movable))
   const after = steps.at(-1)?.after ?? layout
-  const isWithin = (member: EngineMember | undefined) =>
-    member !== undefined && placeOf(kind, member) === name
+  const isWithin = (member: EngineMember | undefined) => member !== undefined && placeOf(kind, member) === name
   const isCured = exposed.every((group) =>
     group.rule === "vote"
       ? after.filter(([primary]) => !isWithin(primary)).length >= quorumSize(after.length)
@@ -78,12 +72,13 @@ const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<
   return from(first, stepsMax)
 }
 
-/** How many primaries a host or zone may hold so that the others keep a majority; no limit where there are too few places for that. */
+/**
+ * How many primaries a host or zone may hold so that the others keep a majority; no limit where there are too few
+ * places for that.
+ */
 export const primariesMax = (layout: Layout, kind: FailureDomain["kind"]): number => {
   const spare = layout.length - quorumSize(layout.length)
-  const room = sum(
-    sizesBy((member) => placeOf(kind, member), layout.flat()).map((size) => Math.min(size, spare))
-  )
+  const room = sum(sizesBy((member) => placeOf(kind, member), layout.flat()).map((size) => Math.min(size, spare)))
   return room >= layout.length ? spare : Infinity
 }
 
@@ -95,9 +90,7 @@ const riskFor = (first: Layout) => {
     const limit = primariesMax(first, kind)
     const hasSeveral = sizes(first.flat()).length > 1
     return (layout: Layout) =>
-      (hasSeveral
-        ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length
-        : 0) +
+      (hasSeveral ? layout.filter((shard) => shard.length > 1 && sizes(shard)[0] === shard.length).length : 0) +
       sum(sizes(layout.flatMap((shard) => shard.slice(0, 1))).map((size) => Math.max(0, size - limit)))
   })
   return (layout: Layout): number => sum(risks.map((risk) => risk(layout)))
@@ -169,11 +162,7 @@ const commandsFor = ({ members }: EngineReading, steps: ReadonlyArray<Step>): st
 
 const at = ({ address, name }: EngineMember) => ({ address: address ?? name })
 
-const commandsOf = (
-  client: Client,
-  { other, primary, replica }: Step,
-  count: number
-): ReadonlyArray<string> => {
+const commandsOf = (client: Client, { other, primary, replica }: Step, count: number): ReadonlyArray<string> => {
   const isInSync = (server: EngineMember) =>
     `${serverCommand(client, at(server), "INFO replication")} | grep -q link_status:up`
   const waitFor = (server: EngineMember) => `until ${isInSync(server)}; do sleep 1; done`

@@ -7,8 +7,7 @@ import { wrapWords } from "../../../../core/wrapWords.ts"
 /** The rule with this code, in any case. Failing that, the rules whose code contains the text. */
 export const matchRules = (rules: ReadonlyArray<RuleInfo>, text: string): ReadonlyArray<RuleInfo> => {
   const wanted = text.trim().toLowerCase().replace(/:.*/, "")
-  const having = (matches: (code: string) => boolean) =>
-    rules.filter(({ code }) => matches(code.toLowerCase()))
+  const having = (matches: (code: string) => boolean) => rules.filter(({ code }) => matches(code.toLowerCase()))
   return (
     [
       having((code) => code === wanted),
@@ -30,8 +29,7 @@ export const similarCodes = (rules: ReadonlyArray<RuleInfo>, text: string): Read
 const withoutPrefix = (code: string): string => code.replace(/^.*\./, "")
 
 /** The first sentence of its page. */
-export const summaryOf = ({ page }: RuleInfo): string =>
-  withoutLinks(page.meaning).split(/(?<=\.)\s+|\n/, 1)[0] ?? ""
+export const summaryOf = ({ page }: RuleInfo): string => withoutLinks(page.meaning).split(/(?<=\.)\s+|\n/, 1)[0] ?? ""
 
 const withoutLinks = (markdown: string): string => markdown.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")
 

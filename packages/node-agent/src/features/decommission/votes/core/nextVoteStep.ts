@@ -57,10 +57,7 @@ export const nextVoteStep = (facts: VoteFacts): VoteStep | undefined => {
     return blocked("too few voters can store the change", `repair ${listed(failing)}`)
   const spare = sparesOf(facts)[0]?.id
   if (spare === undefined)
-    return blocked(
-      "no spare machine can take it",
-      "add a machine with coterie join --like FILE, or undrain one"
-    )
+    return blocked("no spare machine can take it", "add a machine with coterie join --like FILE, or undrain one")
   return failing.includes(leader) ? { _tag: "Resign" } : { _tag: "Move", voter, spare }
 }
 
@@ -74,16 +71,13 @@ const votersIn = (zone: string | undefined, facts: VoteFacts): number =>
 const sparesOf = (facts: VoteFacts): ReadonlyArray<Candidate> =>
   facts.candidates
     .filter(({ id, isFit }) => isFit && !voterIds(facts.list).includes(id) && !facts.busy.includes(id))
-    .toSorted(
-      (one, other) => votersIn(one.zone, facts) - votersIn(other.zone, facts) || (one.id < other.id ? -1 : 1)
-    )
+    .toSorted((one, other) => votersIn(one.zone, facts) - votersIn(other.zone, facts) || (one.id < other.id ? -1 : 1))
 
 /** Only a vote that the agents have put into a crowded zone moves on, and only while all is well. */
 const stepForZones = (facts: VoteFacts): VoteStep | undefined => {
   const { busy, candidates, isPaused, list, silent, steady } = facts
   const voters = workingVoters(facts).filter(({ id }) => !busy.includes(id))
-  if (list.moved === undefined || isPaused || silent.length > 0 || voters.length < list.voters.length)
-    return undefined
+  if (list.moved === undefined || isPaused || silent.length > 0 || voters.length < list.voters.length) return undefined
   const crowded = crowdedZone(
     voters.map(({ zone }) => zone),
     candidates.map(({ zone }) => zone)
@@ -91,8 +85,7 @@ const stepForZones = (facts: VoteFacts): VoteStep | undefined => {
   if (crowded === undefined || !voters.some(({ isSpare, zone }) => isSpare === true && zone === crowded))
     return undefined
   const spare = sparesOf(facts).find(
-    ({ id, zone }) =>
-      steady.includes(id) && zone !== undefined && votersIn(zone, facts) + 1 < votersIn(crowded, facts)
+    ({ id, zone }) => steady.includes(id) && zone !== undefined && votersIn(zone, facts) + 1 < votersIn(crowded, facts)
   )
   return spare && { _tag: "Move", voter: undefined, spare: spare.id }
 }
@@ -103,7 +96,5 @@ const surplusVoter = (facts: VoteFacts): string | undefined => {
   const working = workingVoters(facts)
     .toSorted((one, other) => rankOf(other) - rankOf(one))
     .map(({ id }) => id)
-  return [...voterIds(facts.list).filter((id) => !working.includes(id)), ...working].find(
-    (id) => id !== facts.leader
-  )
+  return [...voterIds(facts.list).filter((id) => !working.includes(id)), ...working].find((id) => id !== facts.leader)
 }

@@ -14,9 +14,7 @@ export interface Preference {
 
 /** The replicas that the engine would choose among now: those of the best rank. */
 export const successorsIn = ({ copies, leader }: ReplicaGroup): ReadonlyArray<ReplicaCopy> => {
-  const fit = copies.filter(
-    ({ canLead, member, state }) => member !== leader && canLead && state === "current"
-  )
+  const fit = copies.filter(({ canLead, member, state }) => member !== leader && canLead && state === "current")
   const best = Math.min(...fit.map(({ rank = Infinity }) => rank))
   return fit.filter(({ rank = Infinity }) => rank === best)
 }
@@ -70,8 +68,7 @@ export const objectionTo = ({ group, reason }: Preference, known: Circumstances)
     return `the engine chose ${last.to} when the agents last tried, so they don't try again`
   const problem = known.reading.findings.find(
     ({ blocksRejoin, level, members }) =>
-      (level !== "note" || blocksRejoin === true) &&
-      group.copies.some(({ member }) => members.includes(member))
+      (level !== "note" || blocksRejoin === true) && group.copies.some(({ member }) => members.includes(member))
   )
   if (problem !== undefined) return problem.summary
   const recent = successorsIn(group).find(({ member }) => known.currentFor(member) < known.cooldownMillis)
@@ -79,17 +76,11 @@ export const objectionTo = ({ group, reason }: Preference, known: Circumstances)
 }
 
 /** Says why the group's primary is where it is. */
-export const explainPrimary = (
-  { name, primary }: PrimaryGroup,
-  pending: ReadonlyArray<PendingFailover>
-): string => {
+export const explainPrimary = ({ name, primary }: PrimaryGroup, pending: ReadonlyArray<PendingFailover>): string => {
   const state = `${primary?.name ?? "no server"} is the primary of ${name}`
   const wanted = pending.find(({ group }) => group.name === name)
-  if (wanted === undefined)
-    return `${state}, and no replica that could take over is known to have a better priority`
+  if (wanted === undefined) return `${state}, and no replica that could take over is known to have a better priority`
   const outlook =
-    wanted.waitsFor === undefined
-      ? "the agents are about to hand over"
-      : `it stays for now: ${wanted.waitsFor}`
+    wanted.waitsFor === undefined ? "the agents are about to hand over" : `it stays for now: ${wanted.waitsFor}`
   return `${state}, but ${wanted.reason}; ${outlook}`
 }

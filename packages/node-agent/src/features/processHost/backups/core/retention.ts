@@ -11,7 +11,10 @@ interface Kept {
   readonly isSuspect?: boolean | undefined
 }
 
-/** `superseded` names the files of which another node holds a newer one. A file from the future may be old, and a suspect one damaged, so they replace none. */
+/**
+ * `superseded` names the files of which another node holds a newer one. A file from the future may be old, and a
+ * suspect one damaged, so they replace none.
+ */
 export const expiredAmong = <File extends Kept>(
   files: ReadonlyArray<File>,
   superseded: ReadonlySet<string>,

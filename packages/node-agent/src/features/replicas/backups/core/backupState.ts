@@ -13,10 +13,7 @@ export interface BackupState {
 }
 
 /** Undefined if the group has neither a backup nor a schedule. */
-export const backupStateOf = (
-  { registered }: CoordinatedGroup,
-  { nodes }: ClusterState
-): BackupState | undefined => {
+export const backupStateOf = ({ registered }: CoordinatedGroup, { nodes }: ClusterState): BackupState | undefined => {
   if (registered === undefined) return undefined
   let [age, waited, every] = [Infinity, 0, Infinity]
   for (const { backups, clock } of nodes.values()) {

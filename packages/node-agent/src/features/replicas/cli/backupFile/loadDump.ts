@@ -1,4 +1,7 @@
-/** Builds a SQLite database from an SQL dump. rqlite would take the whole dump as one entry of its log, and would not notice that it is cut off. */
+/**
+ * Builds a SQLite database from an SQL dump. rqlite would take the whole dump as one entry of its log, and would not
+ * notice that it is cut off.
+ */
 import type { DatabaseSync } from "node:sqlite"
 
 import { wideEncoding } from "../../../../config/files/decodeText.ts"
@@ -7,16 +10,13 @@ import { splitStatements, type Statement } from "./core/statements.ts"
 
 /** Judges a file by its first bytes. */
 export const isDump = (head: Uint8Array): boolean =>
-  /^\s*(--|\/\*|(\.dbconfig|PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(
-    new TextDecoder(wideEncoding(head)).decode(head)
-  )
+  /^\s*(--|\/\*|(\.dbconfig|PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(new TextDecoder(wideEncoding(head)).decode(head))
 
 const byHand = "or load it with sqlite3, and give the database"
 
 const cutOff = "the dump is cut off, as it ends within a statement or before its COMMIT; give the whole file"
 
-const lacksSemicolon =
-  "the dump may be cut off, as its last statement has no semicolon; add one if the file is whole"
+const lacksSemicolon = "the dump may be cut off, as its last statement has no semicolon; add one if the file is whole"
 
 /** The output of `.recover` begins with this command of the sqlite3 shell. */
 const shellPreamble = /^\.dbconfig defensive off\b/
@@ -50,8 +50,7 @@ const run = (database: DatabaseSync, { outline, sql }: Statement): void => {
 const remedyFor = (database: DatabaseSync, why: string): string => {
   const table = /^table ['"]?(.+?)['"]? already exists/.exec(why)?.[1]
   const isShadow =
-    table !== undefined &&
-    database.prepare("SELECT type FROM pragma_table_list(?)").get(table)?.["type"] === "shadow"
+    table !== undefined && database.prepare("SELECT type FROM pragma_table_list(?)").get(table)?.["type"] === "shadow"
   return isShadow
     ? "it belongs to a full-text or other virtual table, which rqlite cannot dump as SQL; give the SQLite file that GET /db/backup returns"
     : `correct that, ${byHand}`

@@ -1,4 +1,7 @@
-/** Opens the file of `--from`. Only this machine sees the files beside a SQLite database, so the command makes one whole database of them. */
+/**
+ * Opens the file of `--from`. Only this machine sees the files beside a SQLite database, so the command makes one whole
+ * database of them.
+ */
 import { createReadStream } from "node:fs"
 import { type FileHandle, mkdtemp, open, realpath, rm, stat, statfs, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os"
@@ -11,13 +14,7 @@ import { unpack } from "../../../../runtime/archives/unpack.ts"
 import { isBolt } from "../../../../runtime/backups/countKeys.ts"
 import { describeContent, isSqlite, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
 import { ifMissing } from "../../../../runtime/engines/attempt.ts"
-import {
-  DiskFull,
-  failureFrom,
-  Refused,
-  type ReplicaFailure,
-  tryTo
-} from "../../../../runtime/replicaFailure.ts"
+import { DiskFull, failureFrom, Refused, type ReplicaFailure, tryTo } from "../../../../runtime/replicaFailure.ts"
 import { isDump, loadDump } from "./loadDump.ts"
 
 const opened = (path: string) =>
@@ -50,9 +47,7 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
   // A custom host may read an archive that we cannot, so the agent judges those.
   const head = yield* Effect.promise(() => headOf(path).catch(() => Buffer.alloc(0)))
   if (isDump(head))
-    return yield* built(`load ${path}`, async (target, signal) =>
-      loadDump(await contentOf(path), target, signal)
-    )
+    return yield* built(`load ${path}`, async (target, signal) => loadDump(await contentOf(path), target, signal))
   const journal = isSqlite(head) ? yield* tryTo(`look beside ${path}`, () => journalOf(path)) : undefined
   if (journal === undefined) return { file, sentences: yield* describeUnpacked(path, head) }
   yield* note(`reading ${path} together with ${journal}`)
@@ -74,9 +69,7 @@ const describeUnpacked = Effect.fnUntraced(
   function* (path: string, head: Buffer) {
     const content = yield* tryTo(`read ${path}`, () => unpack(path))
     if (content === undefined || !(isSqlite(head) || isBolt(head))) return yield* describe(path)
-    const copy = yield* built(`unpack ${path}`, (target, signal) =>
-      writeFile(target, withinRoom(content), { signal })
-    )
+    const copy = yield* built(`unpack ${path}`, (target, signal) => writeFile(target, withinRoom(content), { signal }))
     return copy.sentences
   },
   Effect.scoped,

@@ -28,11 +28,7 @@ const headersFor = Effect.fnUntraced(function* ({ passwordFile, username }: Logi
 })
 
 /** Reads the files now. `sentences` say what the backup holds, and `withBackup` adds the files to one request. */
-export const prepareUpload = Effect.fnUntraced(function* (
-  path: string | undefined,
-  group: string,
-  login: LoginFlags
-) {
+export const prepareUpload = Effect.fnUntraced(function* (path: string | undefined, group: string, login: LoginFlags) {
   const client = HttpClient.mapRequest(
     yield* HttpClient.HttpClient,
     HttpClientRequest.setHeaders(yield* headersFor(login))

@@ -1,4 +1,7 @@
-/** What a coordinator remembers between its rounds, and how rounds and steps change that. `coordinate.ts` explains the round. */
+/**
+ * What a coordinator remembers between its rounds, and how rounds and steps change that. `coordinate.ts` explains the
+ * round.
+ */
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
 import { shortDuration } from "../../../../core/shortDuration.ts"
@@ -52,10 +55,7 @@ export const newMemory = (silences: TermMemory["silences"]): TermMemory => ({
 })
 
 /** A group is read no more once the reports show what its last reading did. Returns the groups that were forgotten. */
-export const forgetSettled = (
-  { now, cluster }: Round,
-  { busy, progressByGroup }: TermMemory
-): ReadonlySet<string> => {
+export const forgetSettled = ({ now, cluster }: Round, { busy, progressByGroup }: TermMemory): ReadonlySet<string> => {
   const forgotten = new Set<string>()
   for (const [name, { dueAt, hadPlan, kind }] of progressByGroup) {
     const group = cluster.groups.get(name)

@@ -30,8 +30,7 @@ const backupFailing = rule({
   summary: ({ failing, members }) =>
     `${members[0]} takes no backups of ${fewOf(failing.map(({ group }) => group))}: ${failing[0]?.problem}`,
   page: {
-    meaning:
-      "A node cannot back up its voter. It keeps its latest backup, and other nodes may still take theirs.",
+    meaning: "A node cannot back up its voter. It keeps its latest backup, and other nodes may still take theirs.",
     seen: "Three attempts in a row have failed, or were skipped because the disk would be more than 85 % full. Or `backup.directory` does not respond.",
     remedy:
       "Free some space, shorten `backup.keep`, or grant the permission that the finding names. The node tries again within a minute."
@@ -72,9 +71,4 @@ const backupUnchecked = rule({
   }
 })
 
-export const backupRules: ReadonlyArray<Rule<Round>> = [
-  backupOverdue,
-  backupFailing,
-  backupNotCopied,
-  backupUnchecked
-]
+export const backupRules: ReadonlyArray<Rule<Round>> = [backupOverdue, backupFailing, backupNotCopied, backupUnchecked]

@@ -45,9 +45,7 @@ const lockedOut = (round: Round): ReadonlyArray<Finding> => {
   const refusing = unread.filter((one) => denialOf(one, round) !== undefined)
   const [finding] = permissionMissing.find(round)
   if (finding === undefined || refusing.length === 0) return []
-  const members = refusing.flatMap(({ replicas }) =>
-    replicas.flatMap(({ isRunning, name }) => (isRunning ? name : []))
-  )
+  const members = refusing.flatMap(({ replicas }) => replicas.flatMap(({ isRunning, name }) => (isRunning ? name : [])))
   // Each of these findings covers all groups, so it stays if one of them has another cause.
   const explainsAll =
     refusing.length === unread.length ? ["agent.cannotRead", "group.unknown", "replicas.unavailable"] : []

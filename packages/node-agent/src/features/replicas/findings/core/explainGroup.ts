@@ -37,9 +37,7 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
       ? "the host's wanted() does not name it, so it is left alone"
       : `it should have ${plural(wanted, "voter")}, and ${working} ${working === 1 ? "responds" : "respond"}`,
     ...(outage === undefined ? [] : [outage]),
-    ...voters.flatMap((one) =>
-      one.health && isNotable(one.health) ? describeHealth(one.name, one.health) : []
-    ),
+    ...voters.flatMap((one) => (one.health && isNotable(one.health) ? describeHealth(one.name, one.health) : [])),
     ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
     ...group.replicas.flatMap((one) =>
       one.isRunning || one.problem === undefined ? [] : `${one.name} is not running: ${one.problem}`
@@ -49,9 +47,7 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
     ),
     ...alone.flatMap(({ name, why }) => [why, remedyFor(group, name)]),
     ...strays
-      .filter(
-        (stray) => wanted !== undefined && voters.length > 0 && !alone.some((one) => one.name === stray.name)
-      )
+      .filter((stray) => wanted !== undefined && voters.length > 0 && !alone.some((one) => one.name === stray.name))
       .map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
     ...(wanted === undefined ? [] : explainMoves(group, round)),
     ...(wanted === undefined ? [] : explainTargets(group, round.cluster, round.plan))
@@ -61,8 +57,7 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
 /** Such a group probably serves its clients, so a recovery would only lose writes. */
 const explainRefusal = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> | undefined => {
   const advice =
-    denialOf(group, round)?.remedy ??
-    (group.progress?.isUnauthorized === true ? group.progress.summary : undefined)
+    denialOf(group, round)?.remedy ?? (group.progress?.isUnauthorized === true ? group.progress.summary : undefined)
   if (advice === undefined) return undefined
   return [
     `${group.group} refuses the agents' credentials, so nothing is repaired; it may still serve its clients`,
@@ -103,8 +98,7 @@ const asReported = (name: string, { replicas }: CoordinatedGroup, { nodes }: Rou
   if (node === undefined) return `${name} is named after no node, so nothing is known about it`
   if (!responds(nodes.get(node))) return `the agent beside ${name} does not respond`
   if (replica === undefined) return `the host of ${node} no longer lists ${name}`
-  if (!replica.isRunning)
-    return `${name} is not running${replica.problem === undefined ? "" : `: ${replica.problem}`}`
+  if (!replica.isRunning) return `${name} is not running${replica.problem === undefined ? "" : `: ${replica.problem}`}`
   if (replica.view === undefined) return `${name} is running, and does not respond`
   return `${name} responds, and ${replica.follows === undefined ? "has no leader" : `follows ${replica.follows}`}`
 }
@@ -122,15 +116,10 @@ const explainSilence = (
   if (cluster.nodes.get(node)?.hasTurn === true)
     return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
   if (isDead) return `${silence}, and counts as dead`
-  if (
-    group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true)
-  )
+  if (group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true))
     return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardLine(group, name)}`
   if (group.conflicts.has(name)) return `${name} is quarantined, and is replaced after ${replaceAfter}`
-  if (
-    stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===
-    undefined
-  )
+  if (stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) === undefined)
     return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
   const moved = movedVoter(group)
   const cause = moved?.name === name ? moved.why : "its node is up"
@@ -150,9 +139,7 @@ const explainMoves = (group: CoordinatedGroup, round: Round): ReadonlyArray<stri
     plan.stranded.has(group.group) ? noTarget : undefined,
     obstacleOf(group),
     whyNotRebuilt(group, round) ?? rebuildAdvice(group),
-    ...(isWaiting && policy.mode === "advise"
-      ? ["the agents only advise; replicas.mode: act lets them move it"]
-      : []),
+    ...(isWaiting && policy.mode === "advise" ? ["the agents only advise; replicas.mode: act lets them move it"] : []),
     ...(isWaiting ? balancingHolds(cluster, policy) : [])
   ].filter((sentence) => sentence !== undefined)
   return sentences.length > 0 ? sentences : ["no move of it is planned"]

@@ -1,4 +1,7 @@
-/** The rules about replicas share these functions. A finding names several groups at once, because one dead node affects many. */
+/**
+ * The rules about replicas share these functions. A finding names several groups at once, because one dead node affects
+ * many.
+ */
 import { fewOf } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"

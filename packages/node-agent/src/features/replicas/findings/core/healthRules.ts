@@ -21,8 +21,7 @@ const notRebuilt = rule({
   summary: ({ first, named }, round) =>
     `a damaged voter stays in ${named} (${first.group}: ${whyNotRebuilt(first, round)})`,
   page: {
-    meaning:
-      "The agents do not replace a damaged voter, so its group survives fewer failures than it should.",
+    meaning: "The agents do not replace a damaged voter, so its group survives fewer failures than it should.",
     seen: "The other voters are not a sound majority, no node has room for a successor, the replica was rebuilt less than a day ago, or the agents may not act now.",
     remedy:
       "Fix the cause that the finding names. `coterie group discard` rebuilds the voter, and `coterie group restore` the whole group."

@@ -41,13 +41,10 @@ export const deadMachines = (round: Round): ReadonlyArray<Finding> => {
   const dead = [...Map.groupBy(held, ({ member }) => member.node ?? "")].filter(
     ([node, all]) => cluster.nodes.get(node)?.state === "dead" && all.every(({ member }) => !member.isUp)
   )
-  const lostBy = ({ voters }: CoordinatedGroup) =>
-    voters.filter(({ node }) => dead.some(([id]) => id === node)).length
+  const lostBy = ({ voters }: CoordinatedGroup) => voters.filter(({ node }) => dead.some(([id]) => id === node)).length
   // Each of these findings covers all groups, so it stays if one of them has another cause.
   const explainsAll = [
-    ...(groups.every((one) => workingVoters(one) + lostBy(one) >= (one.wanted ?? 0))
-      ? ["replicas.tooFew"]
-      : []),
+    ...(groups.every((one) => workingVoters(one) + lostBy(one) >= (one.wanted ?? 0)) ? ["replicas.tooFew"] : []),
     ...(groups.every((one) => !plan.stranded.has(one.group) || lostBy(one) > 0) ? ["replicas.stranded"] : [])
   ]
   return machineDown.find(
@@ -66,10 +63,7 @@ export const deadMachines = (round: Round): ReadonlyArray<Finding> => {
 }
 
 /** Without a coordinator, only membership and the engine's findings show a dead machine. */
-export const deadMachinesIn = (
-  gone: ReadonlySet<string>,
-  findings: ReadonlyArray<Finding>
-): ReadonlyArray<Finding> => {
+export const deadMachinesIn = (gone: ReadonlySet<string>, findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
   const silent = findings.flatMap(({ code, members }) => (code === "member.silent" ? members : []))
   const running = new Set(findings.flatMap(({ code, subject }) => (code === "agent.missing" ? subject : [])))
   const remedy = "start it; nothing is repaired until the agents have a coordinator"
@@ -89,11 +83,7 @@ const named = (groups: ReadonlyArray<CoordinatedGroup>): string =>
   `${groups.length === 1 ? "group" : "groups"} ${fewOf(groups.map(({ group }) => group))}`
 
 /** One clause for each thing that the repairs are waiting for. */
-const outlook = (
-  node: string,
-  groups: ReadonlyArray<CoordinatedGroup>,
-  round: Round
-): ReadonlyArray<string> => {
+const outlook = (node: string, groups: ReadonlyArray<CoordinatedGroup>, round: Round): ReadonlyArray<string> => {
   const byState = Map.groupBy(groups, (group) => repairState(node, group, round))
   return [...byState].map(
     ([state, some]) =>
@@ -102,15 +92,10 @@ const outlook = (
 }
 
 /** Undefined while only `replaceAfter` holds the repair back. */
-const repairState = (
-  node: string,
-  group: CoordinatedGroup,
-  { cluster, plan, policy }: Round
-): string | undefined => {
+const repairState = (node: string, group: CoordinatedGroup, { cluster, plan, policy }: Round): string | undefined => {
   if (group.wanted === undefined) return "needs an entry in the registry"
   if (groupState(group) === "unavailable") return "needs a quorum"
-  if (cluster.nodes.get(node)?.hasTurn === true)
-    return "waits for its restart, or for coterie restart --cancel"
+  if (cluster.nodes.get(node)?.hasTurn === true) return "waits for its restart, or for coterie restart --cancel"
   if (policy.mode === "advise") return "needs replicas.mode: act"
   if (!mayActIn(group, cluster, policy)) return policy.isPaused ? "waits for coterie resume" : "is on hold"
   if (group.moves.length > 0) return "is in progress"
@@ -118,16 +103,11 @@ const repairState = (
     (other) => takesReplicas(other) && group.voters.every((voter) => voter.node !== other.id)
   )
   if (!hasSpare) return "needs a spare machine, which coterie join adds"
-  if (plan.stranded.has(group.group))
-    return "finds no suitable machine, as coterie why replicas GROUP explains"
+  if (plan.stranded.has(group.group)) return "finds no suitable machine, as coterie why replicas GROUP explains"
   return group.voters.some((voter) => voter.node === node && !voter.isDead) ? undefined : "is queued"
 }
 
-const countdown = (
-  node: string,
-  groups: ReadonlyArray<CoordinatedGroup>,
-  { cluster, now }: Round
-): string => {
+const countdown = (node: string, groups: ReadonlyArray<CoordinatedGroup>, { cluster, now }: Round): string => {
   const since = groups.flatMap(({ progress, voters }) =>
     voters.flatMap((voter) => (voter.node === node ? (progress?.silentSince.get(voter.name) ?? now) : []))
   )

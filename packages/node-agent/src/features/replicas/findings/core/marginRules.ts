@@ -1,4 +1,7 @@
-/** These rules report a platform that works now, but may not survive the next failure. They apply only where the agents keep the registry. */
+/**
+ * These rules report a platform that works now, but may not survive the next failure. They apply only where the agents
+ * keep the registry.
+ */
 import { listed, plural, type Rule, rule } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
@@ -31,9 +34,7 @@ const largestOn = ({ groupReports }: NodeStatus): ReadonlyArray<string> =>
     .map(({ group }) => group)
 
 const waitingOn = ({ groupReports }: NodeStatus) =>
-  [...groupReports.values()].flatMap(({ replicas }) =>
-    replicas.filter(({ awaitsRoom }) => awaitsRoom === true)
-  )
+  [...groupReports.values()].flatMap(({ replicas }) => replicas.filter(({ awaitsRoom }) => awaitsRoom === true))
 
 export const diskFull = rule({
   code: "replicas.diskFull",
@@ -69,13 +70,10 @@ export const diskFull = rule({
 })
 
 /** The replicas that wait for room, by node. */
-export const waitingForRoom = (round: Round) =>
-  new Map(machinesIn(round).map((node) => [node.id, waitingOn(node)]))
+export const waitingForRoom = (round: Round) => new Map(machinesIn(round).map((node) => [node.id, waitingOn(node)]))
 
 const awaitingVotes = (round: Round): ReadonlyArray<string> =>
-  machinesIn(round).flatMap(({ awaitsVote, id }) =>
-    awaitsVote === true && !isGivenUp(id, round.cluster) ? id : []
-  )
+  machinesIn(round).flatMap(({ awaitsVote, id }) => (awaitsVote === true && !isGivenUp(id, round.cluster) ? id : []))
 
 const awaitsVote = rule({
   code: "replicas.awaitsVote",
@@ -85,8 +83,7 @@ const awaitsVote = rule({
   remedy: ({ subject }) =>
     `stop no other agent until it votes; if that takes more than a minute, run coterie status on ${subject}`,
   page: {
-    meaning:
-      "A new or reinstalled agent cannot vote yet, so the agents may not survive the loss of another voter.",
+    meaning: "A new or reinstalled agent cannot vote yet, so the agents may not survive the loss of another voter.",
     seen: "The agent tells the coordinator that it should have a vote, and has none.",
     remedy: "Wait. The agents add the vote by themselves, if all of them have `decommission.enabled`."
   }

@@ -108,9 +108,7 @@ const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
 }
 
 /** While no replica lists the members, a replica counts as the voter that it last was. */
-const roleOfStray = (
-  { isRetired, name }: CoordinatedGroup["strays"][number],
-  { states, members }: CoordinatedGroup
-) => (members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter")
+const roleOfStray = ({ isRetired, name }: CoordinatedGroup["strays"][number], { states, members }: CoordinatedGroup) =>
+  members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter"
 
 export const noTarget = "no other node can take a replica"

@@ -1,4 +1,7 @@
-/** These rules report problems of the groups in the registry: with their founding, with their deletion, and with rebuilds that have not helped. */
+/**
+ * These rules report problems of the groups in the registry: with their founding, with their deletion, and with
+ * rebuilds that have not helped.
+ */
 import { fewOf, listed, rule, type Rule, shellLine } from "@coterie/election/rules"
 
 import { stallMillis } from "../../operations/core/followEntry.ts"
@@ -65,13 +68,11 @@ const brokenAgain = rule({
   code: "replicas.brokenAgain",
   level: "problem",
   detect: groupsThat((group) => brokenAgainIn(group) !== undefined),
-  summary: ({ first, named }) =>
-    `a rebuilt voter of ${named} has broken too (${first.group}: ${brokenAgainIn(first)})`,
+  summary: ({ first, named }) => `a rebuilt voter of ${named} has broken too (${first.group}: ${brokenAgainIn(first)})`,
   remedy: ({ first }) =>
     `read its log and fix the cause; then ${discardLine(first, brokenAgainIn(first) ?? "")} rebuilds it`,
   page: {
-    meaning:
-      "A rebuild has not helped, so the cause is probably not in the data. Coterie does not try again.",
+    meaning: "A rebuild has not helped, so the cause is probably not in the data. Coterie does not try again.",
     seen: "A host reports a voter as broken that has itself replaced a broken one.",
     remedy: "Read the replica's log, and fix the profile or the disk. `coterie group discard` rebuilds it."
   }
@@ -95,9 +96,4 @@ export const permissionMissing = rule({
   }
 })
 
-export const registryRules: ReadonlyArray<Rule<Round>> = [
-  foundingStalled,
-  deleting,
-  brokenAgain,
-  permissionMissing
-]
+export const registryRules: ReadonlyArray<Rule<Round>> = [foundingStalled, deleting, brokenAgain, permissionMissing]

@@ -1,4 +1,7 @@
-/** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
+/**
+ * Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas`
+ * share these sentences.
+ */
 import { shellLine } from "@coterie/election/rules"
 
 import { recoverFrom } from "../../operations/core/commandLines.ts"
@@ -71,9 +74,7 @@ export const movedVoter = ({ replicas, progress }: CoordinatedGroup) =>
 
 /** For a group whose last inspection has found a damaged voter. */
 export const rebuildAdvice = (group: CoordinatedGroup): string | undefined => {
-  const voter = group.progress?.reading?.members.find(
-    ({ damage, isVoter }) => isVoter && damage !== undefined
-  )
+  const voter = group.progress?.reading?.members.find(({ damage, isVoter }) => isVoter && damage !== undefined)
   return voter && `to rebuild ${voter.name}, run ${discardLine(group, voter.name)}`
 }
 

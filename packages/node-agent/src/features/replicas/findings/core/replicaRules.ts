@@ -114,8 +114,7 @@ export const outdated: Rule<Round> = rule({
     const replicas = [...cluster.groups.values()]
       .flatMap((group) => group.replicas)
       .filter(
-        ({ isOutdated, isRetired, versionProblem }) =>
-          isOutdated === true && !isRetired && versionProblem === undefined
+        ({ isOutdated, isRetired, versionProblem }) => isOutdated === true && !isRetired && versionProblem === undefined
       )
       .map(({ group, node }) => `${group} on ${node}`)
     return replicas.length === 0 ? [] : [{ members: [], replicas: replicas.toSorted() }]

@@ -30,9 +30,7 @@ export const replicasOn = (
   )
   const keptOn = ({ identity, states, members, replicas }: CoordinatedGroup): string | undefined => {
     const here = [...members, ...replicas].filter((one) => one.node === node)
-    return identity !== undefined && here.every(({ name }) => isKept(states.get(name)))
-      ? here[0]?.name
-      : undefined
+    return identity !== undefined && here.every(({ name }) => isKept(states.get(name))) ? here[0]?.name : undefined
   }
   // The sentence names one group, so that it stays short and its command runs as it is.
   const [discard] = held.flatMap((group) => {
@@ -43,15 +41,12 @@ export const replicasOn = (
     const { voters, wanted } = group
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
-    if (isSuspended(group.registered))
-      return `group ${group.group} is suspended: raise its --max-size, or delete it`
+    if (isSuspended(group.registered)) return `group ${group.group} is suspended: raise its --max-size, or delete it`
     if (keptOn(group) !== undefined)
       return `Coterie keeps a replica that may hold the only copy of some writes: if you don't need them, run ${discard}`
     const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
     const isVoter = voters.some((voter) => voter.node === node)
-    return isVoter && seats < wanted
-      ? "too few other nodes can take them: add a node, or undrain one"
-      : undefined
+    return isVoter && seats < wanted ? "too few other nodes can take them: add a node, or undrain one" : undefined
   }
   return [...Map.groupBy(held, whyStays)].map(([stays, groups]) => {
     const obstacles = groups.map(obstacleOf)
@@ -61,8 +56,5 @@ export const replicasOn = (
   })
 }
 
-const mayHaveMemberOn = (
-  node: string,
-  { identity }: CoordinatedGroup,
-  { nodes }: Round["cluster"]
-): boolean => identity?.members.some((name) => nodeOfMember(name, nodes) === node) ?? true
+const mayHaveMemberOn = (node: string, { identity }: CoordinatedGroup, { nodes }: Round["cluster"]): boolean =>
+  identity?.members.some((name) => nodeOfMember(name, nodes) === node) ?? true

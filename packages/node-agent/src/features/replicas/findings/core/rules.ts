@@ -113,8 +113,7 @@ const tooFew = rule({
   code: "replicas.tooFew",
   level: "problem",
   detect: groupsThat(
-    (group) =>
-      isReady(group) && groupState(group) !== "unavailable" && workingVoters(group) < (group.wanted ?? 0)
+    (group) => isReady(group) && groupState(group) !== "unavailable" && workingVoters(group) < (group.wanted ?? 0)
   ),
   summary: ({ isOne, named }) => `${named} ${isOne ? "has" : "have"} fewer working voters than wanted`,
   remedy: ({ first }) => `coterie why replicas ${first.group} says what happens next`,
@@ -129,9 +128,7 @@ const tooFew = rule({
 const tooMany = rule({
   code: "replicas.tooMany",
   level: "problem",
-  detect: groupsThat(
-    ({ intents, voters, wanted = Infinity }) => voters.length > wanted && intents.length === 0
-  ),
+  detect: groupsThat(({ intents, voters, wanted = Infinity }) => voters.length > wanted && intents.length === 0),
   summary: ({ isOne, named }) => `${named} ${isOne ? "has" : "have"} more voters than wanted`,
   remedy: (_, round) => act(round),
   page: {
@@ -147,8 +144,7 @@ const stranded = rule({
   level: "problem",
   detect: groupsThat(({ group }, { plan }) => plan.stranded.has(group)),
   summary: ({ named }) => `no node can take a new replica of ${named}`,
-  remedy: ({ first }) =>
-    `add a node, or see coterie why replicas ${first.group} for what rules the others out`,
+  remedy: ({ first }) => `add a node, or see coterie why replicas ${first.group} for what rules the others out`,
   page: {
     meaning: "A group needs a new replica, and keeps the voters that it has.",
     seen: "Every node that has no replica of the group is dead, drained, restarting or failing, lacks its profile, or has no room on its disk.",
@@ -189,8 +185,7 @@ const deadAgentVoter = rule({
     meaning:
       "A dead node still has a vote in the agents' own election. Without a majority of those voters, nothing is repaired. With the built-in host, the vote moves to a spare after `replicas.replaceAfter`.",
     seen: "Membership has declared a voter of the agents dead, or it has left. A voter that `coterie recover-quorum` has dropped counts until it is replaced.",
-    remedy:
-      "Start the agent. If its node is gone for good, give its vote to another agent with `coterie replace`."
+    remedy: "Start the agent. If its node is gone for good, give its vote to another agent with `coterie replace`."
   }
 })
 
@@ -235,9 +230,7 @@ const unmanaged = rule({
 const foreignMember = rule({
   code: "replicas.foreignMember",
   level: "note",
-  detect: groupsThat(
-    ({ intents, members }) => intents.length === 0 && members.some(({ node }) => node === undefined)
-  ),
+  detect: groupsThat(({ intents, members }) => intents.length === 0 && members.some(({ node }) => node === undefined)),
   summary: ({ first, named }) =>
     `a member of ${named} is named after no node, and is never changed (${first.members.find(({ node }) => node === undefined)?.name})`,
   page: {

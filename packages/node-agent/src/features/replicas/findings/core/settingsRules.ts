@@ -29,18 +29,11 @@ const flagsRefused = rule({
   level: "problem",
   detect: (round: Round) => {
     const vital = lacking(({ refused }) => refused.flatMap((one) => (one.isVital ? [one.name] : [])))(round)
-    const others = lacking((settings) => (isVital(settings) ? [] : settings.refused.map(({ name }) => name)))(
-      round
-    )
-    return [
-      ...vital,
-      ...others.map((one) => Object.assign({ level: "note" as const, subject: "other flags" }, one))
-    ]
+    const others = lacking((settings) => (isVital(settings) ? [] : settings.refused.map(({ name }) => name)))(round)
+    return [...vital, ...others.map((one) => Object.assign({ level: "note" as const, subject: "other flags" }, one))]
   },
-  summary: ({ example, named }) =>
-    `a new replica of ${named} did not start with its group's flags (${example})`,
-  remedy:
-    "find the refused flag in the replica's log, fix it, and restart the replica with its group's flags",
+  summary: ({ example, named }) => `a new replica of ${named} did not start with its group's flags (${example})`,
+  remedy: "find the refused flag in the replica's log, fix it, and restart the replica with its group's flags",
   page: {
     meaning:
       "A new replica runs with only a short list of its group's flags. That is a problem if it lacks rqlite's `-auto-backup` or `-cdc-config`, which stop once it leads. Otherwise it is a note.",
@@ -54,8 +47,7 @@ const listenerLeftOut = rule({
   code: "replicas.listenerLeftOut",
   level: "note",
   detect: lacking(({ listeners }) => listeners),
-  summary: ({ example, named }) =>
-    `a new replica of ${named} listens only at its two reserved addresses (${example})`,
+  summary: ({ example, named }) => `a new replica of ${named} listens only at its two reserved addresses (${example})`,
   remedy: "let the host's start() add the listener, at a port that it has reserved",
   page: {
     meaning:
@@ -69,8 +61,7 @@ const flagsUnread = rule({
   code: "replicas.flagsUnread",
   level: "note",
   detect: lacking(({ isUnread }) => (isUnread === true ? ["copied flags"] : [])),
-  summary: ({ example, named }) =>
-    `no voter of ${named} showed its command line to a new replica (${example})`,
+  summary: ({ example, named }) => `no voter of ${named} showed its command line to a new replica (${example})`,
   remedy: "let the agents read /debug/vars, or set suppliesSettings on the host",
   page: {
     meaning: "A new replica has none of its group's flags, unless its host added them.",

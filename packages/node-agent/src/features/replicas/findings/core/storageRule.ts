@@ -13,8 +13,7 @@ export const cannotDefragment = rule({
         problem === undefined ? [] : { members: [id], subject: `group ${group}`, problem }
       )
     ),
-  summary: ({ members: [node], problem, subject }) =>
-    `${node} cannot reclaim the free space of ${subject}: ${problem}`,
+  summary: ({ members: [node], problem, subject }) => `${node} cannot reclaim the free space of ${subject}: ${problem}`,
   page: {
     meaning:
       "A replica's database stays larger than its data, so the group may reach its quota, or go on refusing writes.",

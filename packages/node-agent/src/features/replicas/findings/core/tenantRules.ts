@@ -1,4 +1,7 @@
-/** These rules report a tenant's limit and CA. None of them holds a restart back, because one tenant must not stop the work on all. */
+/**
+ * These rules report a tenant's limit and CA. None of them holds a restart back, because one tenant must not stop the
+ * work on all.
+ */
 import { fewOf, formatBytes, type Rule, rule, shellLine } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
@@ -13,22 +16,18 @@ const eachThat = (fits: (group: CoordinatedGroup) => boolean) => (round: Round) 
 
 const limitOf = ({ registered }: CoordinatedGroup) => formatBytes(registered?.tenancy?.maxBytes ?? 0)
 
-const raise = ({ group }: CoordinatedGroup) =>
-  `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
+const raise = ({ group }: CoordinatedGroup) => `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
 
 /** Undefined unless the group is suspended. */
 export const whySuspended = (group: CoordinatedGroup): string | undefined =>
-  isSuspended(group.registered)
-    ? `it is suspended, because it has exceeded its limit of ${limitOf(group)}`
-    : undefined
+  isSuspended(group.registered) ? `it is suspended, because it has exceeded its limit of ${limitOf(group)}` : undefined
 
 const suspended = rule({
   code: "replicas.suspended",
   level: "problem",
   atStop: "tolerated",
   detect: eachThat(({ registered }) => isSuspended(registered)),
-  summary: ({ status, subject }) =>
-    `${subject} is suspended, because it has exceeded its limit of ${limitOf(status)}`,
+  summary: ({ status, subject }) => `${subject} is suspended, because it has exceeded its limit of ${limitOf(status)}`,
   remedy: ({ status }) => `raise the limit with ${raise(status)}, or restore or delete the group`,
   page: {
     meaning:
@@ -68,8 +67,7 @@ const caExpires = rule({
   atStop: "tolerated",
   detect: eachThat((group) => expiryOf(group) !== undefined),
   summary: ({ status, subject }) => `a CA of ${subject} is valid only until ${expiryOf(status)}`,
-  remedy: ({ status }) =>
-    `replace it with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
+  remedy: ({ status }) => `replace it with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
   page: {
     meaning: "Once the CA has expired, the group refuses its tenant's clients.",
     seen: "A certificate in the group's `--client-ca` expires within 30 days.",
@@ -80,9 +78,7 @@ const caExpires = rule({
 const withOtherCa = ({ registered, replicas, voters }: CoordinatedGroup) =>
   replicas.filter(
     ({ isRunning, name, tenancy }) =>
-      isRunning &&
-      tenancy?.clientCa !== registered?.tenancy?.clientCa &&
-      voters.some((one) => one.name === name)
+      isRunning && tenancy?.clientCa !== registered?.tenancy?.clientCa && voters.some((one) => one.name === name)
   )
 
 const caPending = rule({

@@ -24,13 +24,11 @@ export const wrongVersion: Rule<Round> = rule({
       problem
     }))
   },
-  summary: ({ names, problem, subject }) =>
-    `the program on ${subject} cannot run ${fewOf(names)}: ${problem}`,
+  summary: ({ names, problem, subject }) => `the program on ${subject} cannot run ${fewOf(names)}: ${problem}`,
   page: {
     meaning:
       "A node gets no new replica of these groups. A replica that it has keeps running, but would stay down after an exit or a reboot.",
     seen: "The version of the profile's program does not fit that of the group's oldest member, or of the program that last ran the replica.",
-    remedy:
-      "Install the version that the finding names. `skipVersionCheck` in the profile overrides the rule."
+    remedy: "Install the version that the finding names. `skipVersionCheck` in the profile overrides the rule."
   }
 })

@@ -1,15 +1,17 @@
 /**
- * Decides what an inspection shows about a group's data. Only physical evidence sets a mark, and only a mark starts a repair.
+ * Decides what an inspection shows about a group's data. Only physical evidence sets a mark, and only a mark starts a
+ * repair.
  *
- * A comparison shows that replicas differ, but not which of them is right. Say a table has `id DEFAULT (random())`, and a client deletes a row by
- * the id that it has read from the leader n1. Only n1 deletes that row, so it now differs from the majority, although it alone has what the client
- * was told. Or n2 and n3 have both dropped a row: they agree, and a second insert of that row fails only on n1. Rebuilding n1 would lose
- * acknowledged writes in both cases.
+ * A comparison shows that replicas differ, but not which of them is right. Say a table has `id DEFAULT (random())`, and
+ * a client deletes a row by the id that it has read from the leader n1. Only n1 deletes that row, so it now differs
+ * from the majority, although it alone has what the client was told. Or n2 and n3 have both dropped a row: they agree,
+ * and a second insert of that row fails only on n1. Rebuilding n1 would lose acknowledged writes in both cases.
  *
- * So a broken page marks its replica, if another replica has passed the same check; `watchDamage.ts` adds what the host has seen of a full disk.
- * Differences and failed writes become lasting findings. They hold back the steps that would spread one side, until an operator chooses a side. A
- * finding ends when all undamaged voters agree: while n1 is down, n2 and n3 prove nothing by agreeing. But a comparison that outvotes one side ends
- * the findings of the majority. No comparison ends a mark.
+ * So a broken page marks its replica, if another replica has passed the same check; `watchDamage.ts` adds what the host
+ * has seen of a full disk. Differences and failed writes become lasting findings. They hold back the steps that would
+ * spread one side, until an operator chooses a side. A finding ends when all undamaged voters agree: while n1 is down,
+ * n2 and n3 prove nothing by agreeing. But a comparison that outvotes one side ends the findings of the majority. No
+ * comparison ends a mark.
  */
 import type { EngineReading, Finding } from "@coterie/election"
 
@@ -25,23 +27,21 @@ export const corruptIn = ({ findings }: EngineReading): ReadonlyArray<string> =>
 
 export const isCorruptEverywhere = ({ findings }: EngineReading): boolean =>
   findings.some(
-    ({ evidence, members }) =>
-      evidence?.kind === "corrupt" && evidence.witnesses.length === 0 && members.length > 1
+    ({ evidence, members }) => evidence?.kind === "corrupt" && evidence.witnesses.length === 0 && members.length > 1
   )
 
 /** No replica's computed values are more right than another's, so the engine's rules tolerate such a difference. */
-export const isDrift = ({ atStop, evidence }: Finding): boolean =>
-  evidence !== undefined && atStop === "tolerated"
+export const isDrift = ({ atStop, evidence }: Finding): boolean => evidence !== undefined && atStop === "tolerated"
 
 /**
- * Whether the finding has a known cause that says nothing new. A difference from a damaged replica is one. So are failed writes where values
- * drift: a statement that names a row by its random id can break a constraint only on the replica that has this id. Then only a comparison counts.
+ * Whether the finding has a known cause that says nothing new. A difference from a damaged replica is one. So are
+ * failed writes where values drift: a statement that names a row by its random id can break a constraint only on the
+ * replica that has this id. Then only a comparison counts.
  */
 export const isExplained = (finding: Finding, has: (kind: MarkKind, name: string) => boolean): boolean => {
   const { evidence, members } = finding
   if (evidence === undefined) return false
-  const areMarked = (names: ReadonlyArray<string>) =>
-    names.length > 0 && names.every((name) => has("damaged", name))
+  const areMarked = (names: ReadonlyArray<string>) => names.length > 0 && names.every((name) => has("damaged", name))
   return (
     areMarked(members) ||
     (evidence.kind !== "corrupt" && areMarked(evidence.witnesses)) ||
@@ -56,9 +56,7 @@ export const knownIn = ({ findings, groups }: EngineReading, marks: Marks) => {
     const { copies = [], name: group = "" } =
       groups.find((one) => one.copies.some(({ member }) => member === name)) ?? {}
     return kind === "drifts"
-      ? copies.some(
-          ({ member }) => drifting.has(member) || markOf(marks, { group, name: member }, kind) !== undefined
-        )
+      ? copies.some(({ member }) => drifting.has(member) || markOf(marks, { group, name: member }, kind) !== undefined)
       : markOf(marks, { group, name }, kind) !== undefined
   }
 }
@@ -71,9 +69,7 @@ const sceneOf = (reading: EngineReading, group: string, marks: Marks) => {
   return {
     copies,
     voters: copies.flatMap(({ canLead, member }) => (canLead ? member : [])),
-    findings: reading.findings.filter(
-      (one) => one.evidence !== undefined && !isExplained(one, knownIn(reading, marks))
-    )
+    findings: reading.findings.filter((one) => one.evidence !== undefined && !isExplained(one, knownIn(reading, marks)))
   }
 }
 
@@ -116,17 +112,11 @@ export const agreed = "a later comparison agreed"
 const asReason = (text: string): string => text.slice(0, 400)
 
 /** The lasting findings that an inspection of one group begins or ends. */
-export const findingChanges = (
-  reading: EngineReading,
-  group: string,
-  marks: Marks
-): ReadonlyArray<FindingChange> => {
+export const findingChanges = (reading: EngineReading, group: string, marks: Marks): ReadonlyArray<FindingChange> => {
   const { copies, findings, voters } = sceneOf(reading, group, marks)
   const openOf = (name: string, kind: MarkKind) => markOf(marks, { group, name }, kind)
   const begin = (names: ReadonlyArray<string>, kind: MarkKind, { summary }: Finding) =>
-    names.flatMap((name) =>
-      openOf(name, kind) ? [] : { group, name, kind, isSet: true, reason: asReason(summary) }
-    )
+    names.flatMap((name) => (openOf(name, kind) ? [] : { group, name, kind, isSet: true, reason: asReason(summary) }))
   const end = (names: ReadonlyArray<string>, kinds: ReadonlyArray<MarkKind>) =>
     names.flatMap((name) =>
       kinds.flatMap((kind) => (openOf(name, kind) ? { group, name, kind, isSet: false, reason: agreed } : []))
@@ -134,16 +124,12 @@ export const findingChanges = (
   const changes = findings.flatMap((finding): ReadonlyArray<FindingChange> => {
     const { evidence: { kind, witnesses = [] } = {}, members } = finding
     if (kind === "corrupt") return []
-    if (isDrift(finding))
-      return voters.some((name) => openOf(name, "drifts")) ? [] : begin(members, "drifts", finding)
+    if (isDrift(finding)) return voters.some((name) => openOf(name, "drifts")) ? [] : begin(members, "drifts", finding)
     if (kind === "failedWrites" || !members.some((name) => voters.includes(name)))
       return begin(members, "differs", finding)
     const isDecided = keepsMajority(voters, witnesses)
     if (isDecided)
-      return [
-        ...begin(members, "differs", finding),
-        ...(findings.length === 1 ? end(witnesses, ["differs"]) : [])
-      ]
+      return [...begin(members, "differs", finding), ...(findings.length === 1 ? end(witnesses, ["differs"]) : [])]
     // Without a majority, each side is in doubt, unless an earlier comparison had one.
     const sides = [...members, ...witnesses.filter((name) => voters.includes(name))]
     return voters.some((name) => openOf(name, "differs")) ? [] : begin(sides, "differs", finding)

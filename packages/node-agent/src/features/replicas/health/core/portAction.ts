@@ -14,7 +14,10 @@ interface PortFacts extends ClientRules {
   readonly isReady: boolean
 }
 
-/** The agent keeps renewing a closure for a state that passes, so that a dead agent leaves no port closed. This outlasts its restart. */
+/**
+ * The agent keeps renewing a closure for a state that passes, so that a dead agent leaves no port closed. This outlasts
+ * its restart.
+ */
 const renewedMillis = 20_000
 
 export const portAction = (facts: PortFacts): Pick<GroupPort, "action" | "reopenAfterMillis"> => {
@@ -22,9 +25,7 @@ export const portAction = (facts: PortFacts): Pick<GroupPort, "action" | "reopen
   if (isLeaving) return { action: "drain" }
   // The forwarder follows the process itself, and knows of its end and its return before the next poll does.
   if (health.state !== "down" && !takesClients(health, facts))
-    return health.state === "isolated"
-      ? { action: "drain", reopenAfterMillis: renewedMillis }
-      : { action: "drain" }
+    return health.state === "isolated" ? { action: "drain", reopenAfterMillis: renewedMillis } : { action: "drain" }
   if (busyMillis > 0) return { action: "drain", reopenAfterMillis: busyMillis }
   return { action: isReady ? "open" : "keep" }
 }

@@ -1,4 +1,7 @@
-/** Adds the replicas' health to a reading. Every handover and stop goes by a reading, so none of them needs a rule of its own. */
+/**
+ * Adds the replicas' health to a reading. Every handover and stop goes by a reading, so none of them needs a rule of
+ * its own.
+ */
 import type { EngineReading, Finding, ReplicaCopy } from "@coterie/election"
 import { listed, rule, shellLine } from "@coterie/election/rules"
 
@@ -59,8 +62,7 @@ const drifts = rule({
   atStop: "tolerated",
   detect: byGroup("drifts"),
   summary: ({ group, reason }) => `group ${group}: ${reason}`,
-  remedy:
-    "have the client send the value, instead of a DEFAULT or a trigger that uses the time or a random number",
+  remedy: "have the client send the value, instead of a DEFAULT or a trigger that uses the time or a random number",
   page: {
     meaning:
       "Each replica computes some values by itself, so clients see other values after a failover. A statement that selects rows by such a value changes different rows on each replica. The note holds nothing back.",
@@ -74,14 +76,12 @@ const uncompared = rule({
   level: "note",
   atStop: "tolerated",
   detect: byGroup("diskFull"),
-  summary: ({ group, members }) =>
-    `group ${group}: ${listed(members)} may have skipped writes on a full disk`,
+  summary: ({ group, members }) => `group ${group}: ${listed(members)} may have skipped writes on a full disk`,
   remedy: "wait for the next comparison, which needs all voters and a pause between two writes",
   page: {
     meaning: "A replica kept running on a full disk, and has not been compared with all other voters since.",
     seen: "An agent of an earlier release has stored that the disk was full.",
-    remedy:
-      "Wait. If the group's writes never pause, compare the data yourself, and run `coterie group clear-mark`."
+    remedy: "Wait. If the group's writes never pause, compare the data yourself, and run `coterie group clear-mark`."
   }
 })
 
@@ -98,17 +98,14 @@ export const withHealth = (
   const marked = all.filter(({ health }) => health.state === "damaged")
   const has = knownIn(reading, marks)
   const isMarked = (name: string) => marked.some((one) => one.name === name)
-  const stored: Stored = (kind) =>
-    all.flatMap((one) => (isMarked(one.name) ? [] : (markOf(marks, one, kind) ?? [])))
+  const stored: Stored = (kind) => all.flatMap((one) => (isMarked(one.name) ? [] : (markOf(marks, one, kind) ?? [])))
   const lasting = [differs, drifts, uncompared].flatMap(({ find }) => find(stored))
   // The stored finding stands for the engine's, which comes and goes with the depth of a reading.
   const isStored = (finding: Finding) =>
     finding.evidence !== undefined &&
     finding.evidence.kind !== "corrupt" &&
     finding.level !== "outage" &&
-    finding.members.every((name) =>
-      stored(isDrift(finding) ? "drifts" : "differs").some((one) => one.name === name)
-    )
+    finding.members.every((name) => stored(isDrift(finding) ? "drifts" : "differs").some((one) => one.name === name))
   const states = new Map(all.map(({ health, name }) => [name, health.state]))
   const ranked = (copy: ReplicaCopy): ReplicaCopy => {
     const state = states.get(copy.member)

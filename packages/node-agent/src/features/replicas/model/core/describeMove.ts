@@ -3,8 +3,7 @@ export const describeMove = (move: {
   readonly group: string
   readonly from?: string | undefined
   readonly to: string
-}): string =>
-  `${move.group}: ${move.from === undefined ? `a new replica on ${move.to}` : `${move.from} -> ${move.to}`}`
+}): string => `${move.group}: ${move.from === undefined ? `a new replica on ${move.to}` : `${move.from} -> ${move.to}`}`
 
 /** Why a move is made, by its cause. */
 export const moveReasons = {
@@ -16,5 +15,4 @@ export const moveReasons = {
 } as const
 
 /** What `restart` prints while it waits for a move. */
-export const movingReplica = (move: Parameters<typeof describeMove>[0]) =>
-  `a replica is moving (${describeMove(move)})`
+export const movingReplica = (move: Parameters<typeof describeMove>[0]) => `a replica is moving (${describeMove(move)})`

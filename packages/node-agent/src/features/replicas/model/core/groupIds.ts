@@ -16,8 +16,7 @@ export const hasBeenReady = ({ record }: Held): boolean => record?.wanted !== un
 
 /** Whether a tombstone applies to the replica. */
 export const isDeleted = (replica: Held, { abandoned, deleted }: EndedIds): boolean =>
-  deleted.includes(replica.spec?.id ?? "") ||
-  (abandoned.includes(replica.spec?.id ?? "") && !hasBeenReady(replica))
+  deleted.includes(replica.spec?.id ?? "") || (abandoned.includes(replica.spec?.id ?? "") && !hasBeenReady(replica))
 
 /** By id, how it has ended. */
 export type Ends = ReadonlyMap<string, keyof EndedIds>
@@ -54,5 +53,4 @@ export const withTombstone = ({ deletions = [] }: RegistryEntry, tombstone: Tomb
 export const isGroupName = (name: string): boolean => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(name)
 
 /** Fewer voters survive no failure. */
-export const isValidCount = (replicas: number) =>
-  Number.isInteger(replicas) && replicas >= 3 && replicas <= 15
+export const isValidCount = (replicas: number) => Number.isInteger(replicas) && replicas >= 3 && replicas <= 15

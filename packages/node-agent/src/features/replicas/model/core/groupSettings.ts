@@ -1,9 +1,10 @@
 /**
  * A group's settings are one value with one revision: its number of replicas, its port, and its tenancy.
  *
- * The registry owns the value, and each replica's node keeps a copy, from which a lost registry is restored. So every path must carry all of it. If a
- * recovery copied only the number of replicas, the tenant's CA would be gone as soon as the registry was lost too. The stored fields are those of
- * earlier releases, so a node's record has `wanted` where the registry has `replicas`.
+ * The registry owns the value, and each replica's node keeps a copy, from which a lost registry is restored. So every
+ * path must carry all of it. If a recovery copied only the number of replicas, the tenant's CA would be gone as soon as
+ * the registry was lost too. The stored fields are those of earlier releases, so a node's record has `wanted` where the
+ * registry has `replicas`.
  */
 import type { MembershipRecord, Tenancy } from "../records.ts"
 import type { GroupSpec } from "../RegistryEntry.ts"
@@ -28,9 +29,8 @@ export const recordedIn = ({ port, revision, tenancy, wanted }: RecordedSettings
 })
 
 /** Undefined until the group has been ready. */
-export const settingsIn = ({ port, revision, tenancy, wanted }: RecordedSettings = {}):
-  | GroupSettings
-  | undefined => (wanted === undefined ? undefined : { replicas: wanted, port, revision, tenancy })
+export const settingsIn = ({ port, revision, tenancy, wanted }: RecordedSettings = {}): GroupSettings | undefined =>
+  wanted === undefined ? undefined : { replicas: wanted, port, revision, tenancy }
 
 /** `after`, with the port of `before` if it has none. A coordinator of an earlier release drops the port. */
 export const keepingPort = <Settings extends Pick<GroupSettings, "port">>(
@@ -63,9 +63,7 @@ export const areSame = (one: RecordedSettings, other: RecordedSettings): boolean
 /** The spec with the next revision, or the same spec if nothing changes. */
 export const withSettings = (spec: GroupSpec, change: Partial<GroupSettings>): GroupSpec => {
   const after = { ...spec, ...change }
-  return areSame(asRecorded(spec), asRecorded(after))
-    ? spec
-    : { ...after, revision: (spec.revision ?? 0) + 1 }
+  return areSame(asRecorded(spec), asRecorded(after)) ? spec : { ...after, revision: (spec.revision ?? 0) + 1 }
 }
 
 /** Other data may fit the limit, and so may the same data under another limit. If not, the group is suspended again. */

@@ -3,7 +3,9 @@ import type { Mark } from "../Mark.ts"
 import { keyOf, type Named } from "./membershipRecord.ts"
 
 /**
- * Only `damaged` starts a repair. The others are findings, which a comparison ends; `health/core/judgeData.ts` has the rule.
+ * Only `damaged` starts a repair. The others are findings, which a comparison ends; `health/core/judgeData.ts` has the
+ * rule.
+ *
  * - `drifts`: it differs only in values that each replica computes by itself.
  * - `diskFull`: an earlier release saw its disk full, and has not compared it since.
  * - `differs`: its data differs from that of other replicas.
@@ -20,11 +22,7 @@ export type Marks = ReadonlyMap<string, Mark>
 export const markKey = (replica: Named, kind: string): string => `${keyOf(replica)} ${kind}`
 
 /** Undefined unless it is set. */
-export const markOf = (
-  marks: Marks | undefined,
-  replica: Named,
-  kind: MarkKind = "damaged"
-): Mark | undefined => {
+export const markOf = (marks: Marks | undefined, replica: Named, kind: MarkKind = "damaged"): Mark | undefined => {
   const mark = marks?.get(markKey(replica, kind))
   return mark?.isSet === true ? mark : undefined
 }
@@ -48,7 +46,5 @@ export const mergeMarks = (known: Marks, heard: ReadonlyArray<Mark>): Marks => {
     merged.delete(key)
     merged.set(key, { ...known.get(key), ...mark })
   }
-  return new Map(
-    [...merged].toSorted(([, one], [, other]) => importanceOf(one) - importanceOf(other)).slice(-marksMax)
-  )
+  return new Map([...merged].toSorted(([, one], [, other]) => importanceOf(one) - importanceOf(other)).slice(-marksMax))
 }

@@ -1,4 +1,7 @@
-/** A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the coordinator assigns. */
+/**
+ * A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the
+ * coordinator assigns.
+ */
 import type { LocalView } from "../nodeCalls.ts"
 import type { Assignment, MembershipRecord } from "../records.ts"
 import { keepingPort, recordedIn } from "./groupSettings.ts"
@@ -21,7 +24,10 @@ export const afterView = (before: MembershipRecord, view: LocalView): Membership
   })
 }
 
-/** The chain may move on before a new replica first responds, so that its first list is already old: it may not even show its own promotion. */
+/**
+ * The chain may move on before a new replica first responds, so that its first list is already old: it may not even
+ * show its own promotion.
+ */
 const expectedAtFirst = ({ identity, joined, name }: MembershipRecord, { leader, voters }: LocalView) =>
   joined === undefined ||
   identity === undefined ||
@@ -30,17 +36,13 @@ const expectedAtFirst = ({ identity, joined, name }: MembershipRecord, { leader,
     : identity.voters
 
 /** An assignment that arrives late changes nothing. */
-export const afterAssignment = (
-  before: MembershipRecord,
-  { identity, isDoubtful, joined, ...settings }: Assignment
-) =>
+export const afterAssignment = (before: MembershipRecord, { identity, isDoubtful, joined, ...settings }: Assignment) =>
   before.identity !== undefined && identity !== undefined && isLater(before.identity, identity)
     ? before
     : withoutSettledJump({
         ...before,
         // Calls between agents drop the fields of later releases.
-        identity:
-          identity && identity.id === before.identity?.id ? { ...before.identity, ...identity } : identity,
+        identity: identity && identity.id === before.identity?.id ? { ...before.identity, ...identity } : identity,
         isDoubtful,
         joined,
         ...(settings.wanted !== undefined && keepingPort(before, recordedIn(settings)))
@@ -49,9 +51,7 @@ export const afterAssignment = (
 /** The agent may only have missed some changes of its group. */
 const withoutSettledJump = (record: MembershipRecord): MembershipRecord => {
   const { identity, voters = [] } = record
-  return identity !== undefined && agree(voters, identity.voters)
-    ? { ...record, hasJumped: undefined }
-    : record
+  return identity !== undefined && agree(voters, identity.voters) ? { ...record, hasJumped: undefined } : record
 }
 
 /** Whether clients must stay away from the replica. A node knows this without a coordinator. */

@@ -41,8 +41,7 @@ export const healthOf = (replica: Named & Observation, marks: Marks | undefined)
   replicaHealth(replica, markOf(marks, replica))
 
 /** An election ends sooner. */
-export const isolationMillis = (electionTimeoutMillis = 0): number =>
-  Math.max(10_000, 3 * electionTimeoutMillis)
+export const isolationMillis = (electionTimeoutMillis = 0): number => Math.max(10_000, 3 * electionTimeoutMillis)
 
 /** Whether the replica may be backed up, or take over as leader. An unknown one must pass the step's own checks. */
 export const isUsable = ({ state }: ReplicaHealth): boolean =>
@@ -55,24 +54,17 @@ export interface ClientRules {
   readonly isMajorityDamaged: boolean
 }
 
-export const takesClients = (
-  health: ReplicaHealth,
-  { isMajorityDamaged, requireLeader }: ClientRules
-): boolean => {
+export const takesClients = (health: ReplicaHealth, { isMajorityDamaged, requireLeader }: ClientRules): boolean => {
   if (health.state === "damaged") return isMajorityDamaged
   return health.state === "isolated" ? requireLeader !== true : isUsable(health)
 }
 
-export const isMajorityDamaged = (
-  group: string,
-  voters: ReadonlyArray<string> = [],
-  marks?: Marks
-): boolean => 2 * voters.filter((name) => markOf(marks, { group, name }) !== undefined).length > voters.length
+export const isMajorityDamaged = (group: string, voters: ReadonlyArray<string> = [], marks?: Marks): boolean =>
+  2 * voters.filter((name) => markOf(marks, { group, name }) !== undefined).length > voters.length
 
 /** Such as "n1.3fa2c01b is hung: its disk hangs". */
 export const describeHealth = (name: string, { reason, state }: ReplicaHealth): string =>
   `${name} is ${state}${reason === undefined ? "" : `: ${reason}`}`
 
 /** Whether it says more than that the replica is up or down. */
-export const isNotable = ({ state }: ReplicaHealth): boolean =>
-  !["down", "healthy", "unknown"].includes(state)
+export const isNotable = ({ state }: ReplicaHealth): boolean => !["down", "healthy", "unknown"].includes(state)

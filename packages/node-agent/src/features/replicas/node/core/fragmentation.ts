@@ -7,8 +7,8 @@ const mebibyte = 2 ** 20
 const roomyShare = 0.8
 
 /**
- * `fragmented`: defragment it. `roomy`: its group's alarm is on, but not because of this replica. `last` is the reading after its last
- * defragmentation, whose free space no further one would gain.
+ * `fragmented`: defragment it. `roomy`: its group's alarm is on, but not because of this replica. `last` is the reading
+ * after its last defragmentation, whose free space no further one would gain.
  */
 export const storageState = (
   now: StorageReading,
@@ -25,7 +25,10 @@ export const storageState = (
   return mayHideGain || gain >= Math.min(32 * mebibyte, quotaBytes / 10) ? "fragmented" : undefined
 }
 
-/** What to remember as `last`. A compaction may have waited for the defragmentation, so what it has freed since is still to be gained. */
+/**
+ * What to remember as `last`. A compaction may have waited for the defragmentation, so what it has freed since is still
+ * to be gained.
+ */
 export const baselineOf = (before: StorageReading, after: StorageReading): StorageReading => ({
   ...after,
   usedBytes: Math.min(after.sizeBytes, Math.max(before.usedBytes, after.usedBytes)),

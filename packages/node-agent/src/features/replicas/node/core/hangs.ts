@@ -15,12 +15,7 @@ interface Process {
   readonly isSuspended: boolean
 }
 
-export const afterPoll = (
-  before: Liveness | undefined,
-  { id }: Process,
-  responds: boolean,
-  now: number
-): Liveness => {
+export const afterPoll = (before: Liveness | undefined, { id }: Process, responds: boolean, now: number): Liveness => {
   const isSameProcess = before?.processId === id
   // A response that comes together with a new process may still be from the one before.
   if (responds && (isSameProcess || before === undefined))

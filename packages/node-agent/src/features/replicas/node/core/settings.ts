@@ -5,7 +5,10 @@ import type { ReplicaSettings, StartRecord } from "../../model/records.ts"
 /** Starts in a row that end at once, before the flags are blamed. The coordinator gives a move up at the fifth. */
 const exitsMax = 3
 
-/** The record for a start. The flags of the first start stay, because the voter that had them may be down at a later one. */
+/**
+ * The record for a start. The flags of the first start stay, because the voter that had them may be down at a later
+ * one.
+ */
 export const recordFor = (
   before: StartRecord,
   launch: Launch | undefined,
@@ -16,15 +19,11 @@ export const recordFor = (
   const isRefused = exits >= exitsMax && extras.some(({ isForVoters }) => role === "voter" || !isForVoters)
   // A voter-only flag is the likely cause if the learner ran with all others.
   const suspects =
-    role === "voter" && extras.some((one) => one.isForVoters)
-      ? extras.filter((one) => one.isForVoters)
-      : extras
+    role === "voter" && extras.some((one) => one.isForVoters) ? extras.filter((one) => one.isForVoters) : extras
   return {
     ...before,
     flags,
-    refused: isRefused
-      ? suspects.map(({ kind, name }) => ({ name, isVital: kind === "vital" }))
-      : before.refused,
+    refused: isRefused ? suspects.map(({ kind, name }) => ({ name, isVital: kind === "vital" })) : before.refused,
     listeners: [...new Set([...before.listeners, ...(launch?.listeners ?? [])])],
     isUnread: launch === undefined ? before.isUnread : flags === undefined
   }
@@ -39,18 +38,17 @@ export const withFlags = (
   role: "learner" | "voter"
 ): ReadonlyArray<string> => {
   const taken = new Set([...own.map(nameOf), ...refused.map(({ name }) => name)])
-  const added = flags.filter(
-    ({ isForVoters, name }) => !taken.has(name) && (role === "voter" || !isForVoters)
-  )
+  const added = flags.filter(({ isForVoters, name }) => !taken.has(name) && (role === "voter" || !isForVoters))
   return [program, ...added.map(({ argument }) => argument), ...own]
 }
 
-/** The differences that keep a learner from its vote. Flags that the engine has refused have a finding instead, so that the move ends. */
+/**
+ * The differences that keep a learner from its vote. Flags that the engine has refused have a finding instead, so that
+ * the move ends.
+ */
 export const blockingDifferences = (
   differsIn: ReadonlyArray<string>,
   settings: ReplicaSettings | undefined
 ): ReadonlyArray<string> =>
   // Nothing is reported if the host supplies the settings, or an agent of an earlier release has started the replica.
-  settings === undefined
-    ? []
-    : differsIn.filter((setting) => !settings.refused.some(({ name }) => name === setting))
+  settings === undefined ? [] : differsIn.filter((setting) => !settings.refused.some(({ name }) => name === setting))

@@ -40,8 +40,9 @@ export const roundedSize = (bytes: number | undefined): number | undefined => {
   return Math.ceil(bytes / step) * step
 }
 
-/** A process's memory as its node reports it. It rises and falls with each collection of garbage, so only a clear change counts. */
+/**
+ * A process's memory as its node reports it. It rises and falls with each collection of garbage, so only a clear change
+ * counts.
+ */
 export const steadyMemory = (reported: number | undefined, bytes: number | undefined): number | undefined =>
-  reported !== undefined && bytes !== undefined && Math.abs(bytes - reported) <= tolerance * reported
-    ? reported
-    : bytes
+  reported !== undefined && bytes !== undefined && Math.abs(bytes - reported) <= tolerance * reported ? reported : bytes

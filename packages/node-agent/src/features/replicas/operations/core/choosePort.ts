@@ -16,10 +16,7 @@ export const whyNoPorts = (
 ): string | undefined => {
   const byAddress = Map.groupBy(nodes, ({ forwarder }) => forwarder?.address)
   const names = (some: typeof nodes) => listed(some.map(({ id }) => id).toSorted())
-  const [lacking, sharing] = [
-    byAddress.get(undefined),
-    [...byAddress.values()].find(({ length }) => length > 1)
-  ]
+  const [lacking, sharing] = [byAddress.get(undefined), [...byAddress.values()].find(({ length }) => length > 1)]
   if (lacking !== undefined)
     return `a group's port needs an agent of this release with replicas.host on ${names(lacking)}`
   return sharing && `${names(sharing)} have the same address, so they cannot listen at the same port`
@@ -56,7 +53,10 @@ const portsOfDeleted = (cluster: ClusterState) =>
     })
   )
 
-/** A node that has missed a change of another group's port still serves that group at the old port, and clients would write to the wrong one. */
+/**
+ * A node that has missed a change of another group's port still serves that group at the old port, and clients would
+ * write to the wrong one.
+ */
 export const whyNotFreedYet = (group: string, cluster: ClusterState): string | undefined => {
   for (const [other, entry] of cluster.entries ?? []) {
     if (other === group || (entry.group?.revision ?? 0) === 0) continue
@@ -89,11 +89,11 @@ export const defaultPort = (
   return freed.find((port) => port >= first && port <= last && !holders.has(port))
 }
 
-/** A registry may have lost the port, so a majority of the voters must show that the group has none. A silent agent may be an old one. */
-export const needsPort = (
-  { identity, registered, replicas }: CoordinatedGroup,
-  cluster: ClusterState
-): boolean =>
+/**
+ * A registry may have lost the port, so a majority of the voters must show that the group has none. A silent agent may
+ * be an old one.
+ */
+export const needsPort = ({ identity, registered, replicas }: CoordinatedGroup, cluster: ClusterState): boolean =>
   registered !== undefined &&
   registered.port === undefined &&
   identity !== undefined &&

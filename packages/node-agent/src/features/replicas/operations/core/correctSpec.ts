@@ -1,22 +1,25 @@
 /**
  * Decides which record wins when the registry and the nodes disagree about a group.
  *
- * The registry normally wins, because a node may return from an old disk image. But the registry can go back in time too: `coterie recover-quorum`
- * continues from a voter that may have missed the last writes. Say an operator has recovered a group from n3, which changed its id from A to B, and
- * the registry then returns to A. If it won, the replicas of B would be quarantined, with every write since the recovery.
+ * The registry normally wins, because a node may return from an old disk image. But the registry can go back in time
+ * too: `coterie recover-quorum` continues from a voter that may have missed the last writes. Say an operator has
+ * recovered a group from n3, which changed its id from A to B, and the registry then returns to A. If it won, the
+ * replicas of B would be quarantined, with every write since the recovery.
  *
  * So the nodes overrule the registry in two cases:
  *
- * - The group is missing. It is put back under its latest id that has been ready, if a majority of that id's last confirmed voters shows it. With the
- *   voters n1, n2 and n3, n1 alone is not enough: it may have been down while the group was deleted. The group then stays out of the registry, and n1
- *   keeps its data.
- * - The registry has lost a committed change. Nodes store a change only after its commit, so one node is proof enough. An id that is known as deleted
- *   leaves the registry, as does an abandoned creation. An id that is known as voided, or that a later recovery supersedes, gives way to the latest
- *   id that has been ready. Settings with a higher `revision` replace the registry's. A creation that merely has no replica gives way to another id
- *   only if that id has a majority.
+ * - The group is missing. It is put back under its latest id that has been ready, if a majority of that id's last
+ *   confirmed voters shows it. With the voters n1, n2 and n3, n1 alone is not enough: it may have been down while the
+ *   group was deleted. The group then stays out of the registry, and n1 keeps its data.
+ * - The registry has lost a committed change. Nodes store a change only after its commit, so one node is proof enough. An
+ *   id that is known as deleted leaves the registry, as does an abandoned creation. An id that is known as voided, or
+ *   that a later recovery supersedes, gives way to the latest id that has been ready. Settings with a higher `revision`
+ *   replace the registry's. A creation that merely has no replica gives way to another id only if that id has a
+ *   majority.
  *
- * Neither case revives an id that is known as deleted or voided. So before an id changes, `keepRegistry.ts` asks all living agents which ids have
- * ended. A replica on a decommissioned node is no witness for an id, because that node may have missed a deletion.
+ * Neither case revives an id that is known as deleted or voided. So before an id changes, `keepRegistry.ts` asks all
+ * living agents which ids have ended. A replica on a decommissioned node is no witness for an id, because that node may
+ * have missed a deletion.
  */
 import { endOf, type Ends, isOutsider, withId } from "../../model/core/groupIds.ts"
 import { isLaterThan, keepingPort, settingsIn } from "../../model/core/groupSettings.ts"
@@ -84,20 +87,17 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
   return follows !== undefined && voters >= 3 ? voters : undefined
 }
 
-/** Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the order. */
-const supersedes = (
-  { hasMajority, identity }: OtherId,
-  spec: GroupSpec,
-  status: CoordinatedGroup
-): boolean => {
+/**
+ * Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the
+ * order.
+ */
+const supersedes = ({ hasMajority, identity }: OtherId, spec: GroupSpec, status: CoordinatedGroup): boolean => {
   if (spec.founding !== undefined) return hasMajority && status.replicas.every((one) => isOutsider(one, spec))
   return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
 }
 
 const withLostChange = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {
-  const later = settingsIn(
-    replicas.find((one) => !isOutsider(one, spec) && isLaterThan(one.record, spec))?.record
-  )
+  const later = settingsIn(replicas.find((one) => !isOutsider(one, spec) && isLaterThan(one.record, spec))?.record)
   return later === undefined ? spec : { ...spec, ...keepingPort(spec, later) }
 }
 
@@ -107,7 +107,10 @@ const withLostPort = (spec: GroupSpec, { cluster, status }: GroupSnapshot): Grou
   return port === spec.port ? spec : { ...spec, port }
 }
 
-/** The latest port that these replicas' nodes have stored. A recovery keeps the port, so the replicas that it has voided count last. */
+/**
+ * The latest port that these replicas' nodes have stored. A recovery keeps the port, so the replicas that it has voided
+ * count last.
+ */
 export const recordedPort = (replicas: ReadonlyArray<ReportedReplica>, ends: Ends | undefined) => {
   const rankOf = (one: ReportedReplica) => (endOf(one, ends) === undefined ? (one.record?.revision ?? 0) : -1)
   return replicas

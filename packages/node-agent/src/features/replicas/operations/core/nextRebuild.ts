@@ -1,4 +1,7 @@
-/** Decides when the agents give a damaged voter up by themselves. Until then it keeps its seat, and still counts towards the majority. */
+/**
+ * Decides when the agents give a damaged voter up by themselves. Until then it keeps its seat, and still counts towards
+ * the majority.
+ */
 import { shellLine } from "@coterie/election/rules"
 
 import { makeTargetFilter, penaltyOf, takesReplicas } from "../../scheduler/core/filters.ts"
@@ -20,8 +23,7 @@ const holdOf = (name: string, status: CoordinatedGroup, { cluster, policy }: Rou
   if (2 * sound.length <= voters.length) return "too few sound voters respond; start the others"
   if (replicas.some((one) => one.name === name && one.spec?.isRebuilt === true))
     return `it was rebuilt less than a day ago; fix the cause, and run ${shellLine(["coterie", "group", "discard", group, name])}`
-  if (!hasPlace(name, status, cluster))
-    return "no node can take its successor; add a machine, or free some space"
+  if (!hasPlace(name, status, cluster)) return "no node can take its successor; add a machine, or free some space"
   if (policy.mode !== "act") return "the agents only advise; set replicas.mode: act"
   if (policy.isPaused) return "the agents are paused; run coterie resume"
   return voters.some(({ node = "" }) => cluster.nodes.get(node)?.hasTurn === true)
@@ -34,9 +36,8 @@ const hasPlace = (name: string, group: CoordinatedGroup, cluster: Round["cluster
   const replicas = group.voters.flatMap((one) => (one.name === name ? [] : (one.node ?? [])))
   const [filter, wanted] = [makeTargetFilter(cluster), group.wanted ?? 0]
   const fits = (to: string) =>
-    penaltyOf(
-      filter({ group, wanted, replicas, from: undefined, to, isRepair: true, arrivingBytes: () => 0 })
-    ) < Infinity
+    penaltyOf(filter({ group, wanted, replicas, from: undefined, to, isRepair: true, arrivingBytes: () => 0 })) <
+    Infinity
   return (
     replicas.length >= wanted ||
     [...cluster.nodes.values()].some(

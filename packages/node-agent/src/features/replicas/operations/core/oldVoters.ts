@@ -1,12 +1,14 @@
-/** A restore must end the majority of a group's old voters before it commits, or they could acknowledge writes that nobody will see. */
+/**
+ * A restore must end the majority of a group's old voters before it commits, or they could acknowledge writes that
+ * nobody will see.
+ */
 import { listed } from "@coterie/election/rules"
 
 import { isOutsider, union } from "../../model/core/groupIds.ts"
 import { isGivenUp, mayExist, nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 
-const currentIn = ({ registered, replicas }: CoordinatedGroup) =>
-  replicas.filter((one) => !isOutsider(one, registered))
+const currentIn = ({ registered, replicas }: CoordinatedGroup) => replicas.filter((one) => !isOutsider(one, registered))
 
 /** The confirmed voters may lag behind a change of members, so each replica's own list counts too. */
 const voterLists = (status: CoordinatedGroup) =>
@@ -33,9 +35,7 @@ export const whyStillServing = (
     mayExist(status.group, name, cluster) &&
     !isGivenUp(nodeOf(name), cluster)
   const lists = voterLists(status)
-  const unread = [...cluster.nodes.values()].filter(
-    ({ id, state }) => state !== "up" && !isGivenUp(id, cluster)
-  )
+  const unread = [...cluster.nodes.values()].filter(({ id, state }) => state !== "up" && !isGivenUp(id, cluster))
   const majority = lists.find((voters) => 2 * voters.filter(mayRun).length > voters.length) ?? []
   const nodes = lists.length === 0 ? unread.map(({ id }) => id) : union(majority.filter(mayRun).map(nodeOf))
   return nodes.length === 0

@@ -47,7 +47,10 @@ export const assignmentsAt = (
   ]
 }
 
-/** Its group may have been deleted. The record keeps clients away, and the group out of the registry, also after `coterie recommission`. */
+/**
+ * Its group may have been deleted. The record keeps clients away, and the group out of the registry, also after
+ * `coterie recommission`.
+ */
 const leftoverOf = (
   { group, name, node, record, spec }: ReportedReplica,
   cluster: ClusterState
@@ -71,9 +74,7 @@ const assignmentOf = (
   const { name } = replica
   const record: Partial<MembershipRecord> = replica.record ?? {}
   // A node never goes back to an earlier chain, and the replica of another id may have a later one.
-  const identity = isOutsider(replica, registered)
-    ? latestOf([group.identity, record.identity])
-    : group.identity
+  const identity = isOutsider(replica, registered) ? latestOf([group.identity, record.identity]) : group.identity
   const isDoubtful = conflicts.has(name) || isKept(states.get(name)) ? true : undefined
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
@@ -90,10 +91,7 @@ const assignmentOf = (
 
 /** A record with a later revision stays, because it corrects the registry. */
 const settingsFor = (replica: ReportedReplica, spec: GroupSpec | undefined): RecordedSettings =>
-  spec === undefined ||
-  spec.founding !== undefined ||
-  isOutsider(replica, spec) ||
-  isLaterThan(replica.record, spec)
+  spec === undefined || spec.founding !== undefined || isOutsider(replica, spec) || isLaterThan(replica.record, spec)
     ? recordedIn(replica.record ?? {})
     : asRecorded(spec)
 
@@ -101,14 +99,10 @@ const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["jo
   one?.id === other?.id && one?.epoch === other?.epoch
 
 /**
- * No replica joins an id before a majority of the voters has stored it. Otherwise the next coordinator might not find the id and make another,
- * and the replica would belong to an earlier group.
+ * No replica joins an id before a majority of the voters has stored it. Otherwise the next coordinator might not find
+ * the id and make another, and the replica would belong to an earlier group.
  */
-const isEstablished = (
-  identity: GroupIdentity,
-  { records }: CoordinatedGroup,
-  { nodes }: ClusterState
-): boolean => {
+const isEstablished = (identity: GroupIdentity, { records }: CoordinatedGroup, { nodes }: ClusterState): boolean => {
   const holders = records.filter((record) => record.identity?.id === identity.id)
   if (identity.isRecovered === true || holders.some(({ joined }) => joined?.id === identity.id)) return true
   const names = holders.map(({ name }) => name)
@@ -118,8 +112,7 @@ const isEstablished = (
     return id !== undefined && (nodes.get(id)?.keepsRecords === true || !responds(nodes.get(id)))
   }
   return (
-    keepsMajority(identity.voters, names) ||
-    identity.voters.filter(couldStore).every((voter) => names.includes(voter))
+    keepsMajority(identity.voters, names) || identity.voters.filter(couldStore).every((voter) => names.includes(voter))
   )
 }
 
@@ -131,8 +124,7 @@ const joins = (
 ): boolean => {
   const { follows = "", name, record, view } = replica
   const isMember = identity.members.includes(name)
-  if (isMember && identity.members.includes(follows) && agree(view?.voters ?? [], identity.voters))
-    return true
+  if (isMember && identity.members.includes(follows) && agree(view?.voters ?? [], identity.voters)) return true
   if (conflicts.has(name) || hasOtherId(replica, identity)) return false
   return intents.some((intent) => intent.name === name) || (isMember && record?.joined !== undefined)
 }

@@ -38,9 +38,7 @@ export interface Reading {
 /** A learner that has not started has no name of ours yet, and leaves nothing to delete. */
 export const confirmedBy = ({ members }: Reading, { nodes }: ClusterState): Confirmed => ({
   voters: members.filter(({ isVoter }) => isVoter).map(({ name }) => name),
-  members: members.flatMap(({ isVoter, name }) =>
-    isVoter || nodeOfMember(name, nodes) !== undefined ? [name] : []
-  ),
+  members: members.flatMap(({ isVoter, name }) => (isVoter || nodeOfMember(name, nodes) !== undefined ? [name] : [])),
   addresses: members.flatMap(({ peerAddress }) => peerAddress ?? [])
 })
 
@@ -55,15 +53,12 @@ export const confirm = (
   const confirmed = { ...confirmedBy(reading, cluster), addresses: addressesIn(reading, group) }
   if (identity === undefined)
     return (
-      whyNoFirstId(confirmed, group) ??
-      whyNoIdYet(confirmed, cluster) ??
-      newIdentity(confirmed, latestIdentity, origin)
+      whyNoFirstId(confirmed, group) ?? whyNoIdYet(confirmed, cluster) ?? newIdentity(confirmed, latestIdentity, origin)
     )
   if (!continues(confirmed, identity, group))
     return `its reading has ${theVoters(confirmed.voters)}, but the group has ${theVoters(identity.voters)}`
   const conflict = conflicts.get(reading.leader ?? "")
-  if (conflict !== undefined)
-    return `its leader is quarantined: ${describeReason(reading.leader ?? "", conflict)}`
+  if (conflict !== undefined) return `its leader is quarantined: ${describeReason(reading.leader ?? "", conflict)}`
   // A replica of an earlier id that joins by itself does not become part of this chain.
   const isIntruder = (name: string) =>
     !identity.members.includes(name) && replicas.some((one) => one.name === name && hasOtherId(one, identity))
@@ -75,18 +70,17 @@ const addressesIn = ({ members }: Reading, group: CoordinatedGroup): ReadonlyArr
   ...new Set(members.flatMap(({ name, peerAddress }) => peerAddress ?? unreadAddresses(name, group)))
 ]
 
-/** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
-export const keepingRivals = (
-  identity: GroupIdentity,
-  { conflicts, replicas }: CoordinatedGroup
-): GroupIdentity => {
+/**
+ * Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the
+ * proof of its removal.
+ */
+export const keepingRivals = (identity: GroupIdentity, { conflicts, replicas }: CoordinatedGroup): GroupIdentity => {
   const views = replicas.flatMap(({ follows, name, view }) =>
     follows !== undefined && identity.members.includes(name) && !conflicts.has(name) ? (view ?? []) : []
   )
   // The group's next elections will reach that term. A view that still lists the replica may merely be old.
   const hasLaterTerm = ({ name, record }: ReportedReplica) =>
-    views.length > 0 &&
-    views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
+    views.length > 0 && views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
   const rivals = replicas.filter((replica) => isUnrecordedRival(replica, conflicts) || hasLaterTerm(replica))
   return withoutRemovalOf(
     identity,
@@ -103,9 +97,7 @@ const continues = (
   keepsMajority(identity.voters, voters) ||
   replicas.some(
     ({ name, record }) =>
-      record?.joined?.epoch === identity.epoch &&
-      !conflicts.has(name) &&
-      keepsMajority(record.voters ?? [], voters)
+      record?.joined?.epoch === identity.epoch && !conflicts.has(name) && keepsMajority(record.voters ?? [], voters)
   )
 
 const whyNoFirstId = ({ members, voters }: Confirmed, group: CoordinatedGroup): string | undefined => {
@@ -113,11 +105,9 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: CoordinatedGroup): 
   const found = `it has no id yet, and its reading has ${theVoters(voters)}`
   for (const replica of replicas) {
     const { isRetired, name } = replica
-    if (isRetired || isOutsider(replica, registered) || intents.some((intent) => intent.name === name))
-      continue
+    if (isRetired || isOutsider(replica, registered) || intents.some((intent) => intent.name === name)) continue
     const known = votersKnownTo(replica)
-    if (known !== undefined && !keepsMajority(known, voters))
-      return `${found}, but ${name} lists ${theVoters(known)}`
+    if (known !== undefined && !keepsMajority(known, voters)) return `${found}, but ${name} lists ${theVoters(known)}`
     // An emptied replica founds a cluster of one long before the real members have opened their data.
     if (known === undefined && !members.includes(name) && 2 * voters.length <= wanted)
       return `${found}, but ${name} may belong to a larger cluster`
@@ -126,8 +116,9 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: CoordinatedGroup): 
 }
 
 /**
- * An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this coordinator has not seen.
- * A new coordinator may not have met every node yet, but a name with our suffix shows that its node exists.
+ * An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this
+ * coordinator has not seen. A new coordinator may not have met every node yet, but a name with our suffix shows that
+ * its node exists.
  */
 const whyNoIdYet = ({ voters }: Confirmed, { nodes }: ClusterState): string | undefined => {
   const ours = voters.flatMap((name) => nodeOfReplica(name, nodes) ?? [])

@@ -10,12 +10,7 @@ import { findsDamage } from "../../state/core/earlierReleases.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 
-export const factsOf = (
-  task: Task,
-  status: CoordinatedGroup,
-  cluster: ClusterState,
-  suffix: number
-): GroupFacts => {
+export const factsOf = (task: Task, status: CoordinatedGroup, cluster: ClusterState, suffix: number): GroupFacts => {
   const { admitted, identity, intents, members, replicas, progress, voters } = status
   const { cause, from, to } = task.planned ?? {}
   const concerned = new Set([to, ...[...members, ...replicas, ...intents].map(({ node }) => node)])
@@ -82,11 +77,7 @@ export const delegatesOf = ({ status, cluster: { nodes } }: GroupSnapshot) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
   const able = replicas.filter(
     ({ isRunning, name, node }) =>
-      isRunning &&
-      responds(nodes.get(node)) &&
-      !learners.has(name) &&
-      !conflicts.has(name) &&
-      !isKept(states.get(name))
+      isRunning && responds(nodes.get(node)) && !learners.has(name) && !conflicts.has(name) && !isKept(states.get(name))
   )
   const ranked = able.toSorted((one, other) => rank(one) - rank(other))
   return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)

@@ -1,4 +1,7 @@
-/** Everything that can hold back a step of `nextReplicaStep`. The agent that has chosen the step applies the list, and then the coordinator does. */
+/**
+ * Everything that can hold back a step of `nextReplicaStep`. The agent that has chosen the step applies the list, and
+ * then the coordinator does.
+ */
 import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 import type { ReplicaStep } from "@coterie/rebalancer/replicas"
@@ -49,15 +52,19 @@ export const guarded = (step: ReplicaStep, evidence: StepEvidence): ReplicaStep 
 const nextReading: ReplicaStep = { _tag: "Wait", summary: "waiting for the next reading" }
 const blocked = (summary: string): ReplicaStep => ({ _tag: "Blocked", summary })
 
-/** Opening takes longer the more data a replica has, and a restart would only begin it again. `giveUpAfter` ends the wait. */
+/**
+ * Opening takes longer the more data a replica has, and a restart would only begin it again. `giveUpAfter` ends the
+ * wait.
+ */
 const stillOpening: Guard = (step, { isOpening }) =>
   step._tag === "Host" && isOpening === true
     ? { _tag: "Wait", summary: `waiting for ${step.order.name} to open its data` }
     : undefined
 
 /**
- * A new replica gets its data from the leader. If the leader n1 differs from n2, and n3 is dead, a copy of n1 would outvote n2, which may be the
- * only one that is right. So no move begins, and a learner that has been copied already gets no vote.
+ * A new replica gets its data from the leader. If the leader n1 differs from n2, and n3 is dead, a copy of n1 would
+ * outvote n2, which may be the only one that is right. So no move begins, and a learner that has been copied already
+ * gets no vote.
  */
 const copiesDamage: Guard = (step, { unsoundLeader }) => {
   const spreadsIt =

@@ -1,4 +1,7 @@
-/** Decides what becomes of this node's ports; `servePorts.ts` explains the rules. Times are in ms of the monotonic clock. */
+/**
+ * Decides what becomes of this node's ports; `servePorts.ts` explains the rules. Times are in ms of the monotonic
+ * clock.
+ */
 import type { GroupPort } from "@coterie/rebalancer"
 
 import { portAction } from "../../health/core/portAction.ts"
@@ -35,12 +38,13 @@ export const servingReplicas = (
     : reports.flatMap((one) => servingIn(one, ends, replicasOf))
 }
 
-/** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */
+/**
+ * The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other
+ * one serves.
+ */
 const servingIn = ({ replicas }: GroupReport, ends: Ends, replicasOf: ReplicasOf) => {
   const peers = replicas.flatMap(({ group, record, spec }) =>
-    record !== undefined && servesAlone(record)
-      ? replicasOf(group).filter((one) => one.spec?.id === spec?.id)
-      : []
+    record !== undefined && servesAlone(record) ? replicasOf(group).filter((one) => one.spec?.id === spec?.id) : []
   )
   const known = knowledgeOf([...replicas, ...peers], ends)
   return replicas
@@ -63,10 +67,7 @@ export interface Closures {
 
 interface NodeState {
   /** By the key of the replica. */
-  readonly observed: ReadonlyMap<
-    string,
-    Named & Observation & { readonly requireLeader?: boolean | undefined }
-  >
+  readonly observed: ReadonlyMap<string, Named & Observation & { readonly requireLeader?: boolean | undefined }>
   readonly marks: Marks
   /** The replicas that `mayOpen` has just accepted. */
   readonly ready: ReadonlyArray<Named>
@@ -103,8 +104,7 @@ export const mayOpen = (
   said: "leader" | "none" | "refused" | undefined,
   waitedMillis: number,
   requireLeader: boolean | undefined
-): boolean =>
-  said === "leader" || (waitedMillis > startMillis && !(said === "none" && requireLeader === true))
+): boolean => said === "leader" || (waitedMillis > startMillis && !(said === "none" && requireLeader === true))
 
 /** One pass over the ports. Its inputs are immutable values, which are compared by identity. */
 export interface Pass {

@@ -46,7 +46,10 @@ export interface Policy {
 /** The result of the coordinator's last round. */
 export interface Round {
   readonly coordinator: string
-  /** The voters of the agents' own election, and those that `recover-quorum` has dropped. A replaced or decommissioned voter is left out. */
+  /**
+   * The voters of the agents' own election, and those that `recover-quorum` has dropped. A replaced or decommissioned
+   * voter is left out.
+   */
   readonly agentVoters: ReadonlyArray<string>
   readonly cluster: ClusterStatus
   readonly plan: ReplicaPlan

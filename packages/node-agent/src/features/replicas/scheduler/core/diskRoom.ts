@@ -8,8 +8,7 @@ import { excessOf } from "../../state/core/hostFaults.ts"
 const takeUpTo = 0.9
 
 /** A replica that only keeps old data neither moves nor says how large its group is. */
-const inUse = ({ replicas, states }: CoordinatedGroup) =>
-  replicas.filter(({ name }) => !isKept(states.get(name)))
+const inUse = ({ replicas, states }: CoordinatedGroup) => replicas.filter(({ name }) => !isKept(states.get(name)))
 
 /** A new replica grows as large as the group's largest. 0 if no host reports a size. */
 export const sizeOf = (group: CoordinatedGroup): number =>
@@ -25,7 +24,10 @@ export interface OpenMove {
   readonly to: string
 }
 
-/** By node, the bytes that it may still be given. What running moves have yet to copy counts as used, and what they will free does not count. */
+/**
+ * By node, the bytes that it may still be given. What running moves have yet to copy counts as used, and what they will
+ * free does not count.
+ */
 export const roomOf = (
   nodes: ReadonlyMap<string, NodeStatus>,
   moves: ReadonlyArray<OpenMove>
@@ -43,9 +45,9 @@ export const roomOf = (
 }
 
 /**
- * The next replica to leave a nearly full node: the smallest that is enough, or else the largest. `mayGo` are those that another node can take.
- * They leave one at a time, and each is deleted before the disk is judged again. A replica of unknown size stays: it would seem to fit
- * again, and come back.
+ * The next replica to leave a nearly full node: the smallest that is enough, or else the largest. `mayGo` are those
+ * that another node can take. They leave one at a time, and each is deleted before the disk is judged again. A replica
+ * of unknown size stays: it would seem to fit again, and come back.
  */
 export const groupToShed = (
   node: NodeStatus,
@@ -54,11 +56,7 @@ export const groupToShed = (
 ): CoordinatedGroup | undefined => {
   const [{ id, state }, excess] = [node, excessOf(node)]
   if (excess <= 0 || state !== "up") return undefined
-  if (
-    groups.some(({ states, strays }) =>
-      strays.some((one) => one.node === id && !isKept(states.get(one.name)))
-    )
-  )
+  if (groups.some(({ states, strays }) => strays.some((one) => one.node === id && !isKept(states.get(one.name)))))
     return undefined
   const smallestFirst = groups
     .filter((group) => group.voters.some((one) => one.node === id) && sizeOf(group) > 0 && mayGo(group))

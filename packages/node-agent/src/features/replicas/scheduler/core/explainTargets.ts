@@ -1,17 +1,13 @@
-/** Explains for `coterie why replicas` why nodes were passed over, and how much the distance between nodes slows a group. */
+/**
+ * Explains for `coterie why replicas` why nodes were passed over, and how much the distance between nodes slows a
+ * group.
+ */
 import { fewOf } from "@coterie/election/rules"
 
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { roomOf, sayDisk, takeUpToPercent } from "./diskRoom.ts"
-import {
-  makeTargetFilter,
-  type Objection,
-  openMoves,
-  penaltyOf,
-  runsProfile,
-  takesReplicas
-} from "./filters.ts"
+import { makeTargetFilter, type Objection, openMoves, penaltyOf, runsProfile, takesReplicas } from "./filters.ts"
 import { nodesOf } from "./planning.ts"
 import { fastestQuorum, slowdown, unmeasuredLinks } from "./quorumTime.ts"
 import type { ClusterStatus, ReplicaPlan } from "./Round.ts"
@@ -49,31 +45,20 @@ export const explainTargets = (
     const subject = `${fewOf(nodes.map(({ id }) => id))} ${nodes.length === 1 ? "is" : "are"}`
     return reason === undefined ? [] : `${subject} passed over: ${reason}`
   })
-  return [
-    ...sayShedding(group, cluster, plan),
-    ...byReason.slice(0, reasonsMax),
-    ...sayCost(replicas, move, cluster)
-  ]
+  return [...sayShedding(group, cluster, plan), ...byReason.slice(0, reasonsMax), ...sayCost(replicas, move, cluster)]
 }
 
 /** For each node that cannot take a replica of a new group, why it cannot. */
-export const whyUnable = (
-  profile: string,
-  { nodes }: Pick<ClusterStatus, "nodes">
-): ReadonlyArray<string> => {
+export const whyUnable = (profile: string, { nodes }: Pick<ClusterStatus, "nodes">): ReadonlyArray<string> => {
   const room = roomOf(nodes, [])
   const reasonAgainst = (node: NodeStatus): string | undefined => {
     if (!takesReplicas(node)) return sayState(node)
     if (!runsProfile(node, profile)) return "the profile or its program is missing"
-    return node.disk !== undefined && (room.get(node.id) ?? 0) < 0
-      ? `the disk is ${sayDisk(node.disk)}`
-      : undefined
+    return node.disk !== undefined && (room.get(node.id) ?? 0) < 0 ? `the disk is ${sayDisk(node.disk)}` : undefined
   }
   const present = [...nodes.values()].filter(({ isListed }) => isListed)
   return [...Map.groupBy(present, reasonAgainst)]
-    .flatMap(([reason, same]) =>
-      reason === undefined ? [] : `${fewOf(same.map(({ id }) => id))}: ${reason}`
-    )
+    .flatMap(([reason, same]) => (reason === undefined ? [] : `${fewOf(same.map(({ id }) => id))}: ${reason}`))
     .slice(0, reasonsMax)
 }
 
@@ -95,8 +80,7 @@ const sayObjection = (
   if (objection._tag === "occupied") return `it still has the replica ${objection.by}`
   if (objection._tag === "noRoom") {
     const room = `only ${sayBytes(Math.max(0, objection.roomBytes))} can be added before it is ${takeUpToPercent}% full`
-    const need =
-      objection.neededBytes === 0 ? "" : `the replica needs ${sayBytes(objection.neededBytes)}, but `
+    const need = objection.neededBytes === 0 ? "" : `the replica needs ${sayBytes(objection.neededBytes)}, but `
     return `${need}the disk is ${disk && sayDisk(disk)}, and ${room}`
   }
   const missing = roundTrips === undefined ? [] : unmeasuredLinks([...replicas, id], roundTrips)
@@ -123,17 +107,14 @@ const sayCost = (
   move: { readonly from?: string | undefined; readonly to: string } | undefined,
   { nodes, roundTrips: trips }: ClusterStatus
 ): ReadonlyArray<string> => {
-  if (trips === undefined || unmeasuredLinks([...replicas, ...(move ? [move.to] : [])], trips).length > 0)
-    return []
+  if (trips === undefined || unmeasuredLinks([...replicas, ...(move ? [move.to] : [])], trips).length > 0) return []
   const replaced = (from: string | undefined, to: string) => [
     ...replicas.filter((node) => node !== from && node !== to),
     to
   ]
   if (move !== undefined) {
     const millis = slowdown(replicas, replaced(move.from, move.to), trips)
-    return millis > trips.slowdownMax
-      ? [`after this move, a write takes ${Math.round(millis)} ms longer`]
-      : []
+    return millis > trips.slowdownMax ? [`after this move, a write takes ${Math.round(millis)} ms longer`] : []
   }
   const now = fastestQuorum(replicas, trips)
   const zonesOf = (ids: ReadonlyArray<string>) => new Set(ids.map((id) => nodes.get(id)?.zone ?? id)).size
@@ -142,7 +123,6 @@ const sayCost = (
     .flatMap(({ id }) => replicas.map((from) => replaced(from, id)))
     .filter((voters) => zonesOf(voters) < zonesOf(replicas))
   const saved = now - crowded.reduce((least, voters) => Math.min(least, fastestQuorum(voters, trips)), now)
-  const cost =
-    saved > trips.slowdownMax ? `; spreading it over zones costs ${Math.round(saved)} ms of that` : ""
+  const cost = saved > trips.slowdownMax ? `; spreading it over zones costs ${Math.round(saved)} ms of that` : ""
   return now > trips.slowdownMax ? [`its fastest quorum takes ${Math.round(now)} ms${cost}`] : []
 }

@@ -1,4 +1,7 @@
-/** Decides whether a node may take a replica, and rates the node as a place for it. The planner and `why replicas` both use these functions. */
+/**
+ * Decides whether a node may take a replica, and rates the node as a place for it. The planner and `why replicas` both
+ * use these functions.
+ */
 import type { ConsideredMove } from "@coterie/rebalancer"
 
 import { isKept } from "../../state/core/classifyReplica.ts"
@@ -108,10 +111,7 @@ export const failedTargets = ({ nodes }: ClusterState): ReadonlyArray<string> =>
 const makeDistanceFilter = ({ nodes }: ClusterState, trips: RoundTrips): TargetFilter => {
   const takers = [...nodes.values()].filter(takesReplicas).map(({ id }) => id)
   const known = new Map<string, number>()
-  const millisOf = (
-    { from, group, replicas, to, wanted }: Candidate,
-    dead: ReadonlyArray<string>
-  ): number => {
+  const millisOf = ({ from, group, replicas, to, wanted }: Candidate, dead: ReadonlyArray<string>): number => {
     const after = [...replicas.filter((node) => node !== from), ...(to === undefined ? [] : [to])]
     // A surplus voter makes the quorum larger, so any drop is a gain. It is compared with the best drop instead.
     const without = (node: string) =>

@@ -5,28 +5,20 @@ import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupToShed, roomOf, sizeOf } from "./diskRoom.ts"
-import {
-  failedTargets,
-  makeTargetFilter,
-  openMoves,
-  penaltyOf,
-  takesReplicas,
-  unwantedOn
-} from "./filters.ts"
+import { failedTargets, makeTargetFilter, openMoves, penaltyOf, takesReplicas, unwantedOn } from "./filters.ts"
 import type { ClusterStatus, PlannedMove, ReplicaPlan } from "./Round.ts"
 import { oldestVersionIn } from "./versions.ts"
 
-/** The planner empties whole nodes. So a replica that must leave a full disk is shown on a draining node of its own. No node's id has a space. */
+/**
+ * The planner empties whole nodes. So a replica that must leave a full disk is shown on a draining node of its own. No
+ * node's id has a space.
+ */
 const exitOf = (node: string): string => `${node} exit`
 const nodeAt = (id: string): string => id.replace(/ exit$/, "")
 
 /** By group, the nearly full node that it must leave. That holds until its move is done. */
 const sheddingOf = (cluster: ClusterStatus): ReadonlyMap<string, string> => {
-  const [groups, nodes, moves] = [
-    [...cluster.groups.values()],
-    [...cluster.nodes.values()],
-    openMoves(cluster)
-  ]
+  const [groups, nodes, moves] = [[...cluster.groups.values()], [...cluster.nodes.values()], openMoves(cluster)]
   const room = roomOf(cluster.nodes, moves)
   const takers = nodes.filter(takesReplicas).map(({ id }) => id)
   const shed = new Map<string, string>()
@@ -44,7 +36,10 @@ const sheddingOf = (cluster: ClusterStatus): ReadonlyMap<string, string> => {
   return shed
 }
 
-/** A voter is dead on its own, not with its node: a dead agent may be beside a living replica. So dead voters are simply left out. */
+/**
+ * A voter is dead on its own, not with its node: a dead agent may be beside a living replica. So dead voters are simply
+ * left out.
+ */
 export const snapshotInput = (cluster: ClusterStatus): SnapshotInput => {
   const groups = [...cluster.groups.values()].filter((group) => nodesOf(group).length > 0)
   const kinds = [
@@ -74,9 +69,7 @@ export const snapshotInput = (cluster: ClusterStatus): SnapshotInput => {
         from: from === undefined ? from : placeOf(group, from),
         to
       })),
-    resting: groups
-      .filter(({ isSettled, progress }) => !isSettled || progress !== undefined)
-      .map(({ group }) => group)
+    resting: groups.filter(({ isSettled, progress }) => !isSettled || progress !== undefined).map(({ group }) => group)
   }
 }
 
@@ -110,14 +103,9 @@ const meanLoad = ({ replicas, voters }: CoordinatedGroup, kind: string): number 
 }
 
 /** What speaks against each move that the planner considers. */
-export const penaltiesFor = (
-  { shards }: SnapshotInput,
-  cluster: ClusterStatus
-): ((move: ConsideredMove) => number) => {
+export const penaltiesFor = ({ shards }: SnapshotInput, cluster: ClusterStatus): ((move: ConsideredMove) => number) => {
   const filter = makeTargetFilter(cluster)
-  const groups = shards.map(({ name = "", replicas }) =>
-    replicas.length > 0 ? cluster.groups.get(name) : undefined
-  )
+  const groups = shards.map(({ name = "", replicas }) => (replicas.length > 0 ? cluster.groups.get(name) : undefined))
   const sizes = groups.map((group) => (group === undefined ? 0 : sizeOf(group)))
   const exits = new Set(shards.flatMap(({ replicas }) => replicas.filter((id) => id !== nodeAt(id))))
   const real = (id: string) => (exits.has(id) ? nodeAt(id) : id)
@@ -148,11 +136,7 @@ export const penaltyInputs = (cluster: ClusterStatus): unknown => {
 }
 
 /** `locality` places the leaders, so the plan's moves of leaders are ignored. */
-export const replicaPlan = (
-  plan: ExplainedPlan,
-  input: SnapshotInput,
-  cluster: ClusterStatus
-): ReplicaPlan => {
+export const replicaPlan = (plan: ExplainedPlan, input: SnapshotInput, cluster: ClusterStatus): ReplicaPlan => {
   const freeGroup = (shard: number) => {
     const group = cluster.groups.get(input.shards[shard]?.name ?? "")
     const isFree = group?.wanted !== undefined && group.moves.length === 0
@@ -184,11 +168,12 @@ const causes: Readonly<Record<string, ReplicaMoveCause>> = { draining: "draining
 
 /** Earlier releases know no cause for a full disk, and must be able to read the move. */
 const whyMoved = (from: string, cause: string): Pick<PlannedMove, "cause" | "from"> =>
-  from === nodeAt(from)
-    ? { from, cause: causes[cause] ?? "balance" }
-    : { from: nodeAt(from), cause: "balance" }
+  from === nodeAt(from) ? { from, cause: causes[cause] ?? "balance" } : { from: nodeAt(from), cause: "balance" }
 
-/** Only a group that lacks a voter cannot wait for a new node's round trips. Balancing turns to a failed target when nothing else is left. */
+/**
+ * Only a group that lacks a voter cannot wait for a new node's round trips. Balancing turns to a failed target when
+ * nothing else is left.
+ */
 const mayBegin = (moves: ReplicaPlan["moves"], shed: ReadonlyMap<string, string>, cluster: ClusterStatus) => {
   const failed = failedTargets(cluster)
   const hasOthers = [...moves.values(), ...openMoves(cluster)].some(({ to }) => !failed.includes(to))

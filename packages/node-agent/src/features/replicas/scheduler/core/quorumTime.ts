@@ -24,9 +24,8 @@ const assuming =
 
 /** The round trip from the leader to the farthest voter of its nearest majority. */
 const quorumAt = (leader: string, voters: ReadonlyArray<string>, distance: Distance): number =>
-  voters.map((voter) => distance(leader, voter)).toSorted((one, other) => one - other)[
-    Math.floor(voters.length / 2)
-  ] ?? 0
+  voters.map((voter) => distance(leader, voter)).toSorted((one, other) => one - other)[Math.floor(voters.length / 2)] ??
+  0
 
 const fastest = (voters: ReadonlyArray<string>, distance: Distance): number =>
   Math.min(...voters.map((leader) => quorumAt(leader, voters, distance)))
@@ -36,14 +35,10 @@ export const fastestQuorum = (voters: ReadonlyArray<string>, trips: RoundTrips):
   fastest(voters, assuming(trips, unmeasuredMillis))
 
 /**
- * By how many ms, at most, a write gets slower when the voters change. It is sent from where the quorum was fastest before, so a quorum that moves
- * to another continent is slower, even if its voters there are close to each other.
+ * By how many ms, at most, a write gets slower when the voters change. It is sent from where the quorum was fastest
+ * before, so a quorum that moves to another continent is slower, even if its voters there are close to each other.
  */
-export const slowdown = (
-  before: ReadonlyArray<string>,
-  after: ReadonlyArray<string>,
-  trips: RoundTrips
-): number => {
+export const slowdown = (before: ReadonlyArray<string>, after: ReadonlyArray<string>, trips: RoundTrips): number => {
   const distance = assuming(trips, unmeasuredMillis)
   const quorums = after.map((leader) => quorumAt(leader, after, distance))
   const writeFrom = (place: string): number =>
@@ -54,10 +49,7 @@ export const slowdown = (
 }
 
 /** Such as "n1-n4". */
-export const unmeasuredLinks = (
-  nodes: ReadonlyArray<string>,
-  { between }: RoundTrips
-): ReadonlyArray<string> =>
+export const unmeasuredLinks = (nodes: ReadonlyArray<string>, { between }: RoundTrips): ReadonlyArray<string> =>
   nodes.flatMap((one) =>
     nodes.flatMap((other) => (one < other && between(one, other) === undefined ? `${one}-${other}` : []))
   )

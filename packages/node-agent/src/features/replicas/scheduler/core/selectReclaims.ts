@@ -1,4 +1,7 @@
-/** Decides which replicas are defragmented now, and which groups' alarms are cleared: one at a time in a group and on a node. */
+/**
+ * Decides which replicas are defragmented now, and which groups' alarms are cleared: one at a time in a group and on a
+ * node.
+ */
 import type { StorageOrder } from "../../model/storageCalls.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
@@ -22,15 +25,12 @@ export const selectReclaims = (
   if (isHeld || nodes.some(({ hasTurn }) => hasTurn)) return []
   // A node that builds a first replica counts on its free disk space.
   const running = nodes.filter(
-    ({ founding = [], storage = [] }) =>
-      founding.length > 0 || storage.some(({ state }) => state === "running")
+    ({ founding = [], storage = [] }) => founding.length > 0 || storage.some(({ state }) => state === "running")
   )
   const taken = new Set([...busy.nodes, ...running.map(({ id }) => id)])
   return [...new Set(nodes.flatMap(({ storage = [] }) => storage.map(({ group }) => group)))]
     .flatMap((name) => cluster.groups.get(name) ?? [])
-    .filter(
-      ({ group, isSettled }) => isSettled && !busy.groups.has(group) && !isBootstrapping(group, cluster)
-    )
+    .filter(({ group, isSettled }) => isSettled && !busy.groups.has(group) && !isBootstrapping(group, cluster))
     .toSorted((one, other) => Number(other.outage !== undefined) - Number(one.outage !== undefined))
     .flatMap((group) => {
       const next = candidatesIn(group, cluster).find(({ node }) => !taken.has(node))
@@ -41,15 +41,10 @@ export const selectReclaims = (
 
 /** Whether a node reports that it is defragmenting a replica of the group. */
 export const isDefragmenting = (group: string, { nodes }: ClusterStatus): boolean =>
-  [...nodes.values()].some(({ storage = [] }) =>
-    storage.some((one) => one.group === group && one.state === "running")
-  )
+  [...nodes.values()].some(({ storage = [] }) => storage.some((one) => one.group === group && one.state === "running"))
 
 /** The leader comes last, so that one handover is enough. */
-const candidatesIn = (
-  { group, leader, voters }: CoordinatedGroup,
-  cluster: ClusterStatus
-): ReadonlyArray<Reclaim> => {
+const candidatesIn = ({ group, leader, voters }: CoordinatedGroup, cluster: ClusterStatus): ReadonlyArray<Reclaim> => {
   if (isDefragmenting(group, cluster)) return []
   const all = voters.map(({ name, node = "" }) => {
     const { isDrained = true, storage = [] } = cluster.nodes.get(node) ?? {}

@@ -18,7 +18,10 @@ export interface Task {
 /** Steps that run at a time. Most of a step is waiting for the engine. */
 const stepsMax = 32
 
-/** The groups with the fewest working voters come first, and balancing comes last. `busy` are the groups whose step is running. */
+/**
+ * The groups with the fewest working voters come first, and balancing comes last. `busy` are the groups whose step is
+ * running.
+ */
 export const selectTasks = (
   cluster: ClusterStatus,
   plan: ReplicaPlan,

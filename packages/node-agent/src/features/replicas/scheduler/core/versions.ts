@@ -35,9 +35,6 @@ export const possibleFounders = (
   const programs = able.map((id) => programOf(nodes.get(id), profile))
   return able.filter((_, index) => {
     const { version } = programs[index] ?? {}
-    return (
-      version === undefined ||
-      programs.filter((one) => isWithin(version, one?.joins ?? {})).length >= replicas
-    )
+    return version === undefined || programs.filter((one) => isWithin(version, one?.joins ?? {})).length >= replicas
   })
 }

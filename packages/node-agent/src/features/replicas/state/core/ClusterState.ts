@@ -96,8 +96,7 @@ export const groupReportsOf = (node: string, report: NodeReport): ReadonlyMap<st
   return groupReports
 }
 
-export const responds = (node: HostState | undefined): boolean =>
-  node?.state === "up" || node?.state === "failing"
+export const responds = (node: HostState | undefined): boolean => node?.state === "up" || node?.state === "failing"
 
 /** The node of a member that is ours: its name begins with a known node. */
 export const nodeOfMember = (name: string, nodes: ClusterState["nodes"]): string | undefined => {
@@ -108,25 +107,20 @@ export const nodeOfMember = (name: string, nodes: ClusterState["nodes"]): string
 /** False only if the replica's node has just listed its replicas without it. */
 export const mayExist = (group: string, name: string, { nodes }: ClusterState): boolean => {
   const host = nodes.get(nodeOfMember(name, nodes) ?? "")
-  return (
-    host?.state !== "up" || host.groupReports.get(group)?.replicas.some((one) => one.name === name) === true
-  )
+  return host?.state !== "up" || host.groupReports.get(group)?.replicas.some((one) => one.name === name) === true
 }
 
 /** The health of any member, also of one whose node does not report. */
 export const healthIn = ({ marks, nodes }: ClusterState, member: Named): ReplicaHealth => {
   const node = nodes.get(nodeOfMember(member.name, nodes) ?? "")
-  const reported = responds(node)
-    ? node?.groupReports.get(member.group)?.replicas.find(isSame(member))
-    : undefined
+  const reported = responds(node) ? node?.groupReports.get(member.group)?.replicas.find(isSame(member)) : undefined
   const isGone = node?.state === "dead" || node?.state === "up"
   const problem = node?.state === "dead" ? `the agent of ${node.id} is down` : "its host no longer lists it"
   return healthOf(reported ?? { ...member, isRunning: !isGone, problem }, marks)
 }
 
 /** A replica with all that its node reports about it. */
-export interface ReportedReplica
-  extends HostedReplica, Omit<NodeReport["replicas"][number], keyof HostedReplica> {
+export interface ReportedReplica extends HostedReplica, Omit<NodeReport["replicas"][number], keyof HostedReplica> {
   readonly record?: MembershipRecord | undefined
   readonly mayRun?: boolean | undefined
 }
@@ -144,20 +138,18 @@ export const isBootstrapping = (group: string, { bootstraps, nodes }: ClusterSta
 export const isGivenUp = (node: string, { nodes, retired }: ClusterState): boolean =>
   nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
 
-/** Finds a group that still sends its log to the replica's address. The replica's own group counts only through its quarantined replicas, because a fresh reading shows the addresses of its members. */
+/**
+ * Finds a group that still sends its log to the replica's address. The replica's own group counts only through its
+ * quarantined replicas, because a fresh reading shows the addresses of its members.
+ */
 export const groupThatLists = (
   { group: own, peerAddress }: HostedReplica,
   { identities, nodes }: ClusterState
 ): string | undefined => {
-  for (const [group, { addresses }] of identities)
-    if (group !== own && addresses.includes(peerAddress)) return group
+  for (const [group, { addresses }] of identities) if (group !== own && addresses.includes(peerAddress)) return group
   for (const { groupReports } of nodes.values())
     for (const [group, { records }] of groupReports)
-      if (
-        records.some(
-          (one) => one.addresses?.includes(peerAddress) === true && (group !== own || isQuarantined(one))
-        )
-      )
+      if (records.some((one) => one.addresses?.includes(peerAddress) === true && (group !== own || isQuarantined(one))))
         return group
   return undefined
 }

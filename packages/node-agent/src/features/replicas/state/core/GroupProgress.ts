@@ -26,7 +26,10 @@ export interface GroupProgress {
   readonly givenUp: ReadonlyArray<string>
 }
 
-/** What tells one step from another. A summary will not do: it has figures and causes that change while the step stays the same. */
+/**
+ * What tells one step from another. A summary will not do: it has figures and causes that change while the step stays
+ * the same.
+ */
 interface Step {
   readonly kind: GroupProgress["kind"]
   /** The change that was sent to the engine, or the order for a host. */
@@ -40,7 +43,10 @@ interface Step {
 interface MoveProgress {
   readonly beganAt: number
   readonly progressAt: number
-  /** How often each step was chosen. Only a step that is new counts as progress, so a replica that keeps crashing makes none. */
+  /**
+   * How often each step was chosen. Only a step that is new counts as progress, so a replica that keeps crashing makes
+   * none.
+   */
   readonly steps: ReadonlyMap<string, number>
   readonly entriesBehind: number
   /** The largest size of the new replicas so far. A copy that starts over makes no progress until it has passed that. */
@@ -151,7 +157,10 @@ const moveAfter = (
     : { givenUp, move }
 }
 
-/** The new replicas whose nodes are to blame for the moves that were just given up. A group that cannot be read says nothing about them. */
+/**
+ * The new replicas whose nodes are to blame for the moves that were just given up. A group that cannot be read says
+ * nothing about them.
+ */
 export const blamedReplicas = (
   before: GroupProgress | undefined,
   { givenUp, kind, step }: GroupProgress
@@ -176,9 +185,7 @@ const progressAfter = (before: MoveProgress | undefined, result: StepResult, now
   const learner = result.reading?.members.find(({ name }) => result.moving.includes(name))
   const entriesBehind = learner?.entriesBehind ?? Infinity
   // While a snapshot arrives, the engine shows no progress, but the replica's directory grows.
-  const arriving = isCopying(stepOf(result))
-    ? result.replicas.filter(({ name }) => result.moving.includes(name))
-    : []
+  const arriving = isCopying(stepOf(result)) ? result.replicas.filter(({ name }) => result.moving.includes(name)) : []
   const sizeBytes = arriving.reduce((sum, one) => sum + (one.sizeBytes ?? 0), 0)
   const hasGained = entriesBehind < last.entriesBehind || sizeBytes > last.sizeBytes
   return {
@@ -193,12 +200,11 @@ const progressAfter = (before: MoveProgress | undefined, result: StepResult, now
 /** The move is waiting for its new replica to get the group's data. */
 export const isCopying = ({ kind, stage }: Step): boolean => kind === "Wait" && stage !== "caughtUp"
 
-/** A copy may be arriving unseen, as on a host that reports no sizes. With the same time for each attempt, it would start over for ever. */
-export const patienceAfter = (
-  factor: number,
-  before: GroupProgress | undefined,
-  progress: GroupProgress
-): number => {
+/**
+ * A copy may be arriving unseen, as on a host that reports no sizes. With the same time for each attempt, it would
+ * start over for ever.
+ */
+export const patienceAfter = (factor: number, before: GroupProgress | undefined, progress: GroupProgress): number => {
   if (blamedReplicas(before, progress).length > 0)
     return isCopying(progress.step) ? Math.min(2 * factor, patienceMax) : factor
   return progress.step.action === "Finish" ? 1 : factor

@@ -3,17 +3,14 @@ import { endOf, isOutsider } from "../../model/core/groupIds.ts"
 import { agree, keepsMajority, latestOf, mayHaveHad } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
-import {
-  type ClusterState,
-  type GroupReport,
-  mayExist,
-  type ReportedReplica,
-  votersKnownTo
-} from "./ClusterState.ts"
+import { type ClusterState, type GroupReport, mayExist, type ReportedReplica, votersKnownTo } from "./ClusterState.ts"
 import type { Reason } from "./Reason.ts"
 
 export interface Identified {
-  /** Undefined until the first reading, and after every replica that had it is gone. `latestIdentity` is then still the last one. */
+  /**
+   * Undefined until the first reading, and after every replica that had it is gone. `latestIdentity` is then still the
+   * last one.
+   */
   readonly identity: GroupIdentity | undefined
   readonly latestIdentity: GroupIdentity | undefined
   /** The replicas that contradict the group. They are quarantined, and such a member counts as not responding. */
@@ -71,13 +68,19 @@ export const contradictionOf = (replica: ReportedReplica, identity: GroupIdentit
   return isMerelyOld ? undefined : { _tag: "otherVoters", own: known, theirs }
 }
 
-/** A node may be away from before its group gets an id until long after its replica's removal. That replica has an old list, and no leader. */
+/**
+ * A node may be away from before its group gets an id until long after its replica's removal. That replica has an old
+ * list, and no leader.
+ */
 const missedItsRemoval = (replica: ReportedReplica, identity: GroupIdentity): boolean =>
   identity.removed.some(({ name }) => name === replica.name) &&
   replica.follows === undefined &&
   mayHaveHad(identity, votersKnownTo(replica) ?? [], replica.name)
 
-/** For a group that has no identity yet. Of two clusters that contradict each other, the smaller one or the one without a leader is quarantined. */
+/**
+ * For a group that has no identity yet. Of two clusters that contradict each other, the smaller one or the one without
+ * a leader is quarantined.
+ */
 const rivalryOf = (replica: ReportedReplica, all: ReadonlyArray<ReportedReplica>): Reason | undefined => {
   const own = votersKnownTo(replica)
   if (own === undefined) return undefined

@@ -32,10 +32,12 @@ export const isUnrecordedRival = (
 export const mayHaveBeenSource = (replica: ReportedReplica, { source, voided }: GroupSpec): boolean =>
   source === undefined && voided?.includes(replica.spec?.id ?? "") === true
 
-/** Earlier releases stored a recovery's id before its copy was built. The latest id whose replicas have run is the group. */
+/**
+ * Earlier releases stored a recovery's id before its copy was built. The latest id whose replicas have run is the
+ * group.
+ */
 export const settleEarlierRecovery = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {
-  const hasRun = (id: string) =>
-    replicas.some((one) => one.spec?.id === id && votersKnownTo(one) !== undefined)
+  const hasRun = (id: string) => replicas.some((one) => one.spec?.id === id && votersKnownTo(one) !== undefined)
   if (hasRun(spec.id)) return { ...spec, isRecovering: undefined, voided: spec.earlier?.ids }
   const id = spec.earlier?.ids.findLast((one) => spec.voided?.includes(one) !== true && hasRun(one))
   return id === undefined ? spec : { ...withId(spec, id, []), voided: spec.voided }

@@ -53,7 +53,10 @@ export interface CoordinatedGroup extends GroupReport, Identified {
   readonly strays: ReadonlyArray<ReportedReplica>
   /** By the name of the replica. */
   readonly states: ReadonlyMap<string, ReplicaState>
-  /** The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last reading. */
+  /**
+   * The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last
+   * reading.
+   */
   readonly isSettled: boolean
   readonly progress: GroupProgress | undefined
 }
@@ -65,8 +68,7 @@ const writtenOffMillis = 5000
 export const groupStatuses = (cluster: ClusterState): ReadonlyMap<string, CoordinatedGroup> => {
   const byGroup = new Map<string, Array<GroupReport>>([...cluster.wanted.keys()].map((group) => [group, []]))
   for (const { groupReports } of cluster.nodes.values())
-    for (const [group, groupReport] of groupReports)
-      byGroup.set(group, [...(byGroup.get(group) ?? []), groupReport])
+    for (const [group, groupReport] of groupReports) byGroup.set(group, [...(byGroup.get(group) ?? []), groupReport])
   const groups = [...byGroup].map(([group, groupReports]) => combine(group, groupReports, cluster))
   const existing = groups.filter(({ replicas, wanted }) => wanted !== undefined || replicas.length > 0)
   return new Map(existing.map((status) => [status.group, status]))
@@ -79,11 +81,7 @@ export const groupStatusOf = (group: string, cluster: ClusterState): Coordinated
     cluster
   )
 
-const combine = (
-  group: string,
-  groupReports: ReadonlyArray<GroupReport>,
-  cluster: ClusterState
-): CoordinatedGroup => {
+const combine = (group: string, groupReports: ReadonlyArray<GroupReport>, cluster: ClusterState): CoordinatedGroup => {
   const { nodes } = cluster
   const replicas = groupReports.flatMap((groupReport) => groupReport.replicas)
   const intents = groupReports.flatMap((groupReport) => groupReport.intents)
@@ -109,9 +107,7 @@ const combine = (
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
-  const moves = intents.filter(
-    ({ name }) => progress?.givenUp.includes(name) !== true && !conflicts.has(name)
-  )
+  const moves = intents.filter(({ name }) => progress?.givenUp.includes(name) !== true && !conflicts.has(name))
   // While nothing responds, the members look like strays too.
   const outside = strays.filter(({ name }) => identity?.members.includes(name) !== true)
   const evidence = { ...identified, intents, strays: outside, term: termOf(view) }
@@ -136,8 +132,8 @@ const combine = (
 }
 
 /**
- * A discarded voter may still be needed for the majority. If n2 is discarded and n3 then dies, n1 alone could neither remove n2 nor admit a new
- * replica. So n2 counts as a voter again until n3 has been replaced.
+ * A discarded voter may still be needed for the majority. If n2 is discarded and n3 then dies, n1 alone could neither
+ * remove n2 nor admit a new replica. So n2 counts as a voter again until n3 has been replaced.
  */
 const leavingOf = (
   discarded: ReadonlyArray<string>,
@@ -156,16 +152,7 @@ const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes
 const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
 
 const isSettled = (
-  {
-    admitted,
-    conflicts,
-    identity,
-    intents,
-    states,
-    strays,
-    voters,
-    wanted
-  }: Omit<CoordinatedGroup, "isSettled">,
+  { admitted, conflicts, identity, intents, states, strays, voters, wanted }: Omit<CoordinatedGroup, "isSettled">,
   reported: ReturnType<typeof membersIn>,
   nodes: ClusterState["nodes"]
 ): boolean => {
@@ -210,7 +197,10 @@ const bestView = (replicas: ReadonlyArray<ReportedReplica>): LocalView | undefin
     )[0]?.view
 }
 
-/** Both must hold: the readings have found the voter unreachable for long enough, and its node will not bring it back as it was. */
+/**
+ * Both must hold: the readings have found the voter unreachable for long enough, and its node will not bring it back as
+ * it was.
+ */
 const isReplaceable = (
   { group, name, node }: Pick<HostedReplica, "group" | "name" | "node">,
   isDoubtful: boolean,
@@ -234,12 +224,10 @@ const hasLost = (host: NodeStatus, replica: ReportedReplica | undefined, isDoubt
   (host.state === "up" && (replica === undefined || needsRebuild(replica) || isDoubtful))
 
 /** A rebuilt replica that breaks again is left to the operator. */
-const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
-  isBroken === true && spec?.isRebuilt !== true
+const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean => isBroken === true && spec?.isRebuilt !== true
 
 /** The voters that respond. */
-export const workingVoters = ({ voters }: CoordinatedGroup): number =>
-  voters.filter(({ isUp }) => isUp).length
+export const workingVoters = ({ voters }: CoordinatedGroup): number => voters.filter(({ isUp }) => isUp).length
 
 export const damagedVoters = ({ voters }: CoordinatedGroup): ReadonlyArray<MemberStatus> =>
   voters.filter(({ health }) => health?.state === "damaged")
@@ -269,11 +257,12 @@ export interface GroupSnapshot {
   readonly cluster: ClusterState
 }
 
-/** In order of name; undefined outside the registry. While no replica responds, the voters are those that were last confirmed. */
+/**
+ * In order of name; undefined outside the registry. While no replica responds, the voters are those that were last
+ * confirmed.
+ */
 export const healthOfVoters = ({ cluster, status: { group, identity, registered, voters } }: GroupSnapshot) =>
   registered &&
   (voters.length > 0 ? voters.map(({ name }) => name) : (identity?.voters ?? []))
     .toSorted()
-    .map((name) =>
-      Object.assign({ name, node: nodeOfMember(name, cluster.nodes) }, healthIn(cluster, { group, name }))
-    )
+    .map((name) => Object.assign({ name, node: nodeOfMember(name, cluster.nodes) }, healthIn(cluster, { group, name })))

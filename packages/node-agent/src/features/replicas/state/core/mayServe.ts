@@ -16,7 +16,10 @@ export interface Knowledge {
   readonly ends: Ends
 }
 
-/** `replicas` may come from old reports, which still tell of a recovery. A quarantined replica does not speak for its own chain. */
+/**
+ * `replicas` may come from old reports, which still tell of a recovery. A quarantined replica does not speak for its
+ * own chain.
+ */
 export const knowledgeOf = (replicas: ReadonlyArray<ReportedReplica>, ends: Ends): Knowledge => {
   const records = replicas.flatMap((one) => (endOf(one, ends) === "deleted" ? [] : (one.record ?? [])))
   const credible = records.filter((one) => one.isDoubtful !== true || one.joined?.id !== one.identity?.id)
@@ -31,7 +34,10 @@ export const mayServe = (replica: ReportedReplica, known: Knowledge): boolean =>
   !isQuarantined(replica.record) &&
   isCurrentVoter(replica, known.identity)
 
-/** Whether clients get the replica's own address. An isolated one stays listed, because it may be all that is left of its group. */
+/**
+ * Whether clients get the replica's own address. An isolated one stays listed, because it may be all that is left of
+ * its group.
+ */
 export const isAdvertised = (replica: ReportedReplica, known: Knowledge, marks: Marks): boolean =>
   mayServe(replica, known) &&
   takesClients(healthOf(replica, marks), {

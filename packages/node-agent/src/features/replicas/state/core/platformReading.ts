@@ -1,4 +1,7 @@
-/** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
+/**
+ * Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives
+ * the same answer.
+ */
 import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/election"
 import { driverIdOf, fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -43,9 +46,7 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
   const byGroup = Map.groupBy(all, ({ group }) => group)
   const groups = [...byGroup].map(([group, listed]): ReportedGroup => {
     const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isQuarantined(record))
-    const named = replicas.flatMap(
-      (replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? []
-    )
+    const named = replicas.flatMap((replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? [])
     const others = [...new Set(named)].filter((name) => !replicas.some((one) => one.name === name))
     const readers = replicas
       .filter(({ isRunning, node }) => isRunning && reports.get(node)?.responds === true)
@@ -61,7 +62,10 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
     .toSorted((one, other) => (one.group < other.group ? -1 : 1))
 }
 
-/** Nothing can read a suspended group, and no stop can harm it. A node that has missed the resumption must not hide the group. */
+/**
+ * Nothing can read a suspended group, and no stop can harm it. A node that has missed the resumption must not hide the
+ * group.
+ */
 const isStoppedOnPurpose = (listed: GroupReport["replicas"]): boolean => {
   const replicas = listed.filter(({ record }) => !isQuarantined(record))
   const latest = Math.max(...replicas.map(({ record }) => record?.revision ?? 0))
@@ -124,9 +128,7 @@ export const joinReadings = (
   const unknown = unread.flatMap(({ holders }) => holders.map(({ name }) => ({ name })))
   const byName = Map.groupBy([...parts.flatMap(({ members }) => members), ...unknown], ({ name }) => name)
   const members = [...byName.values()].flatMap((same) => worstOf(same).map((member) => onNode(member, nodes)))
-  const idle = empty
-    .filter((id) => !members.some(({ node }) => node === id))
-    .map((id) => ({ name: id, node: id }))
+  const idle = empty.filter((id) => !members.some(({ node }) => node === id)).map((id) => ({ name: id, node: id }))
   const unchecked = [
     ...parts.flatMap((part) => part.unchecked),
     ...unread.map(unreadGroup),
@@ -146,11 +148,12 @@ const quotaCodes = new Set(["etcd.noSpace", "etcd.nearQuota"])
 const asTenantFault = (finding: Finding): Finding =>
   quotaCodes.has(finding.code) ? { ...finding, atStop: "tolerated" } : finding
 
-/** Replicas of several groups may have their node's name. They are one member, which does not respond if any of them does not. */
+/**
+ * Replicas of several groups may have their node's name. They are one member, which does not respond if any of them
+ * does not.
+ */
 const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> =>
-  same
-    .toSorted((one, other) => Number(other.silence !== undefined) - Number(one.silence !== undefined))
-    .slice(0, 1)
+  same.toSorted((one, other) => Number(other.silence !== undefined) - Number(one.silence !== undefined)).slice(0, 1)
 
 /** The node's id selects all of its replicas, also where one of them has that very name. */
 const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember => {
@@ -166,10 +169,7 @@ const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember 
 /** A group has at least this many replicas, so on fewer blind nodes none can hide from all reports. */
 const replicasMin = 3
 
-const unseenGroups = (
-  blind: ReadonlyArray<string>,
-  members: ReadonlyArray<EngineMember>
-): ReadonlyArray<Unchecked> => {
+const unseenGroups = (blind: ReadonlyArray<string>, members: ReadonlyArray<EngineMember>): ReadonlyArray<Unchecked> => {
   const stop = members.filter(({ node = "" }) => blind.includes(node)).map(({ name }) => name)
   if (blind.length < replicasMin || stop.length === 0) return []
   const what = `whether a group has all its replicas on ${fewOf(blind.toSorted())}`

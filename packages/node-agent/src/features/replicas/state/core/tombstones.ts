@@ -1,13 +1,7 @@
 /** Finds the nodes that a deletion still waits for, and hides the replicas that it applies to. */
 import { deletedIdsOf, isDeleted, union } from "../../model/core/groupIds.ts"
 import type { RegistryEntry, Tombstone } from "../../model/RegistryEntry.ts"
-import {
-  type ClusterState,
-  type GroupReport,
-  isGivenUp,
-  nodeOfMember,
-  type NodeStatus
-} from "./ClusterState.ts"
+import { type ClusterState, type GroupReport, isGivenUp, nodeOfMember, type NodeStatus } from "./ClusterState.ts"
 import type { CoordinatedGroup } from "./groupStatus.ts"
 
 /** Hides the replicas that must go, so that a successor under the same name never meets them. */
@@ -18,9 +12,7 @@ export const withoutDeleted = (
   const affected = deleting.flatMap(([group, deletions]) => {
     const [groupReport, ids] = [node.groupReports.get(group), deletedIdsOf(deletions)]
     const names = (groupReport?.replicas ?? []).filter((one) => isDeleted(one, ids)).map(({ name }) => name)
-    return groupReport === undefined || names.length === 0
-      ? []
-      : [[group, withoutNames(names, groupReport)] as const]
+    return groupReport === undefined || names.length === 0 ? [] : [[group, withoutNames(names, groupReport)] as const]
   })
   if (affected.length === 0) return node
   const groupReports = new Map([...node.groupReports, ...affected])

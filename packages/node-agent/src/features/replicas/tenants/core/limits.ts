@@ -1,9 +1,10 @@
 /**
  * Limits a group's size on an engine without a quota.
  *
- * A client of rqlite can lift any limit that SQLite has, so the only lever is to stop the group. A host stops its replica by itself once the
- * database exceeds the limit, which works without a coordinator. The coordinator then stores the suspension in the registry, and the other replicas
- * stop too. Otherwise the stopped replica would look like a failure, and the majority would keep growing. All keep their data and their seats.
+ * A client of rqlite can lift any limit that SQLite has, so the only lever is to stop the group. A host stops its
+ * replica by itself once the database exceeds the limit, which works without a coordinator. The coordinator then stores
+ * the suspension in the registry, and the other replicas stop too. Otherwise the stopped replica would look like a
+ * failure, and the majority would keep growing. All keep their data and their seats.
  */
 import { isOutsider } from "../../model/core/groupIds.ts"
 import { withSettings } from "../../model/core/groupSettings.ts"
@@ -23,7 +24,10 @@ export const usageOf = (group: CoordinatedGroup) => ({
   maxBytes: group.registered?.tenancy?.maxBytes
 })
 
-/** Returns the same spec unless a replica exceeds the current limit. A report from before the limit was raised does not count. */
+/**
+ * Returns the same spec unless a replica exceeds the current limit. A report from before the limit was raised does not
+ * count.
+ */
 export const withSuspension = (spec: GroupSpec, group: CoordinatedGroup): GroupSpec =>
   spec.tenancy?.maxBytes !== undefined &&
   ownReplicas(group).some(

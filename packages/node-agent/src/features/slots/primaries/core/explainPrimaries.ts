@@ -6,7 +6,10 @@ import type { PendingFailover } from "../../../../runtime/engines/EnginePrimarie
 import { judgeFailovers } from "./placePrimaries.ts"
 import type { Replica, ShardRoles } from "./shardRoles.ts"
 
-/** Returns a function that explains one of these shards. `findings` have the commands for servers that share a host or zone, which no failover fixes. */
+/**
+ * Returns a function that explains one of these shards. `findings` have the commands for servers that share a host or
+ * zone, which no failover fixes.
+ */
 export const shardExplainer = (
   shards: ReadonlyArray<ShardRoles>,
   preferredZone: string | undefined,
@@ -35,8 +38,7 @@ export const shardExplainer = (
       ...(replicas.length === 0 ? ["the shard has no replica"] : []),
       ...replicas.map((replica) => aboutReplica(shard, replica)),
       ...shared.map(
-        ({ command, remedy, summary }) =>
-          `${summary}; ${remedy}${command === undefined ? "" : `: ${command}`}`
+        ({ command, remedy, summary }) => `${summary}; ${remedy}${command === undefined ? "" : `: ${command}`}`
       )
     ]
   }

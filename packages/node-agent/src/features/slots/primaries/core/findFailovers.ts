@@ -7,9 +7,7 @@ export const findFailovers = (
   before: ReadonlyArray<ShardRoles>,
   now: ReadonlyArray<ShardRoles>
 ): ReadonlyArray<SeenFailover> => {
-  const formerShards = new Map(
-    before.flatMap((shard) => shard.replicas.map(({ id }) => [id, shard] as const))
-  )
+  const formerShards = new Map(before.flatMap((shard) => shard.replicas.map(({ id }) => [id, shard] as const)))
   const primaries = new Set(now.map(({ primary }) => primary.id))
   return now.flatMap((shard) => {
     const former = formerShards.get(shard.primary.id)

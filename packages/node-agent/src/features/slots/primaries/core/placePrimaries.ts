@@ -1,6 +1,6 @@
 /**
- * Which failovers place the primaries better. The goals, in their order: no host or zone holds enough primaries to stop the cluster; zones
- * hold equally many; hosts hold equally many; the preferred zone holds as many as possible.
+ * Which failovers place the primaries better. The goals, in their order: no host or zone holds enough primaries to stop
+ * the cluster; zones hold equally many; hosts hold equally many; the preferred zone holds as many as possible.
  */
 import { primariesMax } from "../../../../engines/valkey/health/core/rearrange.ts"
 import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
@@ -31,10 +31,7 @@ interface Goal {
 const kinds = ["host", "zone"] as const
 const keyOf = (kind: Kind, place: string): string => `${kind} ${place}`
 
-const goalsFor = (
-  shards: ReadonlyArray<ShardRoles>,
-  preferredZone: string | undefined
-): ReadonlyArray<Goal> => {
+const goalsFor = (shards: ReadonlyArray<ShardRoles>, preferredZone: string | undefined): ReadonlyArray<Goal> => {
   const layout = shards.map(({ primary, replicas }) => [primary, ...replicas])
   const limits = { host: primariesMax(layout, "host"), zone: primariesMax(layout, "zone") }
   const even = (over: Kind): Goal => {
@@ -111,10 +108,12 @@ const byGoals = (goals: ReadonlyArray<Goal>, counts: Counts) => (a: Move, b: Mov
     .find((difference) => difference !== 0) ?? 0
 
 /**
- * The next failovers, in their order; none if the primaries are placed as well as the fit replicas allow. Usually it is one. There are
- * several when others must first make room for it, and none of those harms the goal that it serves, or a higher one.
+ * The next failovers, in their order; none if the primaries are placed as well as the fit replicas allow. Usually it is
+ * one. There are several when others must first make room for it, and none of those harms the goal that it serves, or a
+ * higher one.
  *
- * A replica that has just started is named if that saves failovers. The caller waits while the first replica is `passedOver`.
+ * A replica that has just started is named if that saves failovers. The caller waits while the first replica is
+ * `passedOver`.
  */
 export const placePrimaries = (
   shards: ReadonlyArray<ShardRoles>,
@@ -123,11 +122,7 @@ export const placePrimaries = (
   const now = promotions(shards, preferredZone, ({ passedOver }) => passedOver === undefined)
   if (now.length < 2) return now
   // A cooldown lies between two failovers, so waiting for the new replica takes no longer than the detour.
-  const soon = promotions(
-    shards,
-    preferredZone,
-    ({ isNew, passedOver }) => isNew === true || passedOver === undefined
-  )
+  const soon = promotions(shards, preferredZone, ({ isNew, passedOver }) => isNew === true || passedOver === undefined)
   return soon.length < now.length ? soon : now
 }
 
@@ -146,9 +141,7 @@ const promotions = (
     .toSorted(byGoals(goals, counts))
   for (const [index, goal] of goals.entries()) {
     const chain = shortestChain(goals.slice(0, index + 1), counts, moves)
-    const relieved = chain
-      .at(-1)
-      ?.shifts.toSorted((a, b) => costOf(goal, counts, a) - costOf(goal, counts, b))[0]
+    const relieved = chain.at(-1)?.shifts.toSorted((a, b) => costOf(goal, counts, a) - costOf(goal, counts, b))[0]
     if (relieved === undefined) continue
     const reason = goal.fault(relieved.key, `${counts.get(relieved.key)} of ${shards.length} primaries`)
     return chain.map(({ replica, shard }) => ({ shard, replica, reason }))
@@ -156,12 +149,11 @@ const promotions = (
   return []
 }
 
-/** A breadth-first search. Each move fills a place that the move before it has left, and only the last one changes a cost. */
-const shortestChain = (
-  goals: ReadonlyArray<Goal>,
-  first: Counts,
-  moves: ReadonlyArray<Move>
-): ReadonlyArray<Move> => {
+/**
+ * A breadth-first search. Each move fills a place that the move before it has left, and only the last one changes a
+ * cost.
+ */
+const shortestChain = (goals: ReadonlyArray<Goal>, first: Counts, moves: ReadonlyArray<Move>): ReadonlyArray<Move> => {
   const unused = new Set(moves)
   const queue = [{ counts: first, chain: [] as ReadonlyArray<Move> }]
   for (const { chain, counts } of queue) {

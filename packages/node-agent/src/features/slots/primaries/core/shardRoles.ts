@@ -82,10 +82,12 @@ export const shardRoles = (
 }
 
 /** Whether operators mean this server by the name: its address, its node id, or the id of its agent. */
-const isNamed = ({ aliases = [], name }: Role, wanted: string): boolean =>
-  name === wanted || aliases.includes(wanted)
+const isNamed = ({ aliases = [], name }: Role, wanted: string): boolean => name === wanted || aliases.includes(wanted)
 
-/** The shard that has a server of this name, or else this slot. Of a list of ranges only the first slot counts, because slots move. */
+/**
+ * The shard that has a server of this name, or else this slot. Of a list of ranges only the first slot counts, because
+ * slots move.
+ */
 export const findShard = (shards: ReadonlyArray<ShardRoles>, name: string): ShardRoles | undefined => {
   const slot = Number(/^(\d+)(?:[-,][\d,.-]*)?$/.exec(name)?.[1])
   return (
@@ -110,7 +112,6 @@ const justStarted = "has been running for less than primaries.cooldown"
 
 const passedOver = ({ primary }: Shard, { answer }: Answering, { uptimeMinMillis }: AgentFacts) => {
   // An upgrade is under way, and its order is the operator's.
-  if (answer.summary.version !== primary.answer?.summary.version)
-    return "runs another version than its primary"
+  if (answer.summary.version !== primary.answer?.summary.version) return "runs another version than its primary"
   return 1000 * Number(answer.fields["uptime_in_seconds"] ?? 0) < uptimeMinMillis ? justStarted : undefined
 }

@@ -18,38 +18,30 @@ const membersWhose = (facts: SharedFacts, matches: (copy: ReplicaCopy, group: Re
         subject: follows === undefined ? undefined : `${follows} instead of ${group.leader}`
       }))
   )
-  return [...Map.groupBy(found, ({ member, subject }) => JSON.stringify([member, subject])).values()].flatMap(
-    (same) =>
-      same.slice(0, 1).map((first) =>
-        Object.assign(first, {
-          members: [first.member],
-          groups: groupNames(same.map(({ group }) => group))
-        })
-      )
+  return [...Map.groupBy(found, ({ member, subject }) => JSON.stringify([member, subject])).values()].flatMap((same) =>
+    same.slice(0, 1).map((first) =>
+      Object.assign(first, {
+        members: [first.member],
+        groups: groupNames(same.map(({ group }) => group))
+      })
+    )
   )
 }
 
 /** A leader that lacks its links is at fault, not the followers that lose it. */
-const lostUnlinkedLeader = (
-  { unlinked }: SharedFacts,
-  { state }: ReplicaCopy,
-  { leader = "" }: ReplicaGroup
-) => state === "cutOff" && unlinked.has(leader)
+const lostUnlinkedLeader = ({ unlinked }: SharedFacts, { state }: ReplicaCopy, { leader = "" }: ReplicaGroup) =>
+  state === "cutOff" && unlinked.has(leader)
 
 const twoLeaders = rule({
   code: "group.twoLeaders",
   level: "problem",
   detect: (facts: SharedFacts) =>
-    membersWhose(
-      facts,
-      (copy, group) => copy.follows !== undefined && !lostUnlinkedLeader(facts, copy, group)
-    ),
+    membersWhose(facts, (copy, group) => copy.follows !== undefined && !lostUnlinkedLeader(facts, copy, group)),
   summary: ({ follows, group, groups, member }) =>
     `${member} takes ${follows} for the leader of ${groups}, and the others take ${group.leader}`,
   remedy: ({ group, member }) => `if this persists, check the network between ${member} and ${group.leader}`,
   page: {
-    meaning:
-      "A member follows another leader than the rest do. That is normal for a moment after an election.",
+    meaning: "A member follows another leader than the rest do. That is normal for a moment after an election.",
     seen: "Each member names its leader.",
     remedy: "If it persists, check the network between that member and the leader."
   }
@@ -62,9 +54,7 @@ const cutOff = rule({
     membersWhose(
       facts,
       (copy, group) =>
-        copy.follows === undefined &&
-        ["cutOff", "down"].includes(copy.state) &&
-        !lostUnlinkedLeader(facts, copy, group)
+        copy.follows === undefined && ["cutOff", "down"].includes(copy.state) && !lostUnlinkedLeader(facts, copy, group)
     ),
   summary: ({ groups, member }) => `${member} runs, but does not follow the leader of ${groups}`,
   remedy: ({ member }) =>
@@ -85,8 +75,7 @@ const behind = rule({
   summary: ({ groups, member }) => `${member} has not caught up with ${groups}`,
   remedy: "if this persists, check its disk, its processor and its log",
   page: {
-    meaning:
-      "A replica follows the leader, but has not caught up. That is normal for a while after a restart.",
+    meaning: "A replica follows the leader, but has not caught up. That is normal for a while after a restart.",
     seen: "Its position lags behind the leader's, or the engine reports that it is not current.",
     remedy: "If it persists, check the member's disk, its processor and its log."
   }

@@ -21,14 +21,13 @@ const byCulprits = (
   groups: ReadonlyArray<ReplicaGroup>,
   culpritsOf: (group: ReplicaGroup) => ReadonlyArray<ReplicaCopy>
 ): ReadonlyArray<Stopped> =>
-  [...Map.groupBy(groups, (group) => JSON.stringify(namesOf(culpritsOf(group)).toSorted())).values()].flatMap(
-    (same) =>
-      same.slice(0, 1).map((group) => ({
-        members: namesOf(culpritsOf(group)),
-        copies: culpritsOf(group),
-        group,
-        groups: same
-      }))
+  [...Map.groupBy(groups, (group) => JSON.stringify(namesOf(culpritsOf(group)).toSorted())).values()].flatMap((same) =>
+    same.slice(0, 1).map((group) => ({
+      members: namesOf(culpritsOf(group)),
+      copies: culpritsOf(group),
+      group,
+      groups: same
+    }))
   )
 
 const have = (groups: ReadonlyArray<ReplicaGroup>): string =>
@@ -36,8 +35,7 @@ const have = (groups: ReadonlyArray<ReplicaGroup>): string =>
 
 /** Voters that run may have a quorum of their own, beside which a forced recovery would start a second one. */
 const recoveryOf = ({ group }: Stopped): string | undefined =>
-  group.recovery !== undefined &&
-  votersOf(group).every((copy) => takesPart(group, copy) || copy.state === "cutOff")
+  group.recovery !== undefined && votersOf(group).every((copy) => takesPart(group, copy) || copy.state === "cutOff")
     ? "they run, so check their logs, and the network to them"
     : group.recovery
 
@@ -45,8 +43,7 @@ const noCopy = rule({
   code: "group.noCopy",
   level: "outage",
   detect: (facts: SharedFacts) => byCulprits(groupsThat("noCopy", facts), ({ copies }) => copies),
-  summary: ({ copies, groups }, { reading }) =>
-    `${have(groups)} no copy that serves: ${absence(reading, copies)}`,
+  summary: ({ copies, groups }, { reading }) => `${have(groups)} no copy that serves: ${absence(reading, copies)}`,
   remedy: recoveryOf,
   page: {
     meaning:
@@ -60,12 +57,11 @@ const noQuorum = rule({
   code: "group.noQuorum",
   level: "outage",
   detect: (facts: SharedFacts) =>
-    byCulprits(groupsThat("noQuorum", facts), (group) =>
-      votersOf(group).filter((copy) => !takesPart(group, copy))
-    ).map((found) =>
-      found.groups.every(({ isForFailOver }) => isForFailOver === true)
-        ? Object.assign(found, { level: "problem" as const })
-        : found
+    byCulprits(groupsThat("noQuorum", facts), (group) => votersOf(group).filter((copy) => !takesPart(group, copy))).map(
+      (found) =>
+        found.groups.every(({ isForFailOver }) => isForFailOver === true)
+          ? Object.assign(found, { level: "problem" as const })
+          : found
     ),
   summary: ({ copies, groups }, { reading }) => `${have(groups)} no quorum: ${absence(reading, copies)}`,
   remedy: recoveryOf,
@@ -78,8 +74,7 @@ const noQuorum = rule({
   }
 })
 
-const failOverSeconds = ({ failOverMillis = 30_000 }: ReplicaGroup): number =>
-  Math.ceil(failOverMillis / 1000)
+const failOverSeconds = ({ failOverMillis = 30_000 }: ReplicaGroup): number => Math.ceil(failOverMillis / 1000)
 
 const noLeader = rule({
   code: "group.noLeader",

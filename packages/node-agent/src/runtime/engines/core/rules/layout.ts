@@ -1,17 +1,22 @@
-/** Hosts and zones whose loss would stop the engine, or part of it. That is a problem if the engine's own members could be arranged better. */
+/**
+ * Hosts and zones whose loss would stop the engine, or part of it. That is a problem if the engine's own members could
+ * be arranged better.
+ */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { quorumSize, rule } from "@coterie/election/rules"
 
 import type { SharedFacts } from "../sharedFacts.ts"
 import { type FailureDomain, failureDomains, groupNames, lossOf, placeOf, votersOf } from "../survival.ts"
 
-/** The domains whose loss would stop groups that could, or could not, be arranged better. It judges the layout, as if every copy were up. */
+/**
+ * The domains whose loss would stop groups that could, or could not, be arranged better. It judges the layout, as if
+ * every copy were up.
+ */
 const exposures = ({ groups, reading }: SharedFacts, kind: FailureDomain["kind"], isAvoidable: boolean) => {
   // A zone with the members of one host would only repeat that host's finding.
   const domains = failureDomains(reading).filter(
     (domain, index, all) =>
-      domain.kind === kind &&
-      all.findIndex(({ members }) => members.join() === domain.members.join()) === index
+      domain.kind === kind && all.findIndex(({ members }) => members.join() === domain.members.join()) === index
   )
   if (domains.length === 0) return []
   const canImprove = improvable(reading, kind)
@@ -72,10 +77,7 @@ const singlePointOfFailure = (kind: FailureDomain["kind"]) =>
     }
   })
 
-export const layoutRules = [badLayout, singlePointOfFailure].flatMap((ruleFor) => [
-  ruleFor("host"),
-  ruleFor("zone")
-])
+export const layoutRules = [badLayout, singlePointOfFailure].flatMap((ruleFor) => [ruleFor("host"), ruleFor("zone")])
 
 const asIfHealthy = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
@@ -91,10 +93,7 @@ const describeLoss = (
   if (within.length === members.length)
     return `${members.length === 1 ? "the only known member is" : "all members are"} ${kind === "host" ? "on" : "in"} ${kind} ${name}, so its loss stops everything`
   const isLost = new Set(lost)
-  const [gone, halted] = [
-    exposed.filter((group) => isLost.has(group)),
-    exposed.filter((group) => !isLost.has(group))
-  ]
+  const [gone, halted] = [exposed.filter((group) => isLost.has(group)), exposed.filter((group) => !isLost.has(group))]
   const effects = [
     ...(gone.length === 0 ? [] : [`lose every copy of ${groupNames(gone)}`]),
     ...(halted.length === 0 ? [] : [`stop ${groupNames(halted)}`])
@@ -102,7 +101,10 @@ const describeLoss = (
   return `the loss of ${kind} ${name} would ${effects.join(", and ")}`
 }
 
-/** Whether a group's candidates allow a layout, with as many copies as it has now, that survives the loss of any one host or zone. */
+/**
+ * Whether a group's candidates allow a layout, with as many copies as it has now, that survives the loss of any one
+ * host or zone.
+ */
 const improvable = ({ groups, members }: EngineReading, kind: FailureDomain["kind"]) => {
   const placesOf = new Map(members.map((member) => [member.name, placeOf(kind, member)]))
   const promoted = groups.filter(({ rule }) => rule === "promotion").length

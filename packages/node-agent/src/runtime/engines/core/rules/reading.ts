@@ -34,8 +34,7 @@ export const outOfReach = rule({
     const members = reading.members.flatMap(({ isOutOfReach, name }) => (isOutOfReach === true ? [name] : []))
     return members.length === 0 ? [] : [{ members: members.toSorted() }]
   },
-  summary: ({ members }) =>
-    `${fewOf(members)} cannot be reached from here, though the members report each other as up`,
+  summary: ({ members }) => `${fewOf(members)} cannot be reached from here, though the members report each other as up`,
   remedy: "for a verdict, run check or the agent where the members' own addresses can be reached",
   page: {
     meaning:

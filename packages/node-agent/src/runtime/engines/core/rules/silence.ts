@@ -16,8 +16,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
     isReachedByPeers === true
       ? {
           summary: `${name} refuses connections${at}, though the other members still count it as up`,
-          remedy:
-            "unless it has just stopped, check that it listens at the address that it announces to clients"
+          remedy: "unless it has just stopped, check that it listens at the address that it announces to clients"
         }
       : {
           summary: `${name} does not answer: it refuses connections${at}`,
@@ -42,8 +41,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
         }
       : {
           summary: `${name} runs${at}, but TLS to it fails over a certificate (${detail})`,
-          remedy:
-            tlsRemedy(detail) ?? "correct its certificate, or the CA and client certificate that Coterie uses"
+          remedy: tlsRemedy(detail) ?? "correct its certificate, or the CA and client certificate that Coterie uses"
         },
   login: ({ at, detail, name }) => ({
     summary: `${name} runs${at}, but rejects the credentials (${detail})`,
@@ -70,9 +68,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
 
 const peersSay = (isReached: boolean | undefined): string => {
   if (isReached === undefined) return ""
-  return isReached
-    ? ", though the other members still count it as up"
-    : ", and the other members cannot reach it"
+  return isReached ? ", though the other members still count it as up" : ", and the other members cannot reach it"
 }
 
 /** An engine's own finding with a `cause` takes its place. */
@@ -103,9 +99,7 @@ export const silent = rule({
     const wayOut = wayOutOf(facts, member, cause)
     return (
       member.remedy ??
-      (remedy === undefined || wayOut === undefined
-        ? remedy
-        : `${remedy}, or if it is gone for good: ${wayOut}`)
+      (remedy === undefined || wayOut === undefined ? remedy : `${remedy}, or if it is gone for good: ${wayOut}`)
     )
   },
   page: {
@@ -150,8 +144,7 @@ const wayOutOf = (facts: SharedFacts, member: Silent, cause: SilenceCause): stri
 const isAwaited = ({ failing, reading }: SharedFacts, name: string): boolean =>
   failing?.has(name) === true ||
   reading.groups.some(
-    ({ copies }) =>
-      copies.some(({ member }) => member === name) && copies.every(({ state }) => state === "down")
+    ({ copies }) => copies.some(({ member }) => member === name) && copies.every(({ state }) => state === "down")
   )
 
 const isWorking = (group: ReplicaGroup): boolean =>

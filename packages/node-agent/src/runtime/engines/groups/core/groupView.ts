@@ -1,4 +1,7 @@
-/** The engine's groups, combined from what each node observes. Every agent gets the same result from the same observations. */
+/**
+ * The engine's groups, combined from what each node observes. Every agent gets the same result from the same
+ * observations.
+ */
 import type { ReplicaGroup } from "@coterie/election"
 
 import type { GroupObservation } from "../GroupObservation.ts"
@@ -59,9 +62,7 @@ export const viewGroups = (
   healths: Healths
 ): ReadonlyArray<GroupView> => {
   const readings = Map.groupBy(
-    observations.flatMap(({ agent, groups }) =>
-      groups.map((observation): Reading => ({ agent, observation }))
-    ),
+    observations.flatMap(({ agent, groups }) => groups.map((observation): Reading => ({ agent, observation }))),
     ({ observation }) => observation.group
   )
   return [...readings]
@@ -91,8 +92,7 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
   const viewReplica = ({ address, id }: ReplicaName, role: ReplicaView["role"]): ReplicaView => {
     const health = healths.get(replicaKey({ id, address }))
     const there = beside.get(id) ?? []
-    const { applied, version } =
-      there.find(({ observation }) => observation.trouble === undefined)?.observation ?? {}
+    const { applied, version } = there.find(({ observation }) => observation.trouble === undefined)?.observation ?? {}
     return {
       id,
       address,
@@ -112,9 +112,7 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
     leader: best?.leader,
     term: best?.term,
     replicas: [
-      ...(best?.voters ?? []).map((voter) =>
-        viewReplica(voter, voter.id === best?.leader ? "leader" : "voter")
-      ),
+      ...(best?.voters ?? []).map((voter) => viewReplica(voter, voter.id === best?.leader ? "leader" : "voter")),
       ...(best?.nonVoters ?? []).map((replica) => viewReplica(replica, "nonVoter"))
     ],
     strangers: otherClusters
@@ -124,7 +122,10 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
   }
 }
 
-/** Groups the readings by cluster: two that name a common replica belong together. The cluster with most agents comes first. */
+/**
+ * Groups the readings by cluster: two that name a common replica belong together. The cluster with most agents comes
+ * first.
+ */
 const clustersIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArray<Reading>> => {
   const clusters: Array<{ readonly replicas: Set<string>; readonly readings: Array<Reading> }> = []
   for (const reading of readings.toSorted((a, b) => (a.agent < b.agent ? -1 : 1))) {
@@ -138,12 +139,13 @@ const clustersIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArr
       for (const replica of replicas) store.replicas.add(replica)
     }
   }
-  return clusters
-    .toSorted((a, b) => b.readings.length - a.readings.length)
-    .map(({ readings: found }) => found)
+  return clusters.toSorted((a, b) => b.readings.length - a.readings.length).map(({ readings: found }) => found)
 }
 
-/** Prefers a fresh reading, then one that names a leader, then the highest term, then the leader's own. A partitioned node names no leader, in ever higher terms. */
+/**
+ * Prefers a fresh reading, then one that names a leader, then the highest term, then the leader's own. A partitioned
+ * node names no leader, in ever higher terms.
+ */
 const bestOf = (readings: ReadonlyArray<Reading>): GroupObservation | undefined => {
   const best = readings
     .map(({ observation }) => observation)

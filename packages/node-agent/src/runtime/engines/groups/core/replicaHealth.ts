@@ -46,7 +46,10 @@ export const ownReplica = ({
 export const hasProblem = ({ groups, trouble }: NodeObservation): boolean =>
   trouble !== undefined || groups.some((group) => group.trouble !== undefined)
 
-/** The health of the replicas beside the agents. A replica that shows any group is up. One that rejects the credentials may be up for others. */
+/**
+ * The health of the replicas beside the agents. A replica that shows any group is up. One that rejects the credentials
+ * may be up for others.
+ */
 export const healthsIn = (observations: ReadonlyArray<NodeObservation>): Healths => {
   const healths = new Map<string, ReplicaHealth>()
   for (const observation of observations.flatMap(({ groups }) => groups)) {

@@ -10,22 +10,15 @@ import { type Recorded, recorded } from "../recorded.ts"
 
 const takesSecondSurvey = (survey: Recorded["survey"]) =>
   Effect.gen(function* () {
-    const fiber = yield* Effect.forkChild(
-      inspectCluster({ take: () => Effect.succeed(survey) }, Duration.seconds(5))
-    )
+    const fiber = yield* Effect.forkChild(inspectCluster({ take: () => Effect.succeed(survey) }, Duration.seconds(5)))
     yield* TestClock.adjust("5 seconds")
     return (yield* Fiber.join(fiber)).earlier !== undefined
   }).pipe(Effect.provide(TestClock.layer()), Effect.runPromise)
 
-const onRedisWith = (fields: Record<string, string>) =>
-  findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
+const onRedisWith = (fields: Record<string, string>) => findingsAfter((c) => c.says("a", fields), "redis-7.0.15")
 
 const uses = (cluster: Recorded, id: string, part: number, fields = {}) =>
-  cluster.says(
-    id,
-    { used_memory: String(part * 1e8), mem_not_counted_for_evict: "0", ...fields },
-    { maxBytes: 1e8 }
-  )
+  cluster.says(id, { used_memory: String(part * 1e8), mem_not_counted_for_evict: "0", ...fields }, { maxBytes: 1e8 })
 
 /** The replica has the same keys. */
 const isFullWith = (cluster: Recorded, db0: string) => {
@@ -87,9 +80,7 @@ describe('a server that announces the address "?"', () => {
   it("is found at the configured address", () => {
     const { survey } = recorded()
     const failure = { cause: "nameNotFound", detail: "", isRefusal: false } as const
-    const [entry] = survey.servers
-      .filter(({ id }) => id === "a")
-      .map(({ answer }) => ({ address: "a:6379", answer }))
+    const [entry] = survey.servers.filter(({ id }) => id === "a").map(({ answer }) => ({ address: "a:6379", answer }))
     const servers = survey.servers.map((server) =>
       server.id === "a" ? { id: "a", address: "?:6379", failure } : server
     )
@@ -126,11 +117,7 @@ describe("the findings about a Valkey Cluster", () => {
       (c) => ["a", "a2"].map((id) => uses(c, id, 0.96)),
       /^problem valkey.nearMaxMemory: .*-h a .* && .*-h a2 .*$/
     ],
-    [
-      "a replica with too little memory",
-      (c) => uses(c, "a2", 2),
-      /^problem valkey.replicaTooSmall: .*-h a2 .*$/
-    ],
+    ["a replica with too little memory", (c) => uses(c, "a2", 2), /^problem valkey.replicaTooSmall: .*-h a2 .*$/],
     [
       "a host that is nearly full",
       (c) => c.says("a", { used_memory: "95", total_system_memory: "100" }),
@@ -221,11 +208,7 @@ describe("the findings about a Valkey Cluster", () => {
       (c) => c.says("a", {}, { keys: 5 }),
       /^problem valkey.replicaNotInSync: .* has other keys.*$/
     ],
-    [
-      "a dead replica",
-      (c) => c.dies("a2"),
-      /^problem member.silent: .*start a2:6379.*-h a -p 6379 CLUSTER FORGET a2$/
-    ],
+    ["a dead replica", (c) => c.dies("a2"), /^problem member.silent: .*start a2:6379.*-h a -p 6379 CLUSTER FORGET a2$/],
     [
       "a dead replica that a newcomer does not list",
       (c) => {
@@ -273,11 +256,7 @@ describe("the findings about a Valkey Cluster", () => {
       },
       /^problem member.silent: .* belongs to another cluster.*$/
     ],
-    [
-      "a replica that waits for its copy",
-      waitsForCopy,
-      /^note valkey.replicaNotInSync: .* is doing a full sync.*$/
-    ],
+    ["a replica that waits for its copy", waitsForCopy, /^note valkey.replicaNotInSync: .* is doing a full sync.*$/],
     [
       "a replica that has been loading for long",
       (c) => {
@@ -343,16 +322,8 @@ describe("the findings about a Valkey Cluster", () => {
       },
       /^problem valkey.missingReplica: .*-h b2 -p 6379 CLUSTER REPLICATE a$/
     ],
-    [
-      "a cluster without replicas",
-      (c) => ["a2", "b2", "c2"].map(c.forgets),
-      /^note valkey.noReplicas: .*add-node.*$/
-    ],
-    [
-      "primaries that save nothing",
-      (c) => c.says("a", { aof_enabled: "0" }),
-      /^note valkey.noPersistence: .*$/
-    ],
+    ["a cluster without replicas", (c) => ["a2", "b2", "c2"].map(c.forgets), /^note valkey.noReplicas: .*add-node.*$/],
+    ["primaries that save nothing", (c) => c.says("a", { aof_enabled: "0" }), /^note valkey.noPersistence: .*$/],
     [
       "a server that has dropped another's address",
       (c) => c.line("b", { flags: ["master", "noaddr"], address: undefined }, "a"),
@@ -455,11 +426,7 @@ describe("the findings about a Valkey Cluster", () => {
       (c) => {
         c.dies("a")
         c.line("a2", { flags: ["slave", "fail?"] }, "b", "c", "b2", "c2")
-        c.line(
-          "a2",
-          { flags: ["master"], primaryId: undefined, epoch: 9, slots: [{ first: 0, last: 5460 }] },
-          "a2"
-        )
+        c.line("a2", { flags: ["master"], primaryId: undefined, epoch: 9, slots: [{ first: 0, last: 5460 }] }, "a2")
         c.line("a", { slots: [] }, "a2")
       },
       /^problem member.silent: a:6379 .*; don't start it until the other servers reach a2:6379: .*$/m
@@ -501,9 +468,7 @@ describe("the findings about a Valkey Cluster", () => {
 
   it("name the right that they lack", () =>
     assert.deepStrictEqual(
-      readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(
-        ({ needs }) => needs
-      ),
+      readingAfter((c) => void (c.server("a").answer.settings = undefined)).unchecked.map(({ needs }) => needs),
       [
         "coterie check, and at least Valkey 8 or Redis 8.2",
         "the permission +config|get",

@@ -78,8 +78,7 @@ it.each<[string, Change, string, boolean]>([
   ],
   [
     "has another node timeout",
-    (c) =>
-      c.survey.servers.map(({ id }) => sets(c, id, { "cluster-node-timeout": id === "a2" ? "1" : "5000" })),
+    (c) => c.survey.servers.map(({ id }) => sets(c, id, { "cluster-node-timeout": id === "a2" ? "1" : "5000" })),
     "note valkey.clusterSettingsDiffer a2:6379 cluster-node-timeout",
     true
   ]

@@ -187,11 +187,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
       "a primary that still serves, because the replica that took over is cut off",
       (c) => {
         c.line("a2", { flags: ["slave", "fail?"] }, "a", "b", "c", "b2", "c2")
-        c.line(
-          "a2",
-          { flags: ["master"], primaryId: undefined, epoch: 9, slots: [{ first: 0, last: 5460 }] },
-          "a2"
-        )
+        c.line("a2", { flags: ["master"], primaryId: undefined, epoch: 9, slots: [{ first: 0, last: 5460 }] }, "a2")
         c.says("a2", { cluster_state: "fail" })
       },
       /^outage valkey.twoOwners: a:6379 accepts writes/
@@ -227,11 +223,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
       (c) => void (c.server("a").answer.hiddenKeys = 1),
       /^problem valkey.hiddenKeys: a:6379 .*$/
     ],
-    [
-      "a primary that has restarted empty",
-      restartsEmpty,
-      /^problem valkey.restartedEmpty: primary a:6379 .*backup.*$/
-    ],
+    ["a primary that has restarted empty", restartsEmpty, /^problem valkey.restartedEmpty: primary a:6379 .*backup.*$/],
     [
       "a primary that has restarted empty, and a replica that has not synced yet",
       (c) => {

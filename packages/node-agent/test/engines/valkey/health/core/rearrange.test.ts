@@ -62,10 +62,7 @@ describe("the cure of a bad layout", () => {
   ]
 
   it("is one failover where that is enough", () =>
-    assert.strictEqual(
-      problemsOf(readingOf(twoOnOneHost))[0].command,
-      "valkey-cli -h y -p 2 CLUSTER FAILOVER"
-    ))
+    assert.strictEqual(problemsOf(readingOf(twoOnOneHost))[0].command, "valkey-cli -h y -p 2 CLUSTER FAILOVER"))
 
   it("promotes no drained replica", () => {
     const command = String(problemsOf(readingOf(twoOnOneHost, "y:2"))[0].command)
@@ -90,8 +87,7 @@ describe("the cure of a bad layout", () => {
     const [first, ...others] = sentencesOf(problemsOf(readingOf(layout))).problems
     assert.include(first, "CLUSTER REPLICATE")
     assert.lengthOf(others, 2)
-    for (const other of others)
-      assert.match(other, /^the loss of host [^;]*; the commands for host x fix this too$/)
+    for (const other of others) assert.match(other, /^the loss of host [^;]*; the commands for host x fix this too$/)
   })
 
   it("has no command while a copy is not current", () => {
@@ -106,9 +102,7 @@ describe("the cure of a bad layout", () => {
       const servers = Array.from({ length: shards * copies }, (_, index) => `h${index % hosts}:${index}`)
       return fc
         .shuffledSubarray(servers, { minLength: servers.length })
-        .map((all) =>
-          Array.from({ length: shards }, (_, index) => all.slice(index * copies, (index + 1) * copies))
-        )
+        .map((all) => Array.from({ length: shards }, (_, index) => all.slice(index * copies, (index + 1) * copies)))
     })
     fc.assert(
       fc.property(layouts, (layout) => {

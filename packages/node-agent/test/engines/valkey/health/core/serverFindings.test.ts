@@ -38,17 +38,13 @@ it("does not blame the disk of a replica whose primary is still preparing its co
 })
 
 it("tells the size and the limit of each server, and which would come back empty", () => {
-  const { groups, members } = readingAfter((c) =>
-    c.says("a2", { aof_enabled: "0" }, { usedBytes: 5, maxBytes: 1e9 })
-  )
+  const { groups, members } = readingAfter((c) => c.says("a2", { aof_enabled: "0" }, { usedBytes: 5, maxBytes: 1e9 }))
   assert.deepStrictEqual(members.find(({ name }) => name === "a2:6379")?.storage, {
     usedBytes: 5,
     limitBytes: 1e9
   })
   assert.deepStrictEqual(
-    groups
-      .flatMap(({ copies }) => copies.filter(({ isVolatile }) => isVolatile === true))
-      .map(({ member }) => member),
+    groups.flatMap(({ copies }) => copies.filter(({ isVolatile }) => isVolatile === true)).map(({ member }) => member),
     ["a2:6379"]
   )
 })
@@ -58,9 +54,7 @@ it("tells which server may come back empty, where the settings cannot be read", 
     c.says("a2", { aof_enabled: "0" })
     for (const id of ["a", "a2"]) c.server(id).answer.settings = undefined
   })
-  const doubtful = groups.flatMap(({ copies }) =>
-    copies.filter(({ mayBeVolatile }) => mayBeVolatile === true)
-  )
+  const doubtful = groups.flatMap(({ copies }) => copies.filter(({ mayBeVolatile }) => mayBeVolatile === true))
   assert.deepStrictEqual(
     doubtful.map(({ member }) => member),
     ["a2:6379"]

@@ -2,7 +2,10 @@ import { assert, describe, it } from "vitest"
 
 import { type Change, findingsAfter } from "../afterChange.ts"
 
-/** Slots 0-99 have left `a`: in these servers' lists, or in all. Each primary has keys, of which `hidden` are in no slot of its own. */
+/**
+ * Slots 0-99 have left `a`: in these servers' lists, or in all. Each primary has keys, of which `hidden` are in no slot
+ * of its own.
+ */
 const unownedOn = (version: string, hidden: Record<string, number>, ...lists: ReadonlyArray<string>) =>
   findingsAfter((cluster) => {
     for (const { id } of cluster.survey.servers) cluster.says(id, {}, { version, keys: 100 })
@@ -13,12 +16,9 @@ const unownedOn = (version: string, hidden: Record<string, number>, ...lists: Re
     .find((line) => line.includes("valkey.unownedSlots"))
 
 describe("the remedy for slots without an owner", () => {
-  it.each(["Valkey 9.1.0", "Redis 8.2.1"])(
-    "is the engine's tool on %s, where it finds their keys",
-    (version) => {
-      assert.match(unownedOn(version, { a: 3, b: 0, c: 0 }), /-cli --cluster fix a:6379$/)
-    }
-  )
+  it.each(["Valkey 9.1.0", "Redis 8.2.1"])("is the engine's tool on %s, where it finds their keys", (version) => {
+    assert.match(unownedOn(version, { a: 3, b: 0, c: 0 }), /-cli --cluster fix a:6379$/)
+  })
 
   describe.each(["Redis 8.4.0", "Redis 8.10.0"])("on %s, which hides their keys from the tool", (version) => {
     it("is still the tool if no primary has such keys", () => {
@@ -31,8 +31,7 @@ describe("the remedy for slots without an owner", () => {
 
     it("overrules the owner that this primary still has in its own map", () => {
       const findings = findingsAfter((cluster) => {
-        for (const { id } of cluster.survey.servers)
-          cluster.says(id, {}, { version, keys: id === "b" ? 100 : 0 })
+        for (const { id } of cluster.survey.servers) cluster.says(id, {}, { version, keys: id === "b" ? 100 : 0 })
         cluster.line("a", { slots: [{ first: 100, last: 5460 }] }, "a")
         cluster.line(
           "b",
@@ -45,10 +44,7 @@ describe("the remedy for slots without an owner", () => {
           "a"
         )
       })
-      assert.include(
-        findings,
-        "for slot in $(seq 0 99); do redis-cli -h b -p 6379 CLUSTER SETSLOT $slot NODE b; done"
-      )
+      assert.include(findings, "for slot in $(seq 0 99); do redis-cli -h b -p 6379 CLUSTER SETSLOT $slot NODE b; done")
     })
 
     it.each([

@@ -13,14 +13,7 @@ import { resolveWithCauses } from "../../../../../src/runtime/status/core/causes
 const three = ["n1", "n2", "n3"]
 
 /** A round with the group t1, whose voters are named as their nodes. Its track, if any, has lasted for a minute. */
-const roundOf = ({
-  voters = three,
-  learners = [],
-  wanted = { t1: 3 },
-  nodes = {},
-  progressByGroup = [],
-  ...more
-}) => {
+const roundOf = ({ voters = three, learners = [], wanted = { t1: 3 }, nodes = {}, progressByGroup = [], ...more }) => {
   const view = { leader: "n1", term: 1, voters, learners }
   const nodeOf = (id: string) => {
     const replicas = nodes[id]?.state === "dead" ? [] : [{ group: "t1", name: id, isRunning: true, view }]
@@ -51,9 +44,7 @@ const roundOf = ({
 }
 
 const findings = (given) =>
-  applyRules(replicasRules, roundOf(given)).map(
-    ({ code, summary }) => `${code.replace("replicas.", "")}: ${summary}`
-  )
+  applyRules(replicasRules, roundOf(given)).map(({ code, summary }) => `${code.replace("replicas.", "")}: ${summary}`)
 
 const cases = {
   "agents in different modes": [

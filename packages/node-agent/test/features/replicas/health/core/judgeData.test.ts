@@ -83,16 +83,8 @@ it.each([
     [outvoted, readingOf([], "abc", [{ what: "the rows" }])],
     "a differs"
   ],
-  [
-    "without a majority, both sides are in doubt",
-    [readingOf([differs("b", "a")], "ab")],
-    "a differs, b differs"
-  ],
-  [
-    "a majority counts after one of its voters has died",
-    [outvoted, readingOf([differs("b", "a")], "ab")],
-    "a differs"
-  ],
+  ["without a majority, both sides are in doubt", [readingOf([differs("b", "a")], "ab")], "a differs, b differs"],
+  ["a majority counts after one of its voters has died", [outvoted, readingOf([differs("b", "a")], "ab")], "a differs"],
   ["a voter that returns decides", [readingOf([differs("b", "a")], "ab"), outvoted], "a differs"],
   [
     "a learner does not help its leader to a majority",
@@ -107,10 +99,7 @@ it.each([
   ],
   [
     "where values drift, failed writes alone show no difference",
-    [
-      readingOf([failed("a", "bc"), drift("bc", "a")]),
-      readingOf([failed("a", "bc")], "abc", [{ what: "the rows" }])
-    ],
+    [readingOf([failed("a", "bc"), drift("bc", "a")]), readingOf([failed("a", "bc")], "abc", [{ what: "the rows" }])],
     "b drifts, c drifts"
   ],
   ["computed values keep no other finding open", [outvoted, readingOf([drift("b", "ac")])], "b drifts"]

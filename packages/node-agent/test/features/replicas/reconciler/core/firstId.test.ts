@@ -33,16 +33,10 @@ const snapshotOf = (...states) => {
 }
 
 const joiners = (...states) =>
-  assignmentsOf(...snapshotOf(...states)).flatMap(([node, [{ joined }]]) =>
-    joined === undefined ? [] : node
-  )
+  assignmentsOf(...snapshotOf(...states)).flatMap(([node, [{ joined }]]) => (joined === undefined ? [] : node))
 
 const firstId = (...states) =>
-  confirm(
-    { leader: "n1", members: voters.map((name) => ({ name, isVoter: true })) },
-    ...snapshotOf(...states),
-    origin
-  )
+  confirm({ leader: "n1", members: voters.map((name) => ({ name, isVoter: true })) }, ...snapshotOf(...states), origin)
 
 it("no replica joins an id before a majority of the voters has stored it", () => {
   assert.deepStrictEqual(joiners("stored", "blank", "dead"), [])

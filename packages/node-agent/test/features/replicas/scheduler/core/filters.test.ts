@@ -4,10 +4,12 @@ import { Effect } from "effect"
 import { explainTargets } from "../../../../../src/features/replicas/scheduler/core/explainTargets.ts"
 import { makePlacer, makePlanner } from "../../../../../src/features/replicas/scheduler/makePlanner.ts"
 
-/** Nodes are letters. `x` and `y` are 150 ms from the others, and `apart` from each other. A capital letter is a dead voter. */
+/**
+ * Nodes are letters. `x` and `y` are 150 ms from the others, and `apart` from each other. A capital letter is a dead
+ * voter.
+ */
 const statusOf = (ids: string, groups: string[], { apart = 150, nodes = {}, wanted = 3, ...trips } = {}) => {
-  const between = (one: string, other: string) =>
-    [1, 150, apart][[one, other].filter((id) => id >= "x").length]
+  const between = (one: string, other: string) => [1, 150, apart][[one, other].filter((id) => id >= "x").length]
   const groupOf = (on: string, index: number) => {
     const voters = on.split("").map((id) => ({ name: id, node: id.toLowerCase(), isDead: id < "a" }))
     const replicas = voters.map(({ name, node }) => ({ name, node, sizeBytes: 30 }))
@@ -23,9 +25,7 @@ const statusOf = (ids: string, groups: string[], { apart = 150, nodes = {}, want
     }
   }
   return {
-    nodes: new Map(
-      ids.split("").map((id) => [id, Object.assign({ id, state: "up", isListed: true }, nodes[id])])
-    ),
+    nodes: new Map(ids.split("").map((id) => [id, Object.assign({ id, state: "up", isListed: true }, nodes[id])])),
     groups: new Map(groups.map(groupOf).map((group) => [group.group, group])),
     beginning: new Map(),
     roundTrips: { between, slowdownMax: 10, ...trips }
@@ -37,8 +37,7 @@ const targetsOf = (cluster) =>
     .map(({ to }) => to)
     .toSorted()
     .join("")
-const whyOf = (cluster) =>
-  explainTargets(cluster.groups.get("t0"), cluster, makePlanner()(cluster)).join("\n")
+const whyOf = (cluster) => explainTargets(cluster.groups.get("t0"), cluster, makePlanner()(cluster)).join("\n")
 const times = (count: number, on: string) => Array.from({ length: count }, () => on)
 const drained = { isDrained: true }
 
@@ -73,10 +72,7 @@ describe("round trips", () => {
 
   it("give way to zones, at a cost that is shown", () => {
     const nodes = { a: { zone: "1" }, b: { zone: "1" }, x: { zone: "2" }, y: { zone: "3" } }
-    assert.include(
-      whyOf(statusOf("abxy", ["abx"], { nodes })),
-      "after this move, a write takes 149 ms longer"
-    )
+    assert.include(whyOf(statusOf("abxy", ["abx"], { nodes })), "after this move, a write takes 149 ms longer")
     assert.include(whyOf(statusOf("abxy", ["axy"], { nodes })), "spreading it over zones costs 149 ms")
   })
 

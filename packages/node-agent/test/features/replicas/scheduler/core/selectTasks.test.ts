@@ -4,7 +4,10 @@ import { selectTasks } from "../../../../../src/features/replicas/scheduler/core
 
 const policy = { mode: "act", isPaused: false, movesPerNode: 2, backpressureCpu: 0.8 }
 
-/** Each group has five voters, of which `working` respond, and a planned move to n9. Returns the groups whose move begins. */
+/**
+ * Each group has five voters, of which `working` respond, and a planned move to n9. Returns the groups whose move
+ * begins.
+ */
 const begins = (groups: Record<string, { working: number; cause: string }>, cpu = 0, shed = new Map()) => {
   const entries = Object.entries(groups)
   const pictures = entries.map(([group, { working }]) => {

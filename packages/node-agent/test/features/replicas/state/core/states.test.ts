@@ -1,4 +1,7 @@
-/** What follows from the nodes' reports: a replica's state, a group's phase, whether clients may come, and corrections of the registry. */
+/**
+ * What follows from the nodes' reports: a replica's state, a group's phase, whether clients may come, and corrections
+ * of the registry.
+ */
 import { assert, it } from "vitest"
 
 import { followEntry } from "../../../../../src/features/replicas/operations/core/followEntry.ts"
@@ -34,10 +37,7 @@ const replica = (name, fields = {}, ofRecord = {}) => ({
   ...fields
 })
 
-const snapshotOf = (
-  replicas,
-  { ends = {}, entry = { group: spec }, intents = [], node = {}, retired = [] } = {}
-) => {
+const snapshotOf = (replicas, { ends = {}, entry = { group: spec }, intents = [], node = {}, retired = [] } = {}) => {
   const nodeOf = (id) => {
     const own = replicas.filter((one) => one.node === id)
     const report = {
@@ -46,10 +46,7 @@ const snapshotOf = (
       intents,
       admitted: []
     }
-    return [
-      id,
-      { id, state: own.length > 0 ? "up" : "dead", groupReports: new Map([["g", report]]), ...node }
-    ]
+    return [id, { id, state: own.length > 0 ? "up" : "dead", groupReports: new Map([["g", report]]), ...node }]
   }
   const cluster = {
     nodes: new Map([...voters, "n4"].map(nodeOf)),

@@ -1,17 +1,11 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
-import {
-  judgeFailovers,
-  placePrimaries
-} from "../../../../../src/features/slots/primaries/core/placePrimaries.ts"
+import { judgeFailovers, placePrimaries } from "../../../../../src/features/slots/primaries/core/placePrimaries.ts"
 import type { ShardRoles } from "../../../../../src/features/slots/primaries/core/shardRoles.ts"
 
 /** Each shard is the hosts of its servers, the primary first: "xy". A capital letter is a replica that is not in sync. */
-const shardsOf = (
-  layout: ReadonlyArray<string>,
-  zones: Record<string, string> = {}
-): ReadonlyArray<ShardRoles> =>
+const shardsOf = (layout: ReadonlyArray<string>, zones: Record<string, string> = {}): ReadonlyArray<ShardRoles> =>
   layout.map((hosts, index) => {
     const [primary, ...replicas] = hosts.split("").map((letter, copy) => {
       const host = letter.toLowerCase()
@@ -57,10 +51,7 @@ describe("the placement of primaries", () => {
     assert.deepStrictEqual(steps(shardsOf(["yX", "yz", "zx"])), ["2 to x", "1 to z"]))
 
   it("gives the steps of one plan the same reason, so that the status names them together", () =>
-    assert.lengthOf(
-      new Set(placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined).map(({ reason }) => reason)),
-      1
-    ))
+    assert.lengthOf(new Set(placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined).map(({ reason }) => reason)), 1))
 
   it("waits for a replica that has just started, and takes no detour meanwhile", () => {
     const shards = shardsOf(["yx", "yz", "zx"])

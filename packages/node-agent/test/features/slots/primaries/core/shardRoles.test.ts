@@ -62,8 +62,7 @@ describe("a replica", () => {
 
   it("of Redis takes its shard back at once, unless its primary may have been replaced before a restart", () => {
     const promoted = { a: { ...campaigned, uptime_in_seconds: "9" }, a2: linkedFor(1) }
-    const withVotes = (count) =>
-      unfitWith({ ...promoted, b: { "cluster_stats_messages_auth-ack_sent": count } })
+    const withVotes = (count) => unfitWith({ ...promoted, b: { "cluster_stats_messages_auth-ack_sent": count } })
     assert.isUndefined(withVotes("1"))
     assert.include(withVotes("2"), "less than 30 s ago")
   })
@@ -98,9 +97,7 @@ describe("a shard", () => {
     ["a2:6379", "a"],
     ["16384", undefined],
     ["10.0.0.1:6379", undefined]
-  ])("is found by %s", (name, primary) =>
-    assert.strictEqual(findShard(rolesOf(recorded()), name)?.primary.id, primary)
-  )
+  ])("is found by %s", (name, primary) => assert.strictEqual(findShard(rolesOf(recorded()), name)?.primary.id, primary))
 
   it("has failed over when its replica leads in a later epoch, and not when an old primary claims it again", () => {
     const before = rolesOf(recorded())

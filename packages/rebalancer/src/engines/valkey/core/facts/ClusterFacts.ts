@@ -1,9 +1,15 @@
-/** What is known about a cluster beyond its servers and their replication: its slots, its bus, and the addresses that it announces. */
+/**
+ * What is known about a cluster beyond its servers and their replication: its slots, its bus, and the addresses that it
+ * announces.
+ */
 import type { AgentMarks, ClusterNode, Follower, ServerAnswer, SurveyedServer } from "../../ClusterSurvey.ts"
 import type { Answer, Answering, Server, ServerFacts, Shard } from "./serverFacts.ts"
 import type { OwnerOf, Ranges } from "./slotRanges.ts"
 
-/** One server of a cluster. Its name is its address, or the start of its id if it has none of its own; `decommission` takes both. */
+/**
+ * One server of a cluster. Its name is its address, or the start of its id if it has none of its own; `decommission`
+ * takes both.
+ */
 export interface ClusterServer extends Server, Pick<SurveyedServer, "twinAddress" | "wrongAddress" | "zone"> {
   readonly answer: (Answer & ServerAnswer) | undefined
   /** Its own line of `CLUSTER NODES`, or else the newest that another server has. */

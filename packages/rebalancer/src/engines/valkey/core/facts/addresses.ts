@@ -16,15 +16,14 @@ export const answersElsewhere = (server: ClusterServer): boolean =>
 /** No client anywhere can reach the host "?". */
 const hasHost = ({ name }: ClusterServer): boolean => !name.startsWith("?:")
 
-/** Through a forwarded port or a proxy, one server answers and reports the others as up. Its own address is then as good as theirs. */
-export const withServersOutOfReach = (
-  servers: ReadonlyArray<ClusterServer>
-): ReadonlyArray<ClusterServer> => {
+/**
+ * Through a forwarded port or a proxy, one server answers and reports the others as up. Its own address is then as good
+ * as theirs.
+ */
+export const withServersOutOfReach = (servers: ReadonlyArray<ClusterServer>): ReadonlyArray<ClusterServer> => {
   const [only, second] = servers.filter(answers)
   if (only === undefined || second !== undefined || !hasHost(only)) return servers
-  const beyond = servers.filter(
-    (server) => isUnreached(server) && hasHost(server) && isReachedByPeers(server) === true
-  )
+  const beyond = servers.filter((server) => isUnreached(server) && hasHost(server) && isReachedByPeers(server) === true)
   if (beyond.length === 0 && servers.length > 1) return servers
   const reachedHere = answersElsewhere(only) ? { ...only, failure: undefined, isOutOfReach: true } : only
   return servers.map((server) => {
@@ -40,15 +39,13 @@ export const isHeardFrom = ({ answering }: ClusterFacts, server: ClusterServer):
     const answer = answering.find(({ id }) => id === of)?.answer
     const isOverdue = waitedMillis > Number(answer?.settings?.["cluster-node-timeout"] ?? Infinity) + 1000
     const isLinked =
-      server.failure?.cause === "refused" &&
-      waitedMillis > 1000 &&
-      answer?.linksFrom?.includes(server.id) === true
+      server.failure?.cause === "refused" && waitedMillis > 1000 && answer?.linksFrom?.includes(server.id) === true
     return !isMarkedFailed && fieldOf(answer, "loading") !== "1" && (isOverdue || isLinked)
   })
 
 /**
- * Whether the only server that answers has moved or restarted, and reaches none of the others. They may all run: servers tell each other a new
- * address, but not when all get one at once.
+ * Whether the only server that answers has moved or restarted, and reaches none of the others. They may all run:
+ * servers tell each other a new address, but not when all get one at once.
  */
 export const hasLostContact = ({ answering: [only, second], servers }: ClusterFacts): boolean =>
   only !== undefined &&
@@ -57,7 +54,10 @@ export const hasLostContact = ({ answering: [only, second], servers }: ClusterFa
   (only.failure !== undefined || fieldOf(only.answer, "cluster_stats_messages_received") === "0") &&
   servers.every((other) => other === only || (refusalOf(other) !== "unreadable" && isSuspected(other)))
 
-/** The servers that have failed without a sign that they have stopped, if they have most of the votes. They may be a working cluster. */
+/**
+ * The servers that have failed without a sign that they have stopped, if they have most of the votes. They may be a
+ * working cluster.
+ */
 export const farSide = ({ servers, shards }: ClusterFacts): ReadonlyArray<ClusterServer> => {
   const far = servers.filter(
     (server) => isUnreached(server) && server.failure?.cause !== "refused" && hasFailed(server)

@@ -10,12 +10,10 @@ export const isBroken = ({ node, waitedMillis }: Opinion): boolean =>
   node.flags.includes("fail?") || node.flags.includes("noaddr") || waitedMillis > pingMillisMax
 
 /** Whether most of the other servers cannot reach a server that runs. */
-export const isCutOff = ({ opinions }: ClusterServer): boolean =>
-  2 * opinions.filter(isBroken).length > opinions.length
+export const isCutOff = ({ opinions }: ClusterServer): boolean => 2 * opinions.filter(isBroken).length > opinions.length
 
 /** Whether either of the two cannot reach the other. */
-export const areApart = (one: ClusterServer, other: ClusterServer): boolean =>
-  misses(one, other) || misses(other, one)
+export const areApart = (one: ClusterServer, other: ClusterServer): boolean => misses(one, other) || misses(other, one)
 
 const misses = (from: ClusterServer, to: ClusterServer): boolean =>
   to.opinions.some((opinion) => opinion.of === from.id && isBroken(opinion))
@@ -34,21 +32,14 @@ export const isSuspected = ({ opinions }: ClusterServer): boolean =>
 
 /** Whether it is unreachable, and the others have marked it as failed. */
 export const hasFailed = (server: ClusterServer): boolean =>
-  !answers(server) &&
-  refusalOf(server) !== "unreadable" &&
-  isReachedByPeers(server) === false &&
-  isSuspected(server)
+  !answers(server) && refusalOf(server) !== "unreadable" && isReachedByPeers(server) === false && isSuspected(server)
 
 /** Whether the second server has answered without a line about the first. */
 export const isUnknownAt = (server: ClusterServer, { answer, id }: ClusterServer): boolean =>
   id !== server.id && (answer?.nodes.length ?? 0) > 0 && !server.opinions.some(({ of }) => of === id)
 
 /** Whether so many primaries do not know or reach the replica that it cannot win their vote. */
-export const lacksVoters = (
-  { shards }: ClusterFacts,
-  { primary }: ClusterShard,
-  replica: ClusterServer
-): boolean => {
+export const lacksVoters = ({ shards }: ClusterFacts, { primary }: ClusterShard, replica: ClusterServer): boolean => {
   const voters = shards.map((shard) => shard.primary).filter((voter) => voter !== primary)
   const strangers = voters.filter(
     (voter) => isUnknownAt(replica, voter) || (answers(voter) && answers(replica) && areApart(replica, voter))
@@ -60,13 +51,6 @@ export const lacksVoters = (
 export const hasRun = (
   { answer }: Answering,
   ...names: ReadonlyArray<
-    | "addslots"
-    | "addslotsrange"
-    | "forget"
-    | "meet"
-    | "migration"
-    | "set-config-epoch"
-    | "setslot"
-    | "syncslots"
+    "addslots" | "addslotsrange" | "forget" | "meet" | "migration" | "set-config-epoch" | "setslot" | "syncslots"
   >
 ): boolean => names.some((name) => `cmdstat_cluster|${name}` in answer.fields)

@@ -36,26 +36,18 @@ export const failoverOf = (facts: ClusterFacts, shard: ClusterShard): Failover |
   }
 }
 
-const obstacleTo = (
-  facts: ClusterFacts,
-  shard: ClusterShard,
-  successor: ClusterServer
-): Failover["obstacle"] => {
+const obstacleTo = (facts: ClusterFacts, shard: ClusterShard, successor: ClusterServer): Failover["obstacle"] => {
   const { shards } = facts
-  const left = shards
-    .map(({ primary }) => primary)
-    .filter((voter) => voter !== shard.primary && !isGone(voter))
+  const left = shards.map(({ primary }) => primary).filter((voter) => voter !== shard.primary && !isGone(voter))
   if (2 * left.length <= shards.length) return "tooFewVoters"
-  if (2 * left.filter((voter) => !isUnknownAt(shard.primary, voter)).length <= shards.length)
-    return "primaryForgotten"
+  if (2 * left.filter((voter) => !isUnknownAt(shard.primary, voter)).length <= shards.length) return "primaryForgotten"
   if (lacksVoters(facts, shard, successor)) return "replicaUnheard"
   return successor.mayFailOver ? undefined : "disabled"
 }
 
 /** A voter that has just stopped is not marked yet. */
 const isGone = (voter: ClusterServer): boolean =>
-  hasFailed(voter) ||
-  (voter.failure?.cause === "refused" && voter.opinions.every(({ node }) => !node.isConnected))
+  hasFailed(voter) || (voter.failure?.cause === "refused" && voter.opinions.every(({ node }) => !node.isConnected))
 
 const stalenessOf = ({ answer }: Answering, silentMillis: number): Failover["staleness"] => {
   const downMillis = 1000 * countOf(answer, "master_link_down_since_seconds")

@@ -13,10 +13,8 @@ export const keyCountsOf = (answer: Answer | undefined): Pick<ReplicaCopy, "keys
       .reduce((sum, [, text]) => sum + Number(figure.exec(text)?.[1] ?? 0), 0)
   const total = sumOf(/^db\d/, /^keys=(\d+)/)
   // A hash disappears with its last field. It is counted twice if its key expires too.
-  const expiring =
-    sumOf(/^db\d/, /,expires=(\d+)/) + sumOf(/^db\d/, /,(?:subexpiry|keys_with_volatile_items)=(\d+)/)
-  const loaded =
-    fieldOf(answer, "aof_enabled") === "0" ? fieldOf(answer, "rdb_last_load_keys_loaded") : undefined
+  const expiring = sumOf(/^db\d/, /,expires=(\d+)/) + sumOf(/^db\d/, /,(?:subexpiry|keys_with_volatile_items)=(\d+)/)
+  const loaded = fieldOf(answer, "aof_enabled") === "0" ? fieldOf(answer, "rdb_last_load_keys_loaded") : undefined
   return {
     keys: {
       total,

@@ -11,9 +11,7 @@ export const countedBytes = (answer: Answer): number =>
 const canEvict = (answer: Answer): boolean => {
   const policy = fieldOf(answer, "maxmemory_policy") ?? ""
   return policy.startsWith("volatile")
-    ? Object.entries(answer.fields).some(
-        ([name, value]) => /^db\d+$/.test(name) && /,expires=[1-9]/.test(value)
-      )
+    ? Object.entries(answer.fields).some(([name, value]) => /^db\d+$/.test(name) && /,expires=[1-9]/.test(value))
     : policy.startsWith("allkeys") && answer.summary.keys > 0
 }
 
@@ -42,9 +40,7 @@ export const cannotWrite = (answer: Answer): boolean =>
 
 /** How many replicas the server demands for a write. `INFO` shows only whether it demands any. */
 export const replicasNeededBy = (answer: Answer): number =>
-  fieldOf(answer, "min_slaves_good_slaves") === undefined
-    ? 0
-    : Number(answer.settings?.["min-replicas-to-write"] ?? 1)
+  fieldOf(answer, "min_slaves_good_slaves") === undefined ? 0 : Number(answer.settings?.["min-replicas-to-write"] ?? 1)
 
 /** Whether it is known to keep neither snapshots nor an append-only file. */
 export const savesNothing = (answer: Answer | undefined): boolean =>
@@ -53,7 +49,5 @@ export const savesNothing = (answer: Answer | undefined): boolean =>
 /** Whether the server would come back without its data. Only its settings tell whether it takes snapshots. */
 export const volatilityOf = (answer: Answer | undefined): { isVolatile?: true; mayBeVolatile?: true } => {
   if (savesNothing(answer)) return { isVolatile: true }
-  return answer?.settings === undefined && fieldOf(answer, "aof_enabled") === "0"
-    ? { mayBeVolatile: true }
-    : {}
+  return answer?.settings === undefined && fieldOf(answer, "aof_enabled") === "0" ? { mayBeVolatile: true } : {}
 }

@@ -3,15 +3,7 @@ import type { ReplicaCopy } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
 
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./ClusterFacts.ts"
-import {
-  type Answer,
-  type Answering,
-  answers,
-  countOf,
-  fieldOf,
-  type Server,
-  type Shard
-} from "./serverFacts.ts"
+import { type Answer, type Answering, answers, countOf, fieldOf, type Server, type Shard } from "./serverFacts.ts"
 
 type Unfitness = Pick<ReplicaCopy, "unfit">
 
@@ -25,11 +17,7 @@ export const memoryUnfitness = ({ primary }: Shard, { answer }: Server): Unfitne
 }
 
 /** The primary holds writes back for up to 10 s if its replica asks for votes in vain. */
-export const clusterUnfitness = (
-  facts: ClusterFacts,
-  shard: ClusterShard,
-  replica: ClusterServer
-): Unfitness => {
+export const clusterUnfitness = (facts: ClusterFacts, shard: ClusterShard, replica: ClusterServer): Unfitness => {
   if (!answers(replica) || !answers(shard.primary)) return {}
   if (!replica.mayFailOver) return { unfit: { reason: "has cluster-replica-no-failover set" } }
   const reason = getsVotes(facts, shard, replica)
@@ -81,7 +69,10 @@ const electionWait = (facts: ClusterFacts, shard: ClusterShard, replica: Answeri
     : undefined
 }
 
-/** Primaries don't vote twice in a short time to replace the same server. This is the least time since they voted to replace today's primary. */
+/**
+ * Primaries don't vote twice in a short time to replace the same server. This is the least time since they voted to
+ * replace today's primary.
+ */
 const secondsSinceReplaced = ({ shards }: ClusterFacts, { primary, replicas }: ClusterShard): number => {
   const { answer } = primary
   // A primary that was replaced has been elected again since.

@@ -1,6 +1,6 @@
 /**
- * Combines the responses of all servers. A server's report about itself takes precedence, and the others' reports count only if it does not
- * respond.
+ * Combines the responses of all servers. A server's report about itself takes precedence, and the others' reports count
+ * only if it does not respond.
  */
 import type { MemberSilence } from "@coterie/election"
 
@@ -87,10 +87,7 @@ const isMigrating = (answer: Answer | undefined): boolean =>
   countOf(answer, "cluster_slot_migration_active_trim_running") > 0
 
 /** The cluster goes back and forth between two servers with one id, so a survey may meet either of them, or both. */
-const twinOf = (
-  { address, id, twinAddress }: SurveyedServer,
-  { earlier }: Inspection
-): string | undefined => {
+const twinOf = ({ address, id, twinAddress }: SurveyedServer, { earlier }: Inspection): string | undefined => {
   const before = earlier?.servers.find((server) => server.id === id)
   if (before?.twinAddress === undefined) return twinAddress
   return twinAddress ?? (before.twinAddress === address ? before.address : before.twinAddress)
@@ -127,8 +124,7 @@ const listedNode = ({ shards }: ClusterSurvey, id: string): ClusterNode => {
   const { ranges = [], servers = [] } = shards.find((shard) => isIn(shard, id)) ?? {}
   const primaries = servers.filter(({ role }) => role === "primary")
   const primary = primaries.find(({ isOnline }) => isOnline) ?? primaries[0]
-  const role =
-    primary?.id === id ? { primaryId: undefined, slots: ranges } : { primaryId: primary?.id, slots: [] }
+  const role = primary?.id === id ? { primaryId: undefined, slots: ranges } : { primaryId: primary?.id, slots: [] }
   return {
     id,
     address: undefined,
@@ -178,10 +174,7 @@ const shardsOf = (
 ): ReadonlyArray<ClusterShard> => {
   const ranges = rangesBy(cutAt(servers.flatMap(({ node }) => node.slots)), ownerOf)
   const byId = new Map(servers.map((server) => [server.id, server]))
-  const ownerFor = (
-    { answer, id, node }: ClusterServer,
-    seen: ReadonlyArray<string> = []
-  ): string | undefined => {
+  const ownerFor = ({ answer, id, node }: ClusterServer, seen: ReadonlyArray<string> = []): string | undefined => {
     if (ranges.has(id)) return id
     const followed = node.primaryId === undefined || seen.includes(id) ? undefined : byId.get(node.primaryId)
     if (followed !== undefined) return ownerFor(followed, [...seen, id])

@@ -1,17 +1,12 @@
 /** How well replicas follow their primaries. */
 import type { ReplicaCopy } from "@coterie/election"
 
-import {
-  type Answer,
-  type Answering,
-  answers,
-  countOf,
-  fieldOf,
-  type Server,
-  type Shard
-} from "./serverFacts.ts"
+import { type Answer, type Answering, answers, countOf, fieldOf, type Server, type Shard } from "./serverFacts.ts"
 
-/** A replica that is receiving counts as current up to this many bytes behind: its primary was not asked at the same instant. */
+/**
+ * A replica that is receiving counts as current up to this many bytes behind: its primary was not asked at the same
+ * instant.
+ */
 const lagBytesMax = 2 ** 20
 
 /** Whether a replica has its copy, and is connected to a primary. */
@@ -38,11 +33,7 @@ export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["sta
 }
 
 /** A replica that waits for its copy to begin is connected, but only its primary says so. */
-export const isLoadingCopy = (
-  { primary, replicas }: Shard,
-  replica: Server,
-  when: "answer" | "earlier"
-): boolean => {
+export const isLoadingCopy = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
   const [own, ofPrimary] = [replica[when], primary[when]]
   if (own === undefined || isLinked(own)) return false
   if (own.summary.isSyncing || ofPrimary === undefined) return own.summary.isSyncing
@@ -56,7 +47,10 @@ export const isLoadingCopy = (
 export const linkOf = ({ primary }: Shard, { ipAddress }: Server) =>
   primary.answer?.links.find(({ address }) => address === ipAddress)
 
-/** A replica that cannot create the file for its copy blocks for seconds at each try. Its primary has sent the copy, and hears of no progress. */
+/**
+ * A replica that cannot create the file for its copy blocks for seconds at each try. Its primary has sent the copy, and
+ * hears of no progress.
+ */
 export const awaitsCopy = (shard: Shard, replica: Server): boolean => {
   const link = linkOf(shard, replica)
   return link?.isOnline === true && link.offset === 0 && offsetOf(shard.primary.answer) > 0
@@ -67,6 +61,4 @@ export const successorIn = <S extends Server>({ primary, replicas }: Shard<S>): 
   replicas
     .filter(answers)
     .filter(({ primaryId }) => primaryId === primary.id)
-    .toSorted(
-      (a, b) => offsetOf(b.answer) - offsetOf(a.answer) || b.answer.summary.keys - a.answer.summary.keys
-    )[0]
+    .toSorted((a, b) => offsetOf(b.answer) - offsetOf(a.answer) || b.answer.summary.keys - a.answer.summary.keys)[0]

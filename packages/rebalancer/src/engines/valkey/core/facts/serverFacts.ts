@@ -1,4 +1,7 @@
-/** What is known about servers and who should follow whom. It holds for any Valkey or Redis, whether it runs in a cluster or not. */
+/**
+ * What is known about servers and who should follow whom. It holds for any Valkey or Redis, whether it runs in a
+ * cluster or not.
+ */
 import type { MemberSilence } from "@coterie/election"
 
 import type { ServerStatus } from "../../ClusterSurvey.ts"
@@ -61,15 +64,13 @@ export const withLinks = <Status extends ServerStatus>(status: Status): Status &
 
 export const answers = <S extends Server>(server: S): server is Answering<S> => server.answer !== undefined
 
-export const namesOf = (servers: ReadonlyArray<Server>): ReadonlyArray<string> =>
-  servers.map(({ name }) => name)
+export const namesOf = (servers: ReadonlyArray<Server>): ReadonlyArray<string> => servers.map(({ name }) => name)
 
 /** The shard that a server leads or should follow. */
 export const shardOf = <Group extends Shard>(
   { shards }: { readonly shards: ReadonlyArray<Group> },
   server: Server
-): Group | undefined =>
-  shards.find(({ primary, replicas }) => primary === server || replicas.includes(server))
+): Group | undefined => shards.find(({ primary, replicas }) => primary === server || replicas.includes(server))
 
 /** Whether clients write to the server. */
 export const isPrimary = ({ shards }: ServerFacts, server: Server): boolean =>
@@ -80,22 +81,23 @@ export const levelAt = (facts: ServerFacts, server: Server): "outage" | "problem
   isPrimary(facts, server) ? "outage" : "problem"
 
 /** A field of `INFO`. */
-export const fieldOf = (answer: Answer | undefined, field: InfoField): string | undefined =>
-  answer?.fields[field]
+export const fieldOf = (answer: Answer | undefined, field: InfoField): string | undefined => answer?.fields[field]
 
 /** A number of `INFO`; 0 if it is missing. */
-export const countOf = (answer: Answer | undefined, field: InfoField): number =>
-  Number(fieldOf(answer, field) ?? 0)
+export const countOf = (answer: Answer | undefined, field: InfoField): number => Number(fieldOf(answer, field) ?? 0)
 
-/** By how much a counter of `INFO` has risen since the earlier look; 0 without one. Errors read like `count=3`, commands like `failed_calls=3`. */
+/**
+ * By how much a counter of `INFO` has risen since the earlier look; 0 without one. Errors read like `count=3`, commands
+ * like `failed_calls=3`.
+ */
 export const riseOf = ({ answer, earlier }: Server, field: InfoField): number => {
   const read = (one: Answer) => Number(fieldOf(one, field)?.replace(/^.*(count|failed_calls)=/, "") ?? 0)
   return answer === undefined || earlier === undefined ? 0 : read(answer) - read(earlier)
 }
 
 /**
- * Why a server that runs has answered with an error, other than an authentication error. `unreadable` has no known cause, as with a server
- * older than Redis 7.
+ * Why a server that runs has answered with an error, other than an authentication error. `unreadable` has no known
+ * cause, as with a server older than Redis 7.
  */
 export const refusalOf = ({
   answer,
@@ -109,7 +111,10 @@ export const refusalOf = ({
   return cause === "unknown" && detail.startsWith("ERR ") ? "unreadable" : undefined
 }
 
-/** A replica that loads a full sync is not silent, and neither is a server that says why it refuses us: rules judge those. */
+/**
+ * A replica that loads a full sync is not silent, and neither is a server that says why it refuses us: rules judge
+ * those.
+ */
 export const silenceOf = (server: Server): MemberSilence | undefined => {
   const { answer, failure } = server
   if (fieldOf(answer, "loading") === "1" && fieldOf(answer, "master_sync_in_progress") !== "1")

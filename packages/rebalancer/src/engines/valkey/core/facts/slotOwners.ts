@@ -30,19 +30,17 @@ export const strayServer = ({
 
 /** Since 8.4, Redis neither counts nor lists the keys of a slot that the server does not own. */
 export const hidesUnownedKeys = ({ answer: { summary } }: Answering): boolean =>
-  summary.version.startsWith("Redis") &&
-  summary.version.localeCompare("Redis 8.4", "en", { numeric: true }) >= 0
+  summary.version.startsWith("Redis") && summary.version.localeCompare("Redis 8.4", "en", { numeric: true }) >= 0
 
 /** Whether the server refuses commands on keys, because of the state of the cluster. */
-export const saysClusterDown = ({ answer }: ClusterServer): boolean =>
-  fieldOf(answer, "cluster_state") === "fail"
+export const saysClusterDown = ({ answer }: ClusterServer): boolean => fieldOf(answer, "cluster_state") === "fail"
 
-/** The same where the server does not say so, for lack of the right `+cluster|info`: it refuses once it reaches no majority of the primaries. */
+/**
+ * The same where the server does not say so, for lack of the right `+cluster|info`: it refuses once it reaches no
+ * majority of the primaries.
+ */
 export const refusesKeys = (server: Answering<ClusterServer>): boolean => {
   if (fieldOf(server.answer, "cluster_state") !== undefined) return saysClusterDown(server)
   const primaries = server.answer.nodes.filter(({ slots }) => slots.length > 0)
-  return (
-    2 * primaries.filter(({ flags }) => !flags.some((flag) => flag.startsWith("fail"))).length <=
-    primaries.length
-  )
+  return 2 * primaries.filter(({ flags }) => !flags.some((flag) => flag.startsWith("fail"))).length <= primaries.length
 }

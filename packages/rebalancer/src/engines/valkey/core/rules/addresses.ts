@@ -19,11 +19,7 @@ const about = (facts: ClusterFacts, ...servers: ReadonlyArray<ClusterServer>): D
 })
 
 const announce = ({ client }: ClusterFacts, address: string): string =>
-  serverCommand(
-    client,
-    { address },
-    `CONFIG SET cluster-announce-ip ${shellWord(parseAddress(address).host)}`
-  )
+  serverCommand(client, { address }, `CONFIG SET cluster-announce-ip ${shellWord(parseAddress(address).host)}`)
 
 /** It does not answer at the address that the cluster has for it, but there is a sign that it runs. */
 const misplaced = (facts: ClusterFacts, server: ClusterServer): WrongAddress | undefined => {
@@ -65,13 +61,13 @@ const outdated = (
         command: announce(facts, address)
       }
 
-/** On the servers' own host a loopback address works, so only the address at which we came in shows that clients come from elsewhere. */
+/**
+ * On the servers' own host a loopback address works, so only the address at which we came in shows that clients come
+ * from elsewhere.
+ */
 const onLoopback = ({ answering, entryAddress = "", servers }: ClusterFacts): WrongAddress | undefined => {
-  const members = namesOf(
-    answering.filter(({ isOutOfReach, name }) => name.startsWith("127.") && !isOutOfReach)
-  )
-  if (members.length === 0 || servers.length === 1 || !/^(?!127\.|0\.)\d+\.[\d.]+:/.test(entryAddress))
-    return undefined
+  const members = namesOf(answering.filter(({ isOutOfReach, name }) => name.startsWith("127.") && !isOutOfReach))
+  if (members.length === 0 || servers.length === 1 || !/^(?!127\.|0\.)\d+\.[\d.]+:/.test(entryAddress)) return undefined
   return {
     members,
     subject: "cluster-announce-ip",
@@ -178,9 +174,7 @@ const isolated = rule({
       .filter(({ primary, replicas }) => ![primary, ...replicas].some(answers))
       .map(({ name }) => name)
     const noCopy =
-      unserved.length === 0
-        ? ""
-        : `; no failover helps slots ${fewOf(unserved)}, which have no copy on this side`
+      unserved.length === 0 ? "" : `; no failover helps slots ${fewOf(unserved)}, which have no copy on this side`
     return `check their hosts and the network to them, and run coterie check from there${noCopy}`
   },
   page: {

@@ -27,8 +27,7 @@ const usesTls = ({ answer }: ClusterServer): string | undefined => answer?.setti
 
 const howToConnect = (server: ClusterServer, peers: ReadonlyArray<ClusterServer>): string => {
   const { address, failure, node, opinions } = server
-  const isOwn = (other: string) =>
-    other === address || (other === node.address && failure?.cause !== "staleAddress")
+  const isOwn = (other: string) => other === address || (other === node.address && failure?.cause !== "staleAddress")
   const wrong = opinions.flatMap((opinion) => opinion.node.address ?? []).find((other) => !isOwn(other))
   if (wrong !== undefined)
     return `other servers look for it at ${wrong}: set its cluster-announce-ip to an address that they reach`
@@ -38,18 +37,13 @@ const howToConnect = (server: ClusterServer, peers: ReadonlyArray<ClusterServer>
 }
 
 /** A server that has dropped another's address does not try it again. */
-const droppedAddresses = (
-  server: ClusterServer,
-  peers: ReadonlyArray<ClusterServer>
-): ReadonlyArray<Pair> => {
+const droppedAddresses = (server: ClusterServer, peers: ReadonlyArray<ClusterServer>): ReadonlyArray<Pair> => {
   const pairs = peers
     .flatMap((peer): ReadonlyArray<Pair> => [
       [server, peer],
       [peer, server]
     ])
-    .filter(([at, other]) =>
-      other.opinions.some(({ node, of }) => of === at.id && node.flags.includes("noaddr"))
-    )
+    .filter(([at, other]) => other.opinions.some(({ node, of }) => of === at.id && node.flags.includes("noaddr")))
   // It would be met at an address that does not lead to it.
   return pairs.some(([, other]) => other.failure?.cause === "staleAddress") ? [] : pairs
 }
@@ -66,9 +60,7 @@ const brokenLinks = ({ answering }: ClusterFacts) => {
       if (unblamed.length === 0) return []
       blamed.add(server)
       const others = peers.length === answering.length - 1 ? [] : unblamed
-      return [
-        { members: [server.name, ...others], server, peers, others, dropped: droppedAddresses(server, peers) }
-      ]
+      return [{ members: [server.name, ...others], server, peers, others, dropped: droppedAddresses(server, peers) }]
     })
 }
 
@@ -105,9 +97,7 @@ const unknownMember = rule({
       const primaries = strangers.filter((other) => isPrimary(facts, other))
       // A forgotten replica still runs, and single servers may know it again for a moment.
       const forgottenBy =
-        2 * primaries.length > facts.shards.length
-          ? primaries.find(({ id }) => id === server.primaryId)
-          : undefined
+        2 * primaries.length > facts.shards.length ? primaries.find(({ id }) => id === server.primaryId) : undefined
       const wasForgetRun = primaries.length > 0 && facts.answering.some((other) => hasRun(other, "forget"))
       const mayBeJoining = forgottenBy === undefined && !wasForgetRun && server.opinions.length > 0
       // Valkey's forgotten servers keep introducing themselves, so two looks rarely agree.
@@ -162,8 +152,7 @@ const handshake = rule({
     meaning:
       "Servers keep trying to meet another one, which does not answer on its bus port. That is normal while a server joins, so it is a note for 60 s.",
     seen: "`CLUSTER NODES` shows the flag `handshake`.",
-    remedy:
-      "Open the server's bus port. If it is gone, run `CLUSTER FORGET` on every server that still lists it."
+    remedy: "Open the server's bus port. If it is gone, run `CLUSTER FORGET` on every server that still lists it."
   }
 })
 

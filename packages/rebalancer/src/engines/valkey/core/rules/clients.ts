@@ -36,9 +36,7 @@ const maxClients = rule({
   impairs: "copy",
   detect: (facts: ServerFacts) =>
     facts.servers
-      .filter((server) =>
-        answers(server) ? connectedPart(server.answer) >= 1 : refusalOf(server) === "maxClients"
-      )
+      .filter((server) => (answers(server) ? connectedPart(server.answer) >= 1 : refusalOf(server) === "maxClients"))
       .map((server) => caseAt(facts, server)),
   summary: ({ server }) => `${server.name} has reached maxclients, and refuses new connections`,
   remedy: "close idle connections, or raise maxclients over a connection that is open",
@@ -59,8 +57,7 @@ const nearMaxClients = rule({
       .map((server) => ({ members: [server.name], server, limit: countOf(server.answer, "maxclients") })),
   summary: ({ limit, server }) => `${server.name} has nearly reached maxclients (${limit})`,
   remedy: "close idle connections, or raise the limit",
-  command: ({ limit, server }, { client }) =>
-    serverCommand(client, server, `CONFIG SET maxclients ${2 * limit}`),
+  command: ({ limit, server }, { client }) => serverCommand(client, server, `CONFIG SET maxclients ${2 * limit}`),
   page: {
     meaning: "A server uses 95 % of the connections that `maxclients` allows, and will soon refuse new ones.",
     seen: "`INFO` shows the connections and the limit.",
@@ -110,9 +107,7 @@ const busy = rule({
   summary: ({ server }) =>
     `${server.name} is running a script or command for so long that it refuses all others (BUSY)`,
   remedy: ({ server }) =>
-    killCommandFor(server) === undefined
-      ? undefined
-      : "end the script, which works unless it has written already",
+    killCommandFor(server) === undefined ? undefined : "end the script, which works unless it has written already",
   command: ({ server }, { client }) => {
     const kill = killCommandFor(server)
     return kill === undefined ? undefined : serverCommand(client, server, kill)
@@ -126,7 +121,10 @@ const busy = rule({
   }
 })
 
-/** Redis does not report a pause. It counts the clients that wait for its end as blocked, though on no key and without a timeout. */
+/**
+ * Redis does not report a pause. It counts the clients that wait for its end as blocked, though on no key and without a
+ * timeout.
+ */
 const holdsClientsBack = (answer: Answer): boolean => {
   const mayWaitForKeys =
     fieldOf(answer, "total_blocking_keys") === undefined

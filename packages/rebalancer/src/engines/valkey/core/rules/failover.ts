@@ -68,11 +68,9 @@ const failoverDisabled = rule({
   summary: ({ primary, replica }) =>
     `no replica would take over from ${primary.name}: ${replica.name} has cluster-replica-no-failover set`,
   remedy: "allow it",
-  command: ({ replica }, { client }) =>
-    serverCommand(client, replica, "CONFIG SET cluster-replica-no-failover no"),
+  command: ({ replica }, { client }) => serverCommand(client, replica, "CONFIG SET cluster-replica-no-failover no"),
   page: {
-    meaning:
-      "Every replica of a shard has `cluster-replica-no-failover` set, so none would take over by itself.",
+    meaning: "Every replica of a shard has `cluster-replica-no-failover` set, so none would take over by itself.",
     seen: "`CLUSTER NODES` shows the flag `nofailover`.",
     remedy: "Set `cluster-replica-no-failover no` on at least one replica."
   }
@@ -94,10 +92,7 @@ const tooFewPrimaries = rule({
 })
 
 /** A primary that was neither given its slots nor promoted since it started has them from its nodes.conf. */
-const hasRestartedEmpty = (
-  { answering, shards }: ClusterFacts,
-  primary: Answering<ClusterServer>
-): boolean => {
+const hasRestartedEmpty = ({ answering, shards }: ClusterFacts, primary: Answering<ClusterServer>): boolean => {
   const { answer } = primary
   const uptime = countOf(answer, "uptime_in_seconds")
   const hasLoaded =
@@ -159,8 +154,7 @@ const drainedPrimary = rule({
   page: {
     meaning: "A server that was drained as a replica has taken over its shard, so it serves clients again.",
     seen: "The agents compare their drains with the servers' roles. `coterie check` knows no drains.",
-    remedy:
-      "Hand the shard to another replica with `CLUSTER FAILOVER`, or run `coterie drain` again to move its slots."
+    remedy: "Hand the shard to another replica with `CLUSTER FAILOVER`, or run `coterie drain` again to move its slots."
   }
 })
 

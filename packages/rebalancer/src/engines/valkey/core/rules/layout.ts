@@ -17,8 +17,7 @@ const bareShards = ({ shards }: ClusterFacts): ReadonlyArray<ClusterShard> =>
   shards.filter(({ primary, replicas }) => answers(primary) && isStaying(primary) && replicas.every(isGhost))
 
 /** A drained primary that has become a replica does not show that the cluster is meant to have replicas. */
-const usesReplicas = ({ shards }: ClusterFacts): boolean =>
-  shards.some(({ replicas }) => replicas.some(isStaying))
+const usesReplicas = ({ shards }: ClusterFacts): boolean => shards.some(({ replicas }) => replicas.some(isStaying))
 
 const noReplicas = rule({
   code: "valkey.noReplicas",
@@ -47,9 +46,7 @@ const spareServers = ({ answering, shards }: ClusterFacts): ReadonlyArray<Cluste
     .filter(({ primary }) => isStaying(primary))
     .flatMap((shard) =>
       shard.replicas
-        .filter(
-          (replica) => answers(replica) && replicaState(shard, replica) === "current" && isStaying(replica)
-        )
+        .filter((replica) => answers(replica) && replicaState(shard, replica) === "current" && isStaying(replica))
         .slice(1)
     ),
   ...answering.filter(
@@ -83,8 +80,7 @@ const missingReplica = rule({
       ? add
       : `${outsider.address} replicates it from outside the cluster: run coterie check at that address, or ${add}`
   },
-  command: ({ primary, spare }, { client }) =>
-    spare && clusterCommand(client, spare, `REPLICATE ${primary.id}`),
+  command: ({ primary, spare }, { client }) => spare && clusterCommand(client, spare, `REPLICATE ${primary.id}`),
   page: {
     meaning: "A shard has no replica, though others have. If its primary fails, its slots go unserved.",
     seen: "`CLUSTER NODES` shows no replica of the primary, or only ones whose address the cluster has dropped.",
@@ -104,9 +100,7 @@ const strayReplicas = (facts: ClusterFacts) =>
       if (replica.primaryId === undefined) return []
       const primary = shardOf(facts, replica)?.primary
       if (primary === undefined) return followsRunningPrimary(facts, replica) ? [] : [{ replica }]
-      return answers(primary) && primary !== replica && primary.id !== replica.primaryId
-        ? [{ replica, primary }]
-        : []
+      return answers(primary) && primary !== replica && primary.id !== replica.primaryId ? [{ replica, primary }] : []
     }
   )
 
@@ -158,8 +152,7 @@ const clusterSettingsDiffer = rule({
         settings: Object.fromEntries(clusterSettings.map((setting) => [setting, answer.settings?.[setting]]))
       }))
     ).map(({ odd, setting, sides }) => ({ members: odd, subject: setting, usual: sides[0]?.value })),
-  summary: ({ members, subject, usual }) =>
-    `${subject} is ${usual} on the other servers, but not on ${fewOf(members)}`,
+  summary: ({ members, subject, usual }) => `${subject} is ${usual} on the other servers, but not on ${fewOf(members)}`,
   remedy: "give all servers the same value, and keep it with CONFIG REWRITE",
   page: {
     meaning:

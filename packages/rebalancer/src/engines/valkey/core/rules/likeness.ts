@@ -1,4 +1,7 @@
-/** Servers that should be alike. Settings, users and modules are not replicated, so a difference shows only after the next failover. */
+/**
+ * Servers that should be alike. Settings, users and modules are not replicated, so a difference shows only after the
+ * next failover.
+ */
 import { differences, fewOf, rule } from "@coterie/election/rules"
 
 import { evictsAsPrimary, replicasNeededBy } from "../facts/limits.ts"
@@ -16,13 +19,15 @@ const comparedIn = (answer: Answer) => ({
   "proto-max-bulk-len": answer.settings?.["proto-max-bulk-len"]
 })
 
-/** What the replica would do as the primary, with today's data and clients. Every rolling change makes servers differ, so only this is a problem. */
+/**
+ * What the replica would do as the primary, with today's data and clients. Every rolling change makes servers differ,
+ * so only this is a problem.
+ */
 const harmOf = (setting: string, replica: Answer, { primary: { answer: primary }, replicas }: Shard) => {
   if (primary === undefined) return undefined
   if (setting === "maxclients" && countOf(replica, "maxclients") < countOf(primary, "connected_clients"))
     return "refuse clients"
-  if (setting === "min-replicas-to-write" && replicasNeededBy(replica) > replicas.length)
-    return "refuse writes"
+  if (setting === "min-replicas-to-write" && replicasNeededBy(replica) > replicas.length) return "refuse writes"
   return setting.startsWith("maxmemory") && evictsAsPrimary(replica) && !evictsAsPrimary(primary)
     ? "evict keys"
     : undefined
@@ -131,12 +136,10 @@ const userDiffers = rule({
   impairs: "copy",
   isWaivable: true,
   detect: ({ shards }: ServerFacts) =>
-    [...Map.groupBy(shards.flatMap(usersUnlikeThePrimarys), ({ subject }) => subject)].map(
-      ([subject, same]) => ({
-        members: same.map(({ name }) => name),
-        subject
-      })
-    ),
+    [...Map.groupBy(shards.flatMap(usersUnlikeThePrimarys), ({ subject }) => subject)].map(([subject, same]) => ({
+      members: same.map(({ name }) => name),
+      subject
+    })),
   summary: ({ members, subject }) =>
     `${fewOf(members)} ${members.length === 1 ? "lacks" : "lack"} a ${subject} on the primary, so a failover may lock its clients out`,
   remedy:
@@ -164,8 +167,7 @@ const missingModule = rule({
       ),
       "module"
     ),
-  summary: ({ members, missing }) =>
-    `the primary's ${missing} would be missing on ${fewOf(members)} after a failover`,
+  summary: ({ members, missing }) => `the primary's ${missing} would be missing on ${fewOf(members)} after a failover`,
   remedy: "load the same modules on every server of a shard, with loadmodule",
   page: {
     meaning:
@@ -180,12 +182,12 @@ const mixedVersions = rule({
   code: "valkey.mixedVersions",
   level: "note",
   detect: ({ answering }: ServerFacts) =>
-    differences(
-      answering.map(({ answer, name }) => ({ name, settings: { version: answer.summary.version } }))
-    ).map(({ sides }) => ({
-      members: [],
-      versions: sides.map(({ value }) => value).toSorted()
-    })),
+    differences(answering.map(({ answer, name }) => ({ name, settings: { version: answer.summary.version } }))).map(
+      ({ sides }) => ({
+        members: [],
+        versions: sides.map(({ value }) => value).toSorted()
+      })
+    ),
   summary: ({ versions }) => `the servers run different versions: ${fewOf(versions)}`,
   remedy: "upgrade replicas before their primaries",
   page: {

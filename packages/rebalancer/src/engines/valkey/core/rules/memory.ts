@@ -33,8 +33,7 @@ const overheadIn = (answer: Answer): string | undefined => {
 
 /** A quarter more than is in use, on each of the servers that is short of it. */
 const raiseMaxmemory = (servers: ReadonlyArray<Answering>, { client }: ServerFacts): string => {
-  const megabytes =
-    Math.ceil((1.25 * Math.max(...servers.map(({ answer }) => countedBytes(answer)))) / 2 ** 24) * 16
+  const megabytes = Math.ceil((1.25 * Math.max(...servers.map(({ answer }) => countedBytes(answer)))) / 2 ** 24) * 16
   return servers
     .filter(({ answer }) => (answer.summary.maxBytes ?? Infinity) < megabytes * 2 ** 20)
     .map((short) => serverCommand(client, short, `CONFIG SET maxmemory ${megabytes}mb`))
@@ -57,8 +56,7 @@ const policyOf = ({ answer }: Answering): string => `maxmemory-policy ${fieldOf(
 const makeRoom = {
   remedy: ({ primary }: FullShard) =>
     `${overheadIn(primary.answer) ?? "delete keys, or move some to another primary"}, or if the host has the memory, raise the limit`,
-  command: ({ primary, replicas }: FullShard, facts: ServerFacts) =>
-    raiseMaxmemory([primary, ...replicas], facts)
+  command: ({ primary, replicas }: FullShard, facts: ServerFacts) => raiseMaxmemory([primary, ...replicas], facts)
 }
 
 const howToMakeRoom =
@@ -78,8 +76,7 @@ const outOfMemory = rule({
         replicas,
         impairs: replicas.some(({ answer }) => isNearlyFull(answer)) ? undefined : ("copy" as const)
       })),
-  summary: ({ primary }) =>
-    `${primary.name} refuses writes (OOM): it has reached maxmemory under ${policyOf(primary)}`,
+  summary: ({ primary }) => `${primary.name} refuses writes (OOM): it has reached maxmemory under ${policyOf(primary)}`,
   ...makeRoom,
   page: {
     meaning:
@@ -97,8 +94,7 @@ const nearMaxMemory = rule({
     `${primary.name} has nearly reached maxmemory, and will refuse writes under ${policyOf(primary)}`,
   ...makeRoom,
   page: {
-    meaning:
-      "A primary uses 95 % of `maxmemory` and has no key that it may evict. It will refuse writes at the limit.",
+    meaning: "A primary uses 95 % of `maxmemory` and has no key that it may evict. It will refuse writes at the limit.",
     seen: "`INFO` shows the memory in use, the limit, the policy, and whether any keys expire.",
     remedy: howToMakeRoom
   }
@@ -115,8 +111,7 @@ const replicaTooSmall = rule({
       .flatMap(({ replicas }) => replicas.filter(answers))
       .filter(({ answer }) => isNearlyFull(answer))
       .map((replica) => ({ members: [replica.name], subject: "maxmemory", replica })),
-  summary: ({ replica }) =>
-    `replica ${replica.name} fills its maxmemory, so it would refuse writes after a failover`,
+  summary: ({ replica }) => `replica ${replica.name} fills its maxmemory, so it would refuse writes after a failover`,
   remedy: "raise its limit",
   command: ({ replica }, facts) => raiseMaxmemory([replica], facts),
   page: {
@@ -134,9 +129,7 @@ const evicting = rule({
     facts.answering
       .filter(
         (server) =>
-          isPrimary(facts, server) &&
-          countOf(server.answer, "evicted_keys") > 0 &&
-          evictsAsPrimary(server.answer)
+          isPrimary(facts, server) && countOf(server.answer, "evicted_keys") > 0 && evictsAsPrimary(server.answer)
       )
       .map(({ answer, name }) => ({ members: [name], name, answer })),
   summary: ({ name }) => `${name} is at maxmemory, and deletes keys to make room`,

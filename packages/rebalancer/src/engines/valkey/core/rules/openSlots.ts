@@ -17,11 +17,12 @@ interface Move {
   readonly target: Primary
 }
 
-/** The start of a remedy with `--cluster fix`. That also closes open slots: it gives one to the server with more of its keys, and a source that loses a slot deletes the rest. */
+/**
+ * The start of a remedy with `--cluster fix`. That also closes open slots: it gives one to the server with more of its
+ * keys, and a source that loses a slot deletes the rest.
+ */
 export const beforeClusterFix = ({ answering }: ClusterFacts): string =>
-  answering.some(({ node }) => node.openSlots.length > 0)
-    ? "first finish moving the open slots, and then "
-    : ""
+  answering.some(({ node }) => node.openSlots.length > 0) ? "first finish moving the open slots, and then " : ""
 
 /** An end may have failed over since the move began. */
 const movesOf = ({ answering, ownerOf }: ClusterFacts, open: ReadonlyArray<Primary>): ReadonlyArray<Move> => {
@@ -30,9 +31,7 @@ const movesOf = ({ answering, ownerOf }: ClusterFacts, open: ReadonlyArray<Prima
     .flatMap(({ node }) => node.moves ?? [])
     .flatMap(({ slot, to }) => {
       const [source, target] = [byId.get(ownerOf(slot) ?? ""), byId.get(byId.get(to)?.primaryId ?? to)]
-      return source === undefined || target === undefined || source === target
-        ? []
-        : [{ slot, source, target }]
+      return source === undefined || target === undefined || source === target ? [] : [{ slot, source, target }]
     })
 }
 
@@ -68,9 +67,7 @@ const halfMoved = (facts: ClusterFacts, open: ReadonlyArray<Primary>) => {
 const unawareReplicas = ({ shards }: ClusterFacts, open: ReadonlyArray<ClusterServer>) => {
   const members = shards
     .filter(({ primary }) => open.includes(primary))
-    .flatMap(({ replicas }) =>
-      namesOf(replicas.filter((one) => answers(one) && one.node.openSlots.length === 0))
-    )
+    .flatMap(({ replicas }) => namesOf(replicas.filter((one) => answers(one) && one.node.openSlots.length === 0)))
   const symptom = `a failover to ${fewOf(members)} would hide the keys that have moved out of open slots`
   return { members, level: "note", impairs: "copy", symptom, advice: undefined } as const
 }
@@ -81,9 +78,7 @@ export const openSlots = rule({
   lasts: moment,
   detect: (facts: ClusterFacts) => {
     // Valkey's replicas show the open slots of their primaries.
-    const open = facts.answering.filter(
-      ({ node, primaryId }) => node.openSlots.length > 0 && primaryId === undefined
-    )
+    const open = facts.answering.filter(({ node, primaryId }) => node.openSlots.length > 0 && primaryId === undefined)
     return [halfMoved(facts, open), unawareReplicas(facts, open)].filter(({ members }) => members.length > 0)
   },
   summary: ({ symptom }) => symptom,

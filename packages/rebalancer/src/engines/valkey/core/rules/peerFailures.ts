@@ -29,15 +29,14 @@ const refused = ({ sentinels = [], servers }: PeerFacts): ReadonlyArray<Failure>
       .filter((refusal) => isOngoing(refusal) && (refusal.host === undefined || hosts.has(refusal.host)))
       .map((refusal) => ({ name, refusal }))
   )
-  return [...Map.groupBy(found, ({ refusal }) => `${refusal.user} ${refusal.permission}`)].flatMap(
-    ([subject, same]) =>
-      same.slice(0, 1).map(({ refusal: { command, user } }) => ({
-        members: [...new Set(same.map(({ name }) => name))],
-        subject,
-        lasts: moment,
-        fault: `${new Set(same.map(({ name }) => name)).size === 1 ? "keeps" : "keep"} refusing ${spelled(command)} to other members, which log in as the user ${user}`,
-        remedy: `run ACL SETUSER ${subject} there, and add that permission to the configuration`
-      }))
+  return [...Map.groupBy(found, ({ refusal }) => `${refusal.user} ${refusal.permission}`)].flatMap(([subject, same]) =>
+    same.slice(0, 1).map(({ refusal: { command, user } }) => ({
+      members: [...new Set(same.map(({ name }) => name))],
+      subject,
+      lasts: moment,
+      fault: `${new Set(same.map(({ name }) => name)).size === 1 ? "keeps" : "keep"} refusing ${spelled(command)} to other members, which log in as the user ${user}`,
+      remedy: `run ACL SETUSER ${subject} there, and add that permission to the configuration`
+    }))
   )
 }
 

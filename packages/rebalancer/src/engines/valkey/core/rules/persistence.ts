@@ -7,8 +7,7 @@ import { fieldOf, levelAt, namesOf, type ServerFacts } from "../facts/serverFact
 const checkDisk = "its log says why: check the free space and the permissions of its data directory"
 const mendDisk = "The server's log says why. Check the free space and the permissions of its data directory."
 
-const refuses = (level: string): string =>
-  level === "outage" ? "refuses writes" : "would refuse writes as a primary"
+const refuses = (level: string): string => (level === "outage" ? "refuses writes" : "would refuse writes as a primary")
 
 const snapshotFailed = rule({
   code: "valkey.snapshotFailed",
@@ -47,12 +46,10 @@ const aofWriteFailed = rule({
   detect: (facts: ServerFacts) =>
     facts.answering
       .filter(
-        ({ answer }) =>
-          fieldOf(answer, "aof_enabled") === "1" && fieldOf(answer, "aof_last_write_status") === "err"
+        ({ answer }) => fieldOf(answer, "aof_enabled") === "1" && fieldOf(answer, "aof_last_write_status") === "err"
       )
       .map((server) => ({ members: [server.name], name: server.name, level: levelAt(facts, server) })),
-  summary: ({ level, name }) =>
-    `${name} ${refuses(level)} (MISCONF), because it cannot write its append-only file`,
+  summary: ({ level, name }) => `${name} ${refuses(level)} (MISCONF), because it cannot write its append-only file`,
   remedy: checkDisk,
   page: {
     meaning:
@@ -77,8 +74,7 @@ const aofRewriteFailed = rule({
   summary: ({ name }) => `${name} could not rewrite its append-only file, which goes on growing`,
   remedy: `${checkDisk}, then run BGREWRITEAOF`,
   page: {
-    meaning:
-      "A server could not compact its append-only file. It still accepts writes, and the file goes on growing.",
+    meaning: "A server could not compact its append-only file. It still accepts writes, and the file goes on growing.",
     seen: "`INFO` shows `aof_last_bgrewrite_status:err`.",
     remedy: `${mendDisk} Then run \`BGREWRITEAOF\`.`
   }
@@ -88,14 +84,11 @@ const noPersistence = rule({
   code: "valkey.noPersistence",
   level: "note",
   detect: ({ shards }: ServerFacts) => {
-    const exposed = shards.filter(
-      ({ primary, replicas }) => replicas.length > 0 && savesNothing(primary.answer)
-    )
+    const exposed = shards.filter(({ primary, replicas }) => replicas.length > 0 && savesNothing(primary.answer))
     return exposed.length === 0 ? [] : [{ members: namesOf(exposed.map(({ primary }) => primary)) }]
   },
   summary: ({ members }) => `nothing is saved to disk on ${fewOf(members)}`,
-  remedy:
-    "unless this is a cache, switch appendonly on: a primary that restarts empty also empties its replicas",
+  remedy: "unless this is a cache, switch appendonly on: a primary that restarts empty also empties its replicas",
   page: {
     meaning:
       "A primary with replicas keeps neither snapshots nor an append-only file. If it restarts before a replica takes over, it comes back empty, and empties its replicas.",

@@ -66,8 +66,7 @@ const tooFewReplicas = rule({
   command: ({ good, primary }, { client }) =>
     serverCommand(client, primary, `CONFIG SET min-replicas-to-write ${good}`),
   page: {
-    meaning:
-      "A primary has fewer replicas in sync than `min-replicas-to-write` demands, so it refuses writes.",
+    meaning: "A primary has fewer replicas in sync than `min-replicas-to-write` demands, so it refuses writes.",
     seen: "`INFO` shows how many replicas are in sync, and the setting shows how many are needed.",
     remedy: "Bring the replicas back, or lower the setting to accept writes with fewer replicas."
   }
@@ -75,7 +74,10 @@ const tooFewReplicas = rule({
 
 const hasSet = ({ answer }: Answering, secret: string): boolean => answer.settings?.[secret] === "set"
 
-/** What a server lacks in order to follow another of its shard. A replica that fails now is not in sync, which is the finding. */
+/**
+ * What a server lacks in order to follow another of its shard. A replica that fails now is not in sync, which is the
+ * finding.
+ */
 const rejoinFaults = ({ primary, replicas }: Shard) => {
   const servers = [primary, ...replicas].filter(answers)
   return servers
@@ -88,9 +90,7 @@ const rejoinFaults = ({ primary, replicas }: Shard) => {
       const isExpected =
         server === primary && others.some((other) => isLinked(other.answer) && hasSet(other, "masterauth"))
       const isCertain = others.some((other) => hasSet(other, "requirepass"))
-      return isCertain || isExpected
-        ? [{ server, lacks: loginSetting(server.answer, "auth"), isCertain }]
-        : []
+      return isCertain || isExpected ? [{ server, lacks: loginSetting(server.answer, "auth"), isCertain }] : []
     })
 }
 

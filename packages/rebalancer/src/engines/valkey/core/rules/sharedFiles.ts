@@ -25,8 +25,7 @@ export const sharedFiles = rule({
     ].flatMap((same) => {
       const file = same[0] && dataFileOf(same[0].answer)
       // Servers with the same process id run in containers, whose paths are their own.
-      const isOneSystem =
-        new Set(same.map(({ answer }) => fieldOf(answer, "process_id"))).size === same.length
+      const isOneSystem = new Set(same.map(({ answer }) => fieldOf(answer, "process_id"))).size === same.length
       return file !== undefined && same.length > 1 && isOneSystem ? [{ members: namesOf(same), file }] : []
     }),
   summary: ({ file, members }) =>

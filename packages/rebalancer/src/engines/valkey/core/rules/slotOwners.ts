@@ -27,16 +27,14 @@ const twoOwners = rule({
     wrongMaps(facts).flatMap(({ served, server: { name } }) =>
       served === undefined ? [] : [{ members: [name], name, served }]
     ),
-  summary: ({ name, served }) =>
-    `${name} accepts writes to ${slotsName(served)}, which another primary has taken over`,
+  summary: ({ name, served }) => `${name} accepts writes to ${slotsName(served)}, which another primary has taken over`,
   remedy:
     "those writes will be lost: keep clients away from it, and copy the keys that you need before it hears from that primary",
   page: {
     meaning:
       "A server still accepts writes to slots that another primary has taken over. Those writes are lost when it hears of that primary.",
     seen: "Two servers claim the same slots in `CLUSTER NODES`, and the other one has the higher epoch.",
-    remedy:
-      "Keep clients away from the server, and copy the keys that you need before you repair the cluster bus."
+    remedy: "Keep clients away from the server, and copy the keys that you need before you repair the cluster bus."
   }
 })
 
@@ -76,16 +74,10 @@ const hiddenKeys = rule({
   detect: ({ answering }: ClusterFacts) =>
     answering
       // A server that imports slots has their keys before it owns them, and one that has exported them deletes the keys afterwards.
-      .filter(
-        ({ isMovingKeys, node }) =>
-          node.flags.includes("master") && node.openSlots.length === 0 && !isMovingKeys
-      )
-      .filter(
-        ({ answer, node }) => (node.slots.length === 0 ? answer.summary.keys : (answer.hiddenKeys ?? 0)) > 0
-      )
+      .filter(({ isMovingKeys, node }) => node.flags.includes("master") && node.openSlots.length === 0 && !isMovingKeys)
+      .filter(({ answer, node }) => (node.slots.length === 0 ? answer.summary.keys : (answer.hiddenKeys ?? 0)) > 0)
       .map((server) => ({ members: [server.name], server })),
-  summary: ({ server }) =>
-    `${server.name} has keys in slots that it does not own, so no client can read them`,
+  summary: ({ server }) => `${server.name} has keys in slots that it does not own, so no client can read them`,
   remedy: ({ server }) =>
     `back it up; ${hidesUnownedKeys(server) ? "a server without cluster mode that loads the backup shows the keys" : "CLUSTER COUNTKEYSINSLOT on it shows the slots"}; the slots' owners may lack these keys or have newer ones`,
   page: {
@@ -122,9 +114,7 @@ const clusterDown = rule({
       down.length === servers.length
         ? "every server refuses"
         : `${fewOf(namesOf(down))} ${down.length === 1 ? "refuses" : "refuse"}`
-    const allowsReads = down.some(
-      ({ answer }) => answer.settings?.["cluster-allow-reads-when-down"] === "yes"
-    )
+    const allowsReads = down.some(({ answer }) => answer.settings?.["cluster-allow-reads-when-down"] === "yes")
     return `${who} ${allowsReads ? "writes" : "commands on keys"} (CLUSTERDOWN)`
   },
   remedy: ({ down }) =>

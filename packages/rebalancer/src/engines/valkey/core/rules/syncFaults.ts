@@ -3,15 +3,7 @@ import type { Detection } from "@coterie/election/rules"
 
 import { countsDiffer, lacksEarlierKeys } from "../facts/keyGaps.ts"
 import { awaitsCopy, isLinked, isLoadingCopy, replicaState } from "../facts/replication.ts"
-import {
-  type Answer,
-  type Answering,
-  countOf,
-  fieldOf,
-  riseOf,
-  type Server,
-  type Shard
-} from "../facts/serverFacts.ts"
+import { type Answer, type Answering, countOf, fieldOf, riseOf, type Server, type Shard } from "../facts/serverFacts.ts"
 import { parseAddress } from "../replies.ts"
 import { type Client, serverCommand } from "../valkeyCommands.ts"
 
@@ -26,8 +18,7 @@ export interface SyncFault extends Omit<Detection, "members"> {
 type Served = Shard & { readonly primary: Answering }
 
 /** What to do about a replica that does not load its copy. */
-export const checkItsDir =
-  "if this persists, its log says why: check the free space and the permissions of its dir"
+export const checkItsDir = "if this persists, its log says why: check the free space and the permissions of its dir"
 
 /** Such as `primaryauth`; Redis knows only the older name. */
 export const loginSetting = ({ summary }: Answer, part: "auth" | "user"): string =>
@@ -100,17 +91,16 @@ const isRefusingRights = (primary: Server): boolean =>
   riseOf(primary, "errorstat_NOPERM") > (primary.earlier?.denied?.length ?? 0)
 
 const isRefusingLogins = (primary: Server): boolean =>
-  (["errorstat_WRONGPASS", "errorstat_NOAUTH", "cmdstat_auth"] as const).some(
-    (field) => riseOf(primary, field) > 0
-  )
+  (["errorstat_WRONGPASS", "errorstat_NOAUTH", "cmdstat_auth"] as const).some((field) => riseOf(primary, field) > 0)
 
-/** The buffer may take longer to fill than the time between two looks. So without a rise, the counter must account for most full syncs. */
+/**
+ * The buffer may take longer to fill than the time between two looks. So without a rise, the counter must account for
+ * most full syncs.
+ */
 const overrunsBuffer = (primary: Answering): boolean => {
   const counter = "client_output_buffer_limit_disconnections"
   const [dropped, copies] = [countOf(primary.answer, counter), countOf(primary.answer, "sync_full")]
-  return (
-    (riseOf(primary, counter) > 0 && copies > 1) || (Math.min(dropped, copies) >= 3 && 2 * dropped >= copies)
-  )
+  return (riseOf(primary, counter) > 0 && copies > 1) || (Math.min(dropped, copies) >= 3 && 2 * dropped >= copies)
 }
 
 const failingSync = (shard: Served, replica: Answering, client: Client): SyncFault | undefined => {
@@ -131,9 +121,7 @@ const failingSync = (shard: Served, replica: Answering, client: Client): SyncFau
   const hasGivenUp = syncing.length === 1 && !isLoadingCopy(shard, replica, "answer")
   // Each of them may ask for one copy, unless it had done so already.
   const expected = syncing.filter((other) => !isLoadingCopy(shard, other, "earlier")).length
-  return requests > (hasGivenUp ? 0 : expected)
-    ? { ...fault, advice: "the logs of the two say why" }
-    : undefined
+  return requests > (hasGivenUp ? 0 : expected) ? { ...fault, advice: "the logs of the two say why" } : undefined
 }
 
 const raiseBuffer = ({ settings }: Answer): string => {
@@ -168,8 +156,7 @@ const secondsOutOfSync = (primary: Answer, replica: Answer): number =>
   Math.max(
     countOf(replica, "master_link_down_since_seconds"),
     countOf(primary, "rdb_current_bgsave_time_sec"),
-    countOf(replica, "loading") *
-      (countOf(replica, "server_time_usec") / 1e6 - countOf(replica, "loading_start_time"))
+    countOf(replica, "loading") * (countOf(replica, "server_time_usec") / 1e6 - countOf(replica, "loading_start_time"))
   )
 
 /** A cluster with TLS on its bus gives replicas the TLS port of their primary. */

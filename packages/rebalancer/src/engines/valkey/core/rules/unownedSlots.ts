@@ -11,7 +11,10 @@ import { beforeClusterFix } from "./openSlots.ts"
 
 type Primary = Answering<ClusterServer>
 
-/** A server that was reset looks like one whose cluster was never created, and to assign it the slots would start a second cluster. */
+/**
+ * A server that was reset looks like one whose cluster was never created, and to assign it the slots would start a
+ * second cluster.
+ */
 const howToJoin = ({ client, servers }: ClusterFacts, server: Primary): string => {
   const { address, answer, node } = server
   const wasHeard = countOf(answer, "cluster_stats_messages_pong_received") > 0
@@ -56,7 +59,10 @@ const noSlots = rule({
   }
 })
 
-/** `ADDSLOTS` refuses a slot that has an owner in the server's own map, as after a move whose end only the source was told. */
+/**
+ * `ADDSLOTS` refuses a slot that has an owner in the server's own map, as after a move whose end only the source was
+ * told.
+ */
 const claim = ({ client }: ClusterFacts, server: Primary, ranges: Ranges): string => {
   const bounds = ranges.map(({ first, last }) => `${first} ${last}`)
   const hasOwner = server.answer.nodes
@@ -111,19 +117,18 @@ const unownedSlots = rule({
       const id = slotMaps.find((map) => map.ownerOf(slot) !== undefined)?.ownerOf(slot)
       return answering.find((server) => server.id === id && server.primaryId === undefined)
     }
-    return [
-      ...rangesBy(slotPieces, (slot) => (ownerOf(slot) === undefined ? formerOwner(slot) : "owned"))
-    ].flatMap(([former, ranges]) =>
-      former === "owned"
-        ? []
-        : {
-            cure: howToAssign(facts, ranges, former),
-            members: former === undefined ? [] : [former.name],
-            // A source that has just handed slots over may be asked after its target was.
-            lasts: former === undefined ? 0 : moment,
-            former,
-            ranges
-          }
+    return [...rangesBy(slotPieces, (slot) => (ownerOf(slot) === undefined ? formerOwner(slot) : "owned"))].flatMap(
+      ([former, ranges]) =>
+        former === "owned"
+          ? []
+          : {
+              cure: howToAssign(facts, ranges, former),
+              members: former === undefined ? [] : [former.name],
+              // A source that has just handed slots over may be asked after its target was.
+              lasts: former === undefined ? 0 : moment,
+              former,
+              ranges
+            }
     )
   },
   summary: ({ former, ranges }) =>
