@@ -48,7 +48,8 @@ describe("joinElection", () => {
       await until(() => a.leader() === "a")
       const holder = () =>
         new DatabaseSync(path, { timeout: 5000 }).prepare("SELECT holder FROM coterie_lease").get()?.holder
-      const [asked, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+      const asked = Promise.withResolvers<void>()
+      const finished = Promise.withResolvers<void>()
       a.onChange(({ isLeader }) => assert.isTrue(isLeader))
       a.onChange(({ isLeader }) => isLeader || (asked.resolve(), finished.promise))
       const stopped = a.stop()

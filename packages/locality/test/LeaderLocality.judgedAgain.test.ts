@@ -37,7 +37,8 @@ const passWith = (stance: "normal" | "draining", meanwhile: (stage: Stage) => Ef
     })
   })
   return Effect.gen(function* () {
-    const [locality, world] = [yield* LeaderLocality, yield* InMemoryGroups]
+    const locality = yield* LeaderLocality
+    const world = yield* InMemoryGroups
     interfere = Effect.suspend(() => meanwhile({ locality, world, heard, draining }))
     yield* locality.setStance(stance)
     const [, second] = yield* evaluate

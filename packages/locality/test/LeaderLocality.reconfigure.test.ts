@@ -8,7 +8,8 @@ import { agent } from "./support/agent.ts"
 
 it.effect("reconfigure to act and a shorter interval takes effect without waiting for the old interval", () =>
   Effect.gen(function* () {
-    const [world, locality] = [yield* InMemoryGroups, yield* LeaderLocality]
+    const world = yield* InMemoryGroups
+    const locality = yield* LeaderLocality
     yield* TestClock.adjust("2 minutes")
     assert.deepStrictEqual(yield* world.transfers, [])
     yield* locality.reconfigure({ mode: "act", interval: Duration.seconds(5) })
@@ -22,7 +23,8 @@ it.effect("reconfigure to act and a shorter interval takes effect without waitin
 
 it.effect("reconfigure to advise stops a transfer that was due", () =>
   Effect.gen(function* () {
-    const [world, locality] = [yield* InMemoryGroups, yield* LeaderLocality]
+    const world = yield* InMemoryGroups
+    const locality = yield* LeaderLocality
     yield* TestClock.adjust("89 seconds")
     yield* locality.reconfigure({ mode: "advise" })
     yield* TestClock.adjust("10 minutes")

@@ -71,7 +71,8 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
           })
 
           // One load lasts for longer than the bound while nothing is written.
-          let [since, counted] = [performance.now(), loads]
+          let since = performance.now()
+          let counted = loads
           const values = new Set()
           await until(async () => {
             values.add(await cache.get("k"))

@@ -94,7 +94,8 @@ describe.concurrent("joinCluster", () => {
 
   it("starts alone when its seed is stopping, even if another seed is foreign", async ({ expect, onTestFinished }) => {
     const join = joiner(onTestFinished)
-    const [a, foreign] = [await join("a"), await join("x", { cluster: "other" })]
+    const a = await join("a")
+    const foreign = await join("x", { cluster: "other" })
     const old = await join("old", { seeds: [a.address] })
     void old.stop()
     expect(states(await join("b", { seeds: [foreign.address, old.address] }))).toEqual(["b alive"])

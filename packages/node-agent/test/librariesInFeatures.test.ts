@@ -80,7 +80,9 @@ const rooms = Shards.layer({ name: "rooms", shards: 4, run: () => Effect.never }
 
 /** Four shards on node `x`, which `y` could share, and a dispatcher that records the token of each move. */
 const makeData = () => {
-  const [owners, tokens, open] = [["x", "x", "x", "x"], [] as Array<unknown>, new Set()]
+  const owners = ["x", "x", "x", "x"]
+  const tokens = [] as Array<unknown>
+  const open = new Set()
   const read = Effect.sync(() =>
     makeSnapshot({
       dimensions: ["keys"],

@@ -11,7 +11,9 @@ const threeProcesses = Effect.gen(function* () {
   const cluster = yield* makeShardsCluster(["a", "b", "c"])
   const record = makeShardRecord(count)
   const start = (node: string) => cluster.start(node, { run: record.work(node) })
-  const [a, b, c] = [yield* start("a"), yield* start("b"), yield* start("c")]
+  const a = yield* start("a")
+  const b = yield* start("b")
+  const c = yield* start("c")
   yield* until(() => record.allRun(), "every shard to run")
   const shares = ["a", "b", "c"].map((node) => record.owners().filter((owner) => owner === node).length)
   assert.deepStrictEqual(shares, [4, 4, 4])

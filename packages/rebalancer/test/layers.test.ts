@@ -64,7 +64,8 @@ describe.concurrent.for(Object.entries(memberships))("under TestClock, with %s",
   for (const [name, stack] of Object.entries(stacks))
     it.effect(`the scope of ${name} closes`, () =>
       Effect.gen(function* () {
-        const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
+        const membership = yield* makeMembership
+        const store = yield* Layer.build(LeaseStore.layerMemory)
         for (const self of voters) yield* buildFresh(Layer.provide(stack(self, store), membership(self)))
         yield* Effect.repeat(TestClock.adjust("500 millis"), { times: 50 })
       }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))

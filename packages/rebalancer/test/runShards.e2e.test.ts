@@ -75,7 +75,9 @@ describe("processes that share nothing but a database", () => {
 
       const [ops = 0] = yield* Effect.promise(() => freePorts(1))
       const startHere = start(folder, ops)
-      const [a, b, c] = [yield* startHere, yield* startHere, yield* startHere]
+      const a = yield* startHere
+      const b = yield* startHere
+      const c = yield* startHere
       yield* shared(a, b, c)
       killed = a.pid
       yield* Effect.promise(() => end(a, "SIGKILL"))

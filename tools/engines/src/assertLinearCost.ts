@@ -26,7 +26,8 @@ export const assertLinearCost = Effect.fnUntraced(function* <E, R>(
   })
   // The first runs pay for the compiler.
   yield* Effect.replicateEffect(microsPerUnit(size), 2)
-  let [small, large] = [0, Infinity]
+  let small = 0
+  let large = Infinity
   // A shared processor changes its speed, so each attempt measures both sizes. The mean includes the small runs' share of garbage collection.
   for (let attempt = 0; attempt < 3 && large > ratioMax * small; attempt++) {
     small = (yield* Effect.replicateEffect(microsPerUnit(size), 4)).reduce((sum, one) => sum + one) / 4

@@ -29,7 +29,8 @@ const findHelm = (): string => {
 
 /** Copies a package to the staging folder, and gives its pages absolute links. */
 const stagePackage = ({ address, folder }: Package, commit: string, staging: string): void => {
-  const [source, copy] = [`packages/${folder}`, join(staging, folder)]
+  const source = `packages/${folder}`
+  const copy = join(staging, folder)
   const leftOut = new Set(["node_modules", "test"].map((name) => join(root, source, name)))
   cpSync(join(root, source), copy, { recursive: true, filter: (path) => !leftOut.has(path) })
   for (const page of globSync("*.md", { cwd: copy })) {

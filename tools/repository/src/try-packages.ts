@@ -267,7 +267,8 @@ const tryKv = async (node: string, program: string): Promise<void> => {
 const tryAgents = async (folder: string, compiled: { custom: string; withSql: string }): Promise<void> => {
   if (globSync("node_modules/.pnpm/*pglite*", { cwd: folder }).length > 0)
     throw new Error("PGlite is installed beside the copy in @coterie/node-agent")
-  const [custom, withSql] = [join(folder, "custom.js"), join(folder, "withSql.js")]
+  const custom = join(folder, "custom.js")
+  const withSql = join(folder, "withSql.js")
   copyFileSync(compiled.custom, custom)
   copyFileSync(compiled.withSql, withSql)
   await tryCustomAgent([custom])
@@ -319,7 +320,8 @@ try {
     throw new Error(`the argument must be pack, alone or together, not ${part}`)
   if (part === undefined || part === "pack") pack()
   if (part !== "pack") {
-    const [files, tools] = [fetchPacked(), installTools()]
+    const files = fetchPacked()
+    const tools = installTools()
     if (part !== "together") tryAlone(files, tools)
     if (part !== "alone") await tryTogether(files, tools)
   }

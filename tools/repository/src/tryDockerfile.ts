@@ -88,7 +88,8 @@ const serves = async (
     timeout: 170_000,
     killSignal: "SIGKILL"
   })
-  const [ended, log] = [once(child, "close"), Promise.all([text(child.stdout), text(child.stderr)])]
+  const ended = once(child, "close")
+  const log = Promise.all([text(child.stdout), text(child.stderr)])
   let hasAnswered = false
   while (!hasAnswered && (child.exitCode ?? child.signalCode) === null) {
     await setTimeout(100)

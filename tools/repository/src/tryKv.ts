@@ -105,7 +105,8 @@ export const tryKvNodes = (program: Program): Promise<void> =>
   withProcesses(program, async (start) => {
     const seeds: Array<string> = []
     const add = async (id: string) => {
-      const [gossipPort, port] = [await freePort(), await freePort()]
+      const gossipPort = await freePort()
+      const port = await freePort()
       seeds.push(`127.0.0.1:${gossipPort}`)
       return start(id, port, ["node", id, String(gossipPort), String(port), ...seeds.slice(0, 2)])
     }
@@ -141,7 +142,8 @@ export const tryKvAgents = (program: Program): Promise<void> =>
     )
     writeFileSync(join(folder, "kv.keys"), randomBytes(32).toString("base64"), { mode: 0o600 })
     const add = async (id: string, index: number) => {
-      const [port, api] = [await freePort(), `127.0.0.1:${await freePort()}`]
+      const port = await freePort()
+      const api = `127.0.0.1:${await freePort()}`
       const agent = start(id, port, ["agent", "-c", "kv.yaml"], {
         COTERIE_NODE__ID: id,
         COTERIE_PEER__LISTEN: `127.0.0.1:${gossipPorts[index]}`,
@@ -150,7 +152,8 @@ export const tryKvAgents = (program: Program): Promise<void> =>
       })
       return [agent, `http://${api}`] as const
     }
-    const [[a, endpoint], [b]] = [await add("a", 0), await add("b", 1)]
+    const [a, endpoint] = await add("a", 0)
+    const [b] = await add("b", 1)
     const [node, ...args] = program
     const command = (...words: ReadonlyArray<string>) =>
       run(node, [...args, ...words, "--endpoint", endpoint], folder).stdout

@@ -54,7 +54,8 @@ describe("the folder of a release", () => {
 })
 
 describe("the repository's address", () => {
-  const [address, placeholder] = ["git+https://git.example/us/coterie.git", "git+https://example.invalid/coterie.git"]
+  const address = "git+https://git.example/us/coterie.git"
+  const placeholder = "git+https://example.invalid/coterie.git"
 
   it("may be the placeholder only for a registry on loopback", () => {
     requirePublicAddress(address, "https://registry.example/")

@@ -4,7 +4,8 @@ import { makeAdmission, waitMillisMax } from "../src/spareCores.ts"
 
 /** A machine with so many spare cores at each moment. `admittedAt` waits for room, and gives the time then. */
 const admissionOn = (spareAt: (millis: number) => number) => {
-  let [now, spare] = [0, 0]
+  let now = 0
+  let spare = 0
   const pass = (millis: number) => {
     spare += spareAt(now) * millis
     now += millis

@@ -63,7 +63,8 @@ await runTrial(
     const large = (await platform.bootstrap(groups, onDisk(4096))).groups.find(({ group }) => group === "large")
     await grow(platform, large?.replicas[0]?.url ?? "")
     platform.start(small, onDisk(diskMebibytes))
-    const [disk, homes] = [platform.homeOf(small), nodes.map((node) => platform.homeOf(node))]
+    const disk = platform.homeOf(small)
+    const homes = nodes.map((node) => platform.homeOf(node))
 
     /** Returns the broken demands. `moves` counts all since the join. */
     const expect = async (when: string, replicas: number, moves: number): Promise<ReadonlyArray<string>> => {
@@ -71,7 +72,8 @@ await runTrial(
       await pollUntil(has, { timeoutMillis: 120_000 })
       await platform.restWith(nodes.length)
       await pause(watchMillis)
-      const [held, made] = [groupsOn(disk), countPrepared(homes) - groups.length * firstNodes.length]
+      const held = groupsOn(disk)
+      const made = countPrepared(homes) - groups.length * firstNodes.length
       console.log(
         `${when}: ${id} has ${held.join(" and ")}, and is ${Math.round(100 * shareUsed(disk))} % full; ${made} moves in all`
       )

@@ -46,7 +46,8 @@ const tryCoterie = Effect.fnUntraced(function* (
   share: number
 ) {
   const site = yield* startSite(program, scenario, hasAgents)
-  const [cluster, how] = [titleOf(scenario), hasAgents ? "with agents" : "without agents"]
+  const cluster = titleOf(scenario)
+  const how = hasAgents ? "with agents" : "without agents"
   const whole = yield* withCoterie(site)
   keep({ cluster, how, report: whole })
   broken.push(...whole.broken.map((text) => `${cluster}, ${how}: ${text}`))

@@ -68,7 +68,8 @@ const lostBeforeStart = {
 /** Runs jobs by their leases in the store. It makes no call to the store between ticks. */
 export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettings) {
   const store = yield* LeaseStore
-  const [stopping, stopped] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+  const stopping = yield* Deferred.make<void>()
+  const stopped = yield* Deferred.make<void>()
   const runner: Runner = { ...settings, stopping, stopped, calls: new Set(), nextPoll: makeSharedPolls() }
   const { calls, handOver } = runner
 

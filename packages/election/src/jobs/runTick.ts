@@ -102,7 +102,9 @@ const watch = Effect.fnUntraced(function* <A extends Ending, E>(
 ): Effect.fn.Return<NotRun, never, Election | LeaseStore> {
   const { explainWait = Effect.undefined, quorum } = yield* Election
   const beganAtMillis = yield* monotonicMillis
-  let [polledAtMillis, heldMillis, downMillis] = [beganAtMillis, 0, 0]
+  let polledAtMillis = beganAtMillis
+  let heldMillis = 0
+  let downMillis = 0
   for (let withinMillis = pollMillis.first; ; withinMillis = pollMillis.max) {
     const [pause] = yield* Effect.timed(nextPoll(withinMillis))
     const pauseMillis = Math.min(Duration.toMillis(pause), withinMillis)

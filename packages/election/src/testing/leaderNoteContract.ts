@@ -80,7 +80,8 @@ export const leaderNoteContract: ReadonlyArray<ContractCase<LeaderNoteWorld>> = 
     name: "a change goes on when its caller gives up",
     run: Effect.gen(function* () {
       const note = yield* nextLeader
-      const [begun, goOn] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+      const begun = yield* Deferred.make<void>()
+      const goOn = yield* Deferred.make<void>()
       const next = Deferred.succeed(begun, undefined).pipe(Effect.andThen(Deferred.await(goOn)), Effect.as("one"))
       const caller = yield* Effect.forkChild(note.change(() => next))
       yield* Deferred.await(begun)

@@ -156,7 +156,8 @@ const holding: ReadonlyArray<ContractCase<LeaseStore>> = [
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       yield* lease.taken("a#1")
-      const [first, second] = [stamp(yield* lease.read), stamp(yield* lease.read)]
+      const first = stamp(yield* lease.read)
+      const second = stamp(yield* lease.read)
       yield* expect(first === second, first, second)
     })
   },

@@ -33,7 +33,8 @@ const connected = Effect.gen(function* () {
 it.live("calls share a connection, and a refusal without a body has its code", () =>
   Effect.gen(function* () {
     const call = yield* connected
-    const [first, second] = [yield* call("/hello"), yield* call("/refuse")]
+    const first = yield* call("/hello")
+    const second = yield* call("/refuse")
     assert.deepStrictEqual(first.grpc, { code: 0, message: "", frame: Buffer.from("hello") })
     assert.include(second.grpc, { code: 7, message: "no" })
     assert.deepStrictEqual([first.wasConnected, second.wasConnected], [false, true])

@@ -338,7 +338,8 @@ it.live("requests to many local groups let the event loop turn between them", ()
   Effect.gen(function* () {
     const { origin } = yield* listen(createServer(hello))
     const groups = Array.from({ length: 45 }, (_, index) => ({ name: `t${index}`, url: origin }))
-    let [inThisTurn, most] = [0, 0]
+    let inThisTurn = 0
+    let most = 0
     const onRequest = () => {
       most = Math.max(most, ++inThisTurn)
       void setImmediate().then(() => inThisTurn--)

@@ -63,7 +63,8 @@ describe("fenced", () => {
     () =>
       Effect.gen(function* () {
         const write = fenced(yield* memoryFence("ledger"))
-        const [begun, finish] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+        const begun = yield* Deferred.make<void>()
+        const finish = yield* Deferred.make<void>()
         const log: Array<string> = []
         const note = (line: string) => Effect.sync(() => log.push(line))
         const slow = yield* Effect.forkChild(
@@ -86,7 +87,8 @@ describe("fenced", () => {
   it.live("keeps token and data of a SQLite row together, between connections", () =>
     Effect.gen(function* () {
       const path = join(yield* temporaryFolder, "account.db")
-      const [old, next] = [sqliteAccount(path), sqliteAccount(path)]
+      const old = sqliteAccount(path)
+      const next = sqliteAccount(path)
       yield* old.write(1, old.deposit)
       yield* next.write(2, next.deposit)
       assert.instanceOf(yield* Effect.flip(old.write(1, old.deposit)), FencedOut)

@@ -114,7 +114,8 @@ describe.skipIf(!requireEngine("postgres", "the fence in PostgreSQL").available)
             yield* openAll(`together_${index}_${round}`)
           }
           const [fence] = yield* openAll(`together_${index}_0`)
-          const [writing, opened] = [yield* Deferred.make(), yield* Deferred.make()]
+          const writing = yield* Deferred.make()
+          const opened = yield* Deferred.make()
           const write = Effect.andThen(Deferred.succeed(writing, undefined), Deferred.await(opened))
           const leader = yield* Effect.forkChild(fenced(fence)(2, write))
           yield* Deferred.await(writing)

@@ -16,7 +16,8 @@ const makeWorld = Effect.gen(function* () {
     deposit: fence.use((db) => db.exec("INSERT INTO deposit VALUES(1)")),
     write: fenced(fence)
   }))
-  const [old, next] = [yield* open, yield* open]
+  const old = yield* open
+  const next = yield* open
   yield* old.write(
     0,
     old.fence.use((db) => db.exec("CREATE TABLE deposit(amount INTEGER)"))

@@ -8,7 +8,9 @@ import { makeJobRunner } from "../../src/jobs/jobRunner.ts"
 import { readJobStatus } from "../../src/jobs/jobStatus.ts"
 import { LeaseStore, LeaseStoreError } from "../../src/stores/LeaseStore.ts"
 
-const [lease, handOver, minute] = [Duration.seconds(10), Duration.seconds(10), Duration.minutes(1)]
+const lease = Duration.seconds(10)
+const handOver = Duration.seconds(10)
+const minute = Duration.minutes(1)
 const down = Effect.fail(
   new LeaseStoreError({ store: "memory", operation: "read", reason: new Unavailable({ detail: "down" }) })
 )
@@ -18,7 +20,8 @@ const pass = (seconds) => Effect.repeat(TestClock.adjust(100), { times: Math.rou
 
 const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
   const store = yield* LeaseStore
-  const [runs, calls] = [[], []]
+  const runs = []
+  const calls = []
   /** `fault(operation, call)` of the result stands between the process and the store. */
   const start = Effect.fnUntraced(function* (self: string) {
     const link = { fault: (_, call) => call }
@@ -290,7 +293,8 @@ it.effect(
   inWorld(function* ({ a, b }) {
     yield* a.tick(takes(100))
     yield* TestClock.adjust(minute)
-    const [tick, stopped] = [yield* b.tick(), yield* b.stop]
+    const tick = yield* b.tick()
+    const stopped = yield* b.stop
     yield* pass(1.5)
     assert.deepStrictEqual([results(tick), stopped.pollUnsafe()?._tag], [["skipped"], "Success"])
   })

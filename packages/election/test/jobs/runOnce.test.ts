@@ -17,7 +17,9 @@ const report = { name: "report", period: hour }
 
 const replicas = () => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-jobs-"))
-  const [handles, runs, warnings] = [[] as Array<LeaderHandle>, [] as Array<string>, [] as Array<string>]
+  const handles = [] as Array<LeaderHandle>
+  const runs = [] as Array<string>
+  const warnings = [] as Array<string>
   const warn = (_: object, message: string) => warnings.push(message)
   vi.useFakeTimers({ toFake: ["Date"] })
   onTestFinished(async () => {
@@ -26,7 +28,8 @@ const replicas = () => {
     rmSync(folder, { recursive: true })
   })
   const start = async (self: string, options: LeadOptions = {}) => {
-    const [logger, signal] = [{ info: () => {}, warn, error: warn }, new AbortController().signal]
+    const logger = { info: () => {}, warn, error: warn }
+    const signal = new AbortController().signal
     const handle = await joinElection({
       store: `sqlite:${folder}/app.db`,
       lease: 8000,
@@ -55,7 +58,8 @@ const replicas = () => {
 
 it("runs each tick once, also when the successor's clock is late, and warns of nothing in a deploy", async () => {
   const { moveClock, runs, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   await Promise.all([a.tick(), b.tick(), a.tick({ ...report, name: "mail" })])
   await a.stop()
   await until(() => b.leader() === "b")
@@ -70,7 +74,8 @@ it("runs each tick once, also when the successor's clock is late, and warns of n
 
 it("catches up the tick that the leader missed, and logs its failure", async () => {
   const { moveClock, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   await a.tick()
   moveClock(hour)
   const tokens: Array<number> = []
@@ -85,7 +90,8 @@ it.each([
   ["after a period", true, /was skipped/]
 ])("catches up nothing %s, and says so", async (_, hasRecord, warning) => {
   const { moveClock, runs, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   if (hasRecord) await a.tick()
   moveClock(hour)
   await b.tick()
@@ -124,7 +130,8 @@ it("runs a job only once its tick is recorded, and does not repeat one that thro
 
 /** Starts a job that ends when it is told to. */
 const longJob = async ({ runOnce }: LeaderHandle) => {
-  const [started, ended] = [Promise.withResolvers<Leading>(), Promise.withResolvers<void>()]
+  const started = Promise.withResolvers<Leading>()
+  const ended = Promise.withResolvers<void>()
   void runOnce({ ...report, name: "long" }, (leading) => (started.resolve(leading), ended.promise))
   return { ...(await started.promise), end: ended.resolve }
 }
@@ -149,7 +156,8 @@ it("lets a running job finish before it hands over, for handOver at most", async
 
 it("warns of a tick that is skipped while a handover waits for a long job, in both processes", async () => {
   const { moveClock, runs, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   await a.tick()
   const job = await longJob(a)
   const stopped = a.stop()
@@ -167,7 +175,8 @@ it("warns of a tick that is skipped while a handover waits for a long job, in bo
 
 it("a successor does not warn of the ticks that the leader has run", async () => {
   const { moveClock, runs, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   await Promise.all([a.tick(), b.tick()])
   moveClock(hour)
   await b.tick()
@@ -206,7 +215,8 @@ it("runs 200 jobs that are due at once, and refuses one more", async () => {
 
 it("refuses wrong options, also on a follower, and peers", async () => {
   const { folder, start } = replicas()
-  const [, b] = [await start("a"), await start("b")]
+  await start("a")
+  const b = await start("b")
   await expect(b.tick({ ...report, period: 30 })).rejects.toThrow(
     "runOnce: period must be 100 ms to 366 days, not 30 ms"
   )
@@ -219,7 +229,8 @@ it("refuses wrong options, also on a follower, and peers", async () => {
 
 it("warns of a job that the leader lacks, a period after its tick", async () => {
   const { start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   const often = { ...report, period: 100 }
   await a.tick()
   await b.tick(often)
@@ -230,7 +241,9 @@ it("warns of a job that the leader lacks, a period after its tick", async () => 
 
 it("warns once of two handles with one name and different jobs", async () => {
   const { start, warnings } = replicas()
-  const [a, b, other] = [await start("a"), await start("b"), await start("c", { name: "other" })]
+  const a = await start("a")
+  const b = await start("b")
+  const other = await start("c", { name: "other" })
   await Promise.all([a.tick(), other.tick({ ...report, name: "mail" })])
   assert.isEmpty(warnings)
   for (const name of ["invoice", "mail"]) await b.tick({ ...report, name })
@@ -239,7 +252,8 @@ it("warns once of two handles with one name and different jobs", async () => {
 
 it("warns of a tick that no process ran, although the next one has run", async () => {
   const { moveClock, start, warnings } = replicas()
-  const [a, b] = [await start("a"), await start("b")]
+  const a = await start("a")
+  const b = await start("b")
   const often = { ...report, period: 200 }
   const missed = b.tick(often)
   moveClock(200)

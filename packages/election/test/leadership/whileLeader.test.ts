@@ -106,11 +106,9 @@ describe("whileLeader", () => {
       const { afterWork, set, whileLeader } = yield* workOfA
       const log: Array<string> = []
       const note = (line: string) => Effect.sync(() => log.push(line))
-      const [started, cleaning, cleaned] = [
-        yield* Deferred.make<void>(),
-        yield* Deferred.make<void>(),
-        yield* Deferred.make<void>()
-      ]
+      const started = yield* Deferred.make<void>()
+      const cleaning = yield* Deferred.make<void>()
+      const cleaned = yield* Deferred.make<void>()
       const cleanUp = Effect.andThen(Deferred.succeed(cleaning, undefined), Deferred.await(cleaned))
       const work = endless(started, Effect.andThen(cleanUp, note("ended")))
       yield* set("a", 1)

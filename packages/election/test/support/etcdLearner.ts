@@ -23,7 +23,8 @@ export const startLearner = ({ nodes }: EtcdCluster, program: string) =>
   Effect.gen(function* () {
     const first = present(nodes[0])
     const [client = 0, peer = 0] = yield* Effect.promise(() => freePorts(2))
-    const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`]
+    const clientUrl = `http://127.0.0.1:${client}`
+    const peerUrl = `http://127.0.0.1:${peer}`
     const memberId = yield* Effect.promise(() => addLearner(first.url, peerUrl))
     yield* Effect.acquireRelease(
       Effect.sync(() => {

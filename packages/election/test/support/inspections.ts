@@ -73,7 +73,8 @@ export const surveyOf = <State extends NodeState>(
     local: present(nodes[0]).origin,
     answers: nodes.flatMap(({ change = (state: State) => state, member, origin }) => {
       if (typeof change === "string") return []
-      const [first, last] = [change(healthy(member), "first"), change(healthy(member), "last")]
+      const first = change(healthy(member), "first")
+      const last = change(healthy(member), "last")
       return [first === last ? { origin, first } : { origin, first, last, millisBetween: 600 }]
     }),
     silences: new Map(

@@ -29,7 +29,8 @@ export const makeInspectVoters = (
   let shared: { readonly source: unknown; readonly reading: EngineReading; readonly untilMillis: number } | undefined
 
   const inspectNow = Effect.fnUntraced(function* (group: string) {
-    const [engine, startMillis] = [abilitiesFor(groups, group), yield* monotonicMillis]
+    const engine = abilitiesFor(groups, group)
+    const startMillis = yield* monotonicMillis
     if (engine.inspect === undefined) return undefined
     if (shared?.source === engine.inspect && startMillis < shared.untilMillis && groupIn(shared.reading, group))
       return shared.reading

@@ -49,7 +49,8 @@ export interface SwimDriver {
 export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
   const { clock, random, run, state } = parts
   const nowMillis = () => monotonicMillisOf(clock)
-  let [isDraining, isStopped] = [false, false]
+  let isDraining = false
+  let isStopped = false
   let tickedMillis = nowMillis()
   let watcher: StallWatcher | undefined
 

@@ -78,7 +78,8 @@ export const heartbeatTransportContract: ReadonlyArray<ContractCase<TransportWor
     name: "refuses requests while nobody serves, and again after the server's scope closed",
     run: Effect.gen(function* () {
       const world = yield* TransportWorld
-      const [a, b] = [yield* world.endpoint, yield* world.endpoint]
+      const a = yield* world.endpoint
+      const b = yield* world.endpoint
       const reason = Effect.map(a.transport.send(b.address, sampleBeat()), reasonOf)
       assert.equal(yield* reason, "not_serving")
       const scope = yield* Scope.make()
@@ -152,7 +153,8 @@ export const heartbeatTransportContract: ReadonlyArray<ContractCase<TransportWor
 /** Two endpoints, of which the second serves. */
 const pair = Effect.fnUntraced(function* (handler: HeartbeatHandler) {
   const { endpoint } = yield* TransportWorld
-  const [a, b] = [yield* endpoint, yield* endpoint]
+  const a = yield* endpoint
+  const b = yield* endpoint
   yield* b.transport.serve(handler)
   return { a, b }
 })

@@ -78,7 +78,8 @@ export const swimTransportContract: ReadonlyArray<ContractCase<SwimTransportWorl
     name: "says from which host a stream comes",
     run: Effect.gen(function* () {
       const { endpoint } = yield* SwimTransportWorld
-      const [a, b] = [yield* endpoint, yield* endpoint]
+      const a = yield* endpoint
+      const b = yield* endpoint
       const from = yield* Deferred.make<string>()
       const onStream = (_: SwimStream, address: string) => {
         Deferred.doneUnsafe(from, Effect.succeed(address))
@@ -116,7 +117,8 @@ export const swimTransportContract: ReadonlyArray<ContractCase<SwimTransportWorl
     name: "has one handler at a time, and loses everything without one",
     run: Effect.gen(function* () {
       const { endpoint } = yield* SwimTransportWorld
-      const [a, b] = [yield* endpoint, yield* endpoint]
+      const a = yield* endpoint
+      const b = yield* endpoint
       const heard = yield* Queue.unbounded<Heard>()
       const scope = yield* Scope.make()
       yield* Scope.provide(b.serve(listener(heard)), scope)
@@ -159,7 +161,8 @@ const listener = (heard: Queue.Queue<Heard>): SwimTransportHandler => ({
 /** Two endpoints, of which the second keeps what it hears. */
 const pair = Effect.gen(function* () {
   const { endpoint } = yield* SwimTransportWorld
-  const [a, b] = [yield* endpoint, yield* endpoint]
+  const a = yield* endpoint
+  const b = yield* endpoint
   const heard = yield* Queue.unbounded<Heard>()
   yield* b.serve(listener(heard))
   return { a, b, heard }

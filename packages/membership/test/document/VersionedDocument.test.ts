@@ -157,9 +157,11 @@ describe("divergence", () => {
         const { members } = yield* startCluster(["a", "b"])
         const a = yield* documentOn(members.a, { initial: { value: settings("left"), version: 4 } })
         const b = yield* documentOn(members.b, { initial: { value: settings("right"), version: 4 } })
-        const [atA, atB] = [yield* record(a.divergences), yield* record(b.divergences)]
+        const atA = yield* record(a.divergences)
+        const atB = yield* record(b.divergences)
         yield* TestClock.adjust("10 seconds")
-        const [left, right] = [(yield* a.current).digest, (yield* b.current).digest]
+        const left = (yield* a.current).digest
+        const right = (yield* b.current).digest
         assert.deepStrictEqual(atA, [{ peer: "b", version: 4, localDigest: left, peerDigest: right }])
         assert.deepStrictEqual(atB, [{ peer: "a", version: 4, localDigest: right, peerDigest: left }])
         assert.strictEqual(yield* metric("document_divergences_total", { document: "settings" }), 2)

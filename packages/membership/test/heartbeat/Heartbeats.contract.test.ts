@@ -20,10 +20,8 @@ const timing = { interval: Duration.millis(100), deadAfter: Duration.seconds(1) 
 const overHttp = Effect.gen(function* () {
   const network = yield* makeMemoryNetwork
   const peers = ids.map((id) => ({ id, address: addressOf(id) }))
-  const [one, other] = [
-    yield* startMember(network, { cluster: "test", self: "a", peers, ...timing }),
-    yield* startMember(network, { cluster: "test", self: "b", peers, ...timing })
-  ]
+  const one = yield* startMember(network, { cluster: "test", self: "a", peers, ...timing })
+  const other = yield* startMember(network, { cluster: "test", self: "b", peers, ...timing })
   return { one: one.heartbeats, other: other.heartbeats }
 })
 

@@ -34,7 +34,9 @@ const startThree = Effect.fnUntraced(function* (saves: Partial<Record<string, Sa
     const cluster = yield* makeClusterKeyring(own, membership, Context.get(services, PeerCalls))
     return { cluster, membership, own }
   })
-  const [a, b, c] = [yield* start("a"), yield* start("b"), yield* start("c")]
+  const a = yield* start("a")
+  const b = yield* start("b")
+  const c = yield* start("c")
   yield* Effect.repeat(
     Effect.forEach([a, b, c], ({ membership }) => membership.members),
     { until: (seen) => seen.every(({ length }) => length === 3), schedule: Schedule.spaced("10 millis") }

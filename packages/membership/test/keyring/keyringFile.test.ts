@@ -12,7 +12,9 @@ const ringOf = (first: string, ...others: ReadonlyArray<string>): RingKeys => [
   Redacted.make(first),
   ...others.map((key) => Redacted.make(key))
 ]
-const [a, b, c] = [newKey(), newKey(), newKey()]
+const a = newKey()
+const b = newKey()
+const c = newKey()
 
 describe("the kept key ring", () => {
   it.live("is what it was saved as, whatever the configuration said before, and for this user only", () =>

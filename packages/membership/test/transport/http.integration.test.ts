@@ -15,7 +15,8 @@ import { metric } from "../support/metric.ts"
 /** A key and a certificate for 127.0.0.1 that signs itself, or undefined without the openssl program. */
 const selfSigned = () => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-tls-"))
-  const [key, cert] = [join(folder, "key.pem"), join(folder, "cert.pem")]
+  const key = join(folder, "key.pem")
+  const cert = join(folder, "cert.pem")
   const request = ["req", "-x509", "-nodes", "-days", "1", "-subj", "/CN=coterie", "-newkey", "ec"]
   const names = ["-pkeyopt", "ec_paramgen_curve:prime256v1", "-addext", "subjectAltName=IP:127.0.0.1"]
   try {

@@ -12,7 +12,8 @@ import { isolated } from "../support/isolated.ts"
 import { metric } from "../support/metric.ts"
 
 const keyOf = (letter: string) => Redacted.make(Buffer.from(`${letter}!`.repeat(16)).toString("base64"))
-const [old, young] = [keyOf("o"), keyOf("y")]
+const old = keyOf("o")
+const young = keyOf("y")
 
 /** A node with this key, or without one; `both` also takes what is not sealed. */
 const start = Effect.fnUntraced(function* (key: Redacted.Redacted | undefined, both = false, port = 0) {
@@ -76,7 +77,8 @@ describe("a sealed heartbeat", () => {
   it.effect("is not readable, and not heard twice", () =>
     isolated(
       Effect.gen(function* () {
-        const [m, n] = [yield* start(old), yield* start(old)]
+        const m = yield* start(old)
+        const n = yield* start(old)
         yield* n.serve
         const between = yield* listenIn(n.address)
         assert.strictEqual(yield* ask(m, between), "Beat")
@@ -113,7 +115,9 @@ describe("a sealed heartbeat", () => {
   it.effect("is all that a node with keys hears, and believes", () =>
     isolated(
       Effect.gen(function* () {
-        const [sealing, other, plain] = [yield* start(old), yield* start(young), yield* start(undefined)]
+        const sealing = yield* start(old)
+        const other = yield* start(young)
+        const plain = yield* start(undefined)
         yield* sealing.serve
         yield* plain.serve
         assert.strictEqual(yield* ask(plain, sealing), "unknown_sender")
@@ -141,7 +145,8 @@ describe("a sealed heartbeat", () => {
   it.effect("may be as large as one in clear", () =>
     isolated(
       Effect.gen(function* () {
-        const [m, n] = [yield* start(old), yield* start(old)]
+        const m = yield* start(old)
+        const n = yield* start(old)
         yield* n.serve
         const room = messageBytesMax - JSON.stringify(sampleBeat({ big: "" })).length
         const reply = yield* m.transport.send(n.address, sampleBeat({ big: "x".repeat(room) }))
@@ -153,7 +158,8 @@ describe("a sealed heartbeat", () => {
   it.effect("goes on while the keys are changed", () =>
     isolated(
       Effect.gen(function* () {
-        const [m, n] = [yield* start(old), yield* start(old)]
+        const m = yield* start(old)
+        const n = yield* start(old)
         yield* n.serve
         const rings = [m, n].flatMap(({ seal }) => (seal === undefined ? [] : [seal.keyring]))
         const talk = Effect.map(ask(m, n), (answer) => assert.strictEqual(answer, "Beat"))
@@ -178,7 +184,8 @@ describe("while the nodes of a running cluster get their keys", () => {
     it.effect(`a node with "${one}" and one with "${other}" hear each other`, () =>
       isolated(
         Effect.gen(function* () {
-          const [m, n] = [yield* start(...steps[one]), yield* start(...steps[other])]
+          const m = yield* start(...steps[one])
+          const n = yield* start(...steps[other])
           yield* Effect.all([m.serve, n.serve])
           for (let round = 0; round < 3; round += 1)
             assert.deepStrictEqual([yield* ask(m, n), yield* ask(n, m)], ["Beat", "Beat"])

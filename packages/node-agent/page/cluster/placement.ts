@@ -21,7 +21,8 @@ export const placementOf = ({ replicas }: Group): Placement => {
   const [best] = replicas
     .filter((replica) => mayLead(replica) && replica.writeMs !== undefined)
     .toSorted((a, b) => (a.writeMs ?? 0) - (b.writeMs ?? 0))
-  const [now, least] = [leader?.writeMs ?? 0, best?.writeMs ?? Infinity]
+  const now = leader?.writeMs ?? 0
+  const least = best?.writeMs ?? Infinity
   return { leader, best, isFar: now - least >= neededGain(now) }
 }
 

@@ -18,7 +18,8 @@ const simply =
     return { tone: "good", text }
   }
 
-const [unpinned, pinned] = ["Let the agents move it again", "Pin it there"]
+const unpinned = "Let the agents move it again"
+const pinned = "Pin it there"
 
 /** Hands a group's leadership to a replica. */
 export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change => ({
@@ -28,7 +29,8 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
   preview: (chosen) => {
     const { leader } = placementOf(group)
     const stay = chosen === pinned
-    const [now, then] = [leader?.writeMs, to.writeMs]
+    const now = leader?.writeMs
+    const then = to.writeMs
     return {
       effects: (
         <>

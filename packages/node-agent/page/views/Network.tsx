@@ -37,7 +37,8 @@ const Matrix = () => {
     name: names.get(place) ?? there[0] ?? place
   }))
   const zoom = zooms.at(-1)
-  const [rows, columns] = [bandsOf(zoom?.[0].places ?? places), bandsOf(zoom?.[1].places ?? places)]
+  const rows = bandsOf(zoom?.[0].places ?? places)
+  const columns = bandsOf(zoom?.[1].places ?? places)
   return (
     <div class={columns.length > 7 ? "whole" : "stack"}>
       <Card

@@ -199,7 +199,8 @@ const Strip = ({
     <span class="lane">
       {stretches.map(({ fromMs: startMs, value, why }, index) => {
         const endMs = stretches[index + 1]?.fromMs ?? Infinity
-        const [left, right] = [shareOf(startMs), endMs === Infinity ? 100 : shareOf(endMs)]
+        const left = shareOf(startMs)
+        const right = endMs === Infinity ? 100 : shareOf(endMs)
         return (
           endMs > fromMs && (
             <span

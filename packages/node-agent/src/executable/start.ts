@@ -42,7 +42,8 @@ const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: Readon
 
 const [, , script = "", ...rest] = process.argv
 if (script.startsWith(embeddedFolder)) {
-  const [flags, args] = [rest.slice(0, rest.indexOf("--")), rest.slice(rest.indexOf("--") + 1)]
+  const flags = rest.slice(0, rest.indexOf("--"))
+  const args = rest.slice(rest.indexOf("--") + 1)
   // Otherwise `ps` would call this process "exe".
   if (process.title === runningFile) process.title = ["coterie", script.split("/").at(-1), ...rest].join(" ")
   if (flags.length === 0) run(script, args)

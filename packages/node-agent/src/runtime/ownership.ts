@@ -32,7 +32,8 @@ const nearest = (path: string): Promise<{ readonly path: string; readonly uid: n
 
 /** For a path that this user may not open or create. Undefined if the owner is not the cause. */
 const describeOwner = async (denied: string): Promise<string | undefined> => {
-  const [found, own] = [await nearest(denied).catch(() => undefined), ownUid()]
+  const found = await nearest(denied).catch(() => undefined)
+  const own = ownUid()
   return found === undefined || own === undefined || found.uid === own
     ? undefined
     : `${found.path} belongs to ${describeUser(found.uid)}, and the agent runs as ${describeUser(own)}`

@@ -22,7 +22,8 @@ const pair = Effect.fnUntraced(function* (
       membership: { ...trust, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1s" },
       election: { strategy: "none" }
     })
-  const [n1, n2] = [yield* agent("n1"), yield* agent("n2")]
+  const n1 = yield* agent("n1")
+  const n2 = yield* agent("n2")
   const { membership } = Context.get(n1, AgentBlocks)
   yield* eventually(membership.members, (members) => members.length === 2)
   return { n1, n2 }

@@ -7,7 +7,8 @@ import { coterie } from "../../src/main.ts"
 
 /** Runs a command line in this process, as the program would. Quotes keep words together. */
 export const callProgram = async (line: string, root = coterie) => {
-  const [out, err]: Array<Array<string>> = [[], []]
+  const out: Array<string> = []
+  const err: Array<string> = []
   const args = line.match(/"[^"]*"|'[^']*'|\S+/g)?.map((word) => word.replace(/^["'](.*)["']$/, "$1")) ?? []
   const code = await runCommandLine(root, args).pipe(
     Effect.provideService(Console.Console, {

@@ -7,7 +7,8 @@ import { EventsReport, StreamedEvent } from "../builtIn.ts"
 import { decisions } from "./reports.ts"
 
 const at = "2026-01-02T03:04:05.678Z"
-const [oldKey, newKey] = ["0f3c9a2b", "c41d77e0"]
+const oldKey = "0f3c9a2b"
+const newKey = "c41d77e0"
 
 const transferred = decisions.find(({ action }) => action._tag === "Transfer")
 

@@ -182,7 +182,8 @@ const withKeysFile = (text: string) =>
 describe("the file of keys", () => {
   it.effect("holds a key a line, and none is shown", () =>
     Effect.gen(function* () {
-      const [first, second] = [newSwimKey(), newSwimKey()]
+      const first = newSwimKey()
+      const second = newSwimKey()
       const loaded = yield* withKeysFile(`${first}\n${second}\n`)
       assert.deepStrictEqual((loaded.config.membership.keys ?? []).map(Redacted.value), [first, second])
       const shown = describeConfig(AgentConfig, loaded).filter(({ path }) => path.startsWith("membership.keys."))

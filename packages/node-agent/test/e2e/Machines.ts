@@ -45,7 +45,8 @@ export const connectMachines = (count: number, atEnd: Lifetime, subnet = "10.88.
   ip(...bridge, "add", "br0", "type", "bridge")
   ip(...bridge, "set", "br0", "up")
   return Array.from({ length: count }, (_, index) => {
-    const [name, port] = [nameOf(index), `port${index}`]
+    const name = nameOf(index)
+    const port = `port${index}`
     const address = `${subnet}.${index + 1}`
     add(index)
     const peer = ["peer", "name", port, "netns", nameOf("switch")]

@@ -38,7 +38,8 @@ export const startStoreFleet = async (
   const atEnd = lifetimeNow()
   const folder = await mkdtemp(join(tmpdir(), "coterie-store-"))
   atEnd(() => rm(folder, { recursive: true, force: true }))
-  const [keysFile, strangeKeysFile] = [join(folder, "swim.keys"), join(folder, "strange.keys")]
+  const keysFile = join(folder, "swim.keys")
+  const strangeKeysFile = join(folder, "strange.keys")
   for (const file of [keysFile, strangeKeysFile]) await writeFile(file, `${newSwimKey()}\n`, { mode: 0o600 })
   const ports = await freePorts(nodes.length)
   const agents = new Map<string, RunningAgent>()

@@ -72,7 +72,8 @@ describe("an API with TLS and tokens", () => {
   })
 
   it("serves a new certificate without a restart", async () => {
-    const [first, second] = [await certificate(), await certificate()]
+    const first = await certificate()
+    const second = await certificate()
     const agent = await startAgent(
       agentConfig("n1").replace(
         'ops: "127.0.0.1:0"',
@@ -115,7 +116,8 @@ describe("an API with TLS and tokens", () => {
 })
 
 it("a certificate without its key is refused before the agent starts", async () => {
-  const [first, second] = [await certificate(), await certificate()]
+  const first = await certificate()
+  const second = await certificate()
   const file = await configFile(
     agentConfig("n1").replace(
       'ops: "127.0.0.1:0"',

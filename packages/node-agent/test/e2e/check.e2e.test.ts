@@ -210,7 +210,8 @@ it.skipIf(lacks("nats")).for(["n1", "n2"])(
   "two standalone NATS servers, called n1 and %s, are not ok in either order",
   long,
   async (name) => {
-    const [one, other] = [await startStandaloneNats("n1"), await startStandaloneNats(name)]
+    const one = await startStandaloneNats("n1")
+    const other = await startStandaloneNats(name)
     await checkUntil(0, [one, one.replace("127.0.0.1", "localhost")])
     for (const [first, second] of [
       [one, other],

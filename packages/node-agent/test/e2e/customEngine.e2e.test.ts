@@ -20,7 +20,9 @@ it(
   { timeout: 300_000 },
   async () => {
     const [portA, portB, portC, ...peerPorts] = await freePorts(6)
-    const [a, b, c] = [`127.0.0.1:${portA}`, `127.0.0.1:${portB}`, `127.0.0.1:${portC}`]
+    const a = `127.0.0.1:${portA}`
+    const b = `127.0.0.1:${portB}`
+    const c = `127.0.0.1:${portC}`
     start(["shelf", `a=${a}`, `b=${b}`, `c=${c}`], environment)
     start(["shelf", `c=${c}`, `a=${a}`, `b=${b}`], environment)
     const second = start(["shelf", `b=${b}`, `a=${a}`, `c=${c}`], environment)

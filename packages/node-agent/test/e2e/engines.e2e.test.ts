@@ -21,9 +21,11 @@ describe.skipIf(!areThere)("an agent beside etcd and NATS", () => {
       Effect.gen(function* () {
         const etcd = yield* startEtcdCluster()
         const nats = yield* startNatsCluster()
-        const [member, server] = [etcd.nodes[0], nats.nodes[0]]
+        const member = etcd.nodes[0]
+        const server = nats.nodes[0]
         if (member === undefined || server === undefined) return assert.fail("a cluster without nodes")
-        const [etcdUrl, natsUrl] = [member.url, server.url]
+        const etcdUrl = member.url
+        const natsUrl = server.url
         const { password, username } = nats.systemUser
         yield* Effect.promise(() => createStream(natsUrl, "ORDERS"))
         const agent = yield* Effect.promise(() =>

@@ -138,7 +138,8 @@ it.skipIf(lacks("rqlite"))(
     withEngines(
       context,
       Effect.gen(function* () {
-        const [own, stranger] = [yield* selfSigned, yield* selfSigned]
+        const own = yield* selfSigned
+        const stranger = yield* selfSigned
         const users = [{ username: "admin", password: "s3cr3t@/#", perms: ["all"] }]
         const { nodes } = yield* startRqliteCluster({
           tls: { ...own.files, authority: own.files.certificate },
@@ -210,11 +211,9 @@ it.skipIf(lacks("etcd")).for([
 ] as const)("an etcd member that waits for its first quorum %s", long, async ([, listedHost, sentence]) => {
   const [port = 0, other = 0] = await freePorts(2)
   // Nothing else listens on these addresses, so the next port is free too.
-  const [client, peer, missing] = [
-    `127.0.77.1:${port}`,
-    `http://${listedHost}:${port + 1}`,
-    `http://127.0.77.2:${other}`
-  ]
+  const client = `127.0.77.1:${port}`
+  const peer = `http://${listedHost}:${port + 1}`
+  const missing = `http://127.0.77.2:${other}`
   const folder = dirname(await configFile(""))
   const etcd = new EngineProcess({
     id: "n1",

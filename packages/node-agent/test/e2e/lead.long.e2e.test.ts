@@ -383,7 +383,8 @@ describe("coterie lead", () => {
   })
 
   it("--skip-if-held skips a job that ends before its first renewal; --listen says who leads", async () => {
-    const [store, [port]] = [newStore(), await freePorts(1)]
+    const store = newStore()
+    const [port] = await freePorts(1)
     const holder = lead(store, "echo runs; read line", "--lease=1h", "--self=a")
     await holder.prints(/runs/)
     const skipped = lead(store, "echo ran", "--skip-if-held", `--listen=127.0.0.1:${port}`)

@@ -67,7 +67,8 @@ describe.skipIf(!requireCapability("network-namespaces", "agents on three machin
       const certificate = Scope.provide(selfSignedFor(machines.map(({ address }) => address)), scope)
       const { files } = await Effect.runPromise(certificate)
       authority = files.certificate
-      const [keys, tokens] = [join(folder, "cluster.keys"), join(folder, "tokens")]
+      const keys = join(folder, "cluster.keys")
+      const tokens = join(folder, "tokens")
       await writeFile(keys, `${newSwimKey()}\n`, { mode: 0o600 })
       for (const role of ["viewer", "operator"]) {
         const { stdout } = await run(["token", "create", `the-${role}`, "--role", role, "--file", tokens])

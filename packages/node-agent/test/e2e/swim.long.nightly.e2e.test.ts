@@ -65,7 +65,8 @@ describe("agents on SWIM", () => {
   })
 
   it("rotate their keys while they run, and a node that restarts with the old file of keys is one of them", async () => {
-    const [n1, n3] = [agent("n1"), agent("n3")]
+    const n1 = agent("n1")
+    const n3 = agent("n3")
     const before = (await report(n1, "keyring", "list")) as KeyringReport
     const old = before.rings[0]?.keys?.[0]?.keyId ?? ""
 
@@ -154,7 +155,8 @@ describe("agents on SWIM", () => {
   })
 
   it("declare a dead member left when an operator says so, and nobody else", async () => {
-    const [n1, n2] = [agent("n1"), agent("n2")]
+    const n1 = agent("n1")
+    const n2 = agent("n2")
     const forceLeave = (id: string) => coterie(n1, "members", "force-leave", id)
     const refused = await Promise.all(["n1", "n2", "n9", "two words"].map(forceLeave))
     assert.deepStrictEqual(

@@ -188,7 +188,8 @@ for (const make of makes)
         Effect.gen(function* () {
           const fleet = yield* startFleet(make, { beside: [0, 1, 2], mode: "act" })
           const { agent, agents, at, cluster, follow, servers } = fleet
-          const [doomed, heir] = [servers[2], servers[5]]
+          const doomed = servers[2]
+          const heir = servers[5]
           const name = addressOf(doomed)
           const { coterie, shards } = at("n1")
           // Slot 15495 takes minutes to leave this server, so the drain is under way when it dies.

@@ -12,7 +12,8 @@ it("root warns, the service names the owner, and a hidden process of root counts
   const hidden = ["--mount", "sh", "-ec", 'mount -t proc -o hidepid=2 proc /proc; exec "$@"', "sh"]
   skip(spawnSync("unshare", [...hidden, "true"]).status !== 0, "needs root, to mount /proc and change the user")
   const folder: string = await forTest(temporaryFolder)
-  const [state, file] = [`${folder}/test/n1`, `${folder}/test/n1/promise.json`]
+  const state = `${folder}/test/n1`
+  const file = `${folder}/test/n1/promise.json`
   mkdirSync(state, { recursive: true })
   for (const path of [folder, `${folder}/test`, state]) chownSync(path, 5000, 5000)
   writeFileSync(file, "{}", { mode: 0o600 })

@@ -9,7 +9,9 @@ import { endProcess, isAlive } from "../../src/features/processHost/processes.ts
 import { tryTo } from "../../src/runtime/replicaFailure.ts"
 import { checkingOwner } from "../../src/runtime/stateFolder.ts"
 
-const [stateFolder, file, id] = [process.argv[2], process.argv[3], JSON.parse(process.argv[4])]
+const stateFolder = process.argv[2]
+const file = process.argv[3]
+const id = JSON.parse(process.argv[4])
 const print = (work: Effect.Effect<unknown, { message: string }, Scope.Scope>) =>
   Effect.matchEffect(work, { onSuccess: Console.log, onFailure: ({ message }) => Console.log(message) })
 

@@ -122,7 +122,8 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     const tokens = await configFile("")
     const create = async (name: string, role: string) =>
       (await run(["token", "create", name, "--role", role, "--file", tokens])).stdout.trim()
-    const [viewer, operator] = [await create("eve", "viewer"), await create("olga", "operator")]
+    const viewer = await create("eve", "viewer")
+    const operator = await create("olga", "operator")
     const agent = await startAlone(withApi(`ops: "127.0.0.1:0", tokens_file: ${tokens}`))
     let isUpgraded = false
     const port = await startProxy(agent, (text) =>

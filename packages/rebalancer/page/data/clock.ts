@@ -11,7 +11,8 @@ let last = { wall: Date.now(), steady: performance.now(), elapsed: 0 }
  * faster one counts.
  */
 export const elapsed = (): number => {
-  const [wall, steady] = [Date.now(), performance.now()]
+  const wall = Date.now()
+  const steady = performance.now()
   const isJump = wall - last.wall > steady - last.steady + 1000
   last = { wall, steady, elapsed: last.elapsed + (isJump ? wall - last.wall : steady - last.steady) }
   return last.elapsed

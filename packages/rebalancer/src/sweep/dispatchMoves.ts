@@ -124,7 +124,8 @@ const callsFor = (dispatcher: MigrationDispatcher["Service"], steps: ReadonlyArr
           isDispatchFailed(failure) && isDeferral(failure) ? Effect.succeed([{ step, failure }]) : Effect.fail(failure)
       })
   })
-  const [moves, dispatchAll] = [steps.filter(isMove), dispatcher.dispatchAll?.bind(dispatcher)]
+  const moves = steps.filter(isMove)
+  const dispatchAll = dispatcher.dispatchAll?.bind(dispatcher)
   if (dispatchAll === undefined || moves.length === 0) return steps.map(alone)
   const run = () =>
     Effect.map(dispatchAll(moves), (failures) => failures.map((failure) => ({ step: failure.move, failure })))
@@ -154,7 +155,8 @@ const reportFailures = (unfinished: ReadonlyArray<Unfinished>) =>
   Effect.forEach(
     Map.groupBy(unfinished, ({ failure }) => failure.detail).values(),
     (alike) => {
-      const [steps, failure] = [alike.map(({ step }) => step), alike[0]?.failure]
+      const steps = alike.map(({ step }) => step)
+      const failure = alike[0]?.failure
       return failure?.isWithdrawn === true ? countMoves("withdrawn", steps) : report(steps, "failed", failure)
     },
     { discard: true }

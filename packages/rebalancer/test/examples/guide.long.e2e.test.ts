@@ -43,7 +43,8 @@ it("the guide's service gives a room one owner, and hands it over when stopped",
   let owner = ""
   await pollUntil(
     async () => {
-      const [first, second] = [await visit(ports[0], "ann"), await visit(ports[1], "bob")]
+      const first = await visit(ports[0], "ann")
+      const second = await visit(ports[1], "bob")
       owner = second.owner
       return second.hello === "bob" && first.owner === owner && second.visits === first.visits + 1
         ? undefined

@@ -7,7 +7,8 @@ import { finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
 /** Three processes start, one of them stops, and then the other two stop together. */
 const lifeOfCluster = Effect.fnUntraced(function* (shards: number) {
   const cluster = yield* makeShardsCluster(["a", "b", "c"])
-  let [starts, running] = [0, 0]
+  let starts = 0
+  let running = 0
   const run = () =>
     Effect.acquireRelease(
       Effect.sync(() => [starts++, running++]),

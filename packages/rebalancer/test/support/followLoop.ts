@@ -261,7 +261,8 @@ export const followLoop = (input, settings, scenario) =>
     const start = Effect.flatMap(Layer.build(Layer.fresh(world.layer)), (built) =>
       Effect.provide(Effect.service(Rebalancer), built)
     )
-    let [leader, standby] = [yield* start, yield* start]
+    let leader = yield* start
+    let standby = yield* start
     let loop = yield* Effect.forkChild(leader.run())
     const wait = Effect.gen(function* () {
       yield* Effect.andThen(TestClock.adjust(intervalMillis), settle)

@@ -40,7 +40,8 @@ const respond = ({ answer }, response) => {
 
 /** Writes until the reader holds it up, and notes that. */
 const flood = (stream, note, onBlocked = () => {}) => {
-  let [written, blocked] = [0, undefined]
+  let written = 0
+  let blocked = undefined
   const write = () => {
     clearTimeout(blocked)
     while (written < floodBytes) {

@@ -95,7 +95,8 @@ export const runScenarios = async (
   let prepare: (() => Promise<unknown>) | void = () => Promise.all(firstProcesses.map((name) => service.start(name)))
   let stuck: string | undefined
   for (const scenario of names) {
-    let [fromMillis, startsBefore] = [now(), service.processes.starts]
+    let fromMillis = now()
+    let startsBefore = service.processes.starts
     try {
       if (stuck === undefined) {
         await prepare?.()
@@ -111,7 +112,8 @@ export const runScenarios = async (
       stuck = `${cause.reason} (in ${scenario})`
     }
     const window = { fromMillis, toMillis: now() }
-    const [calls, reads] = [figuresOf(service.calls, window), figuresOf(service.reads, window)]
+    const calls = figuresOf(service.calls, window)
+    const reads = figuresOf(service.reads, window)
     const loads = service.loads.filter((at) => at >= fromMillis).length
     rows.push({
       system,

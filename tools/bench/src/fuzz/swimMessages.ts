@@ -125,7 +125,8 @@ const call = (draw: Draw): CallMessage => {
   switch (draw.below(3)) {
     case 0: {
       const name = draw.pick(["beat", "x".repeat(64), "!"])
-      const [budgetMillis, replyBytesMax] = [draw.pick(u32s), draw.pick(u32s)]
+      const budgetMillis = draw.pick(u32s)
+      const replyBytesMax = draw.pick(u32s)
       return { _tag: "Call", id, target: target(draw), name, budgetMillis, replyBytesMax, payload }
     }
     case 1:

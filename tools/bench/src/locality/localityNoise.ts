@@ -34,7 +34,12 @@ const noiseRow = (
   voters: number,
   random: () => number
 ): NoiseRow => {
-  let [steady, mostTransfers, end, optimum, nearestPeerSum, nearestPeerMost] = [0, 0, 0, 0, 0, 0]
+  let steady = 0
+  let mostTransfers = 0
+  let end = 0
+  let optimum = 0
+  let nearestPeerSum = 0
+  let nearestPeerMost = 0
   for (const set of sets) {
     const group = groupOf(regions, set)
     const start = Math.floor(random() * voters)

@@ -34,7 +34,8 @@ export const carryOut = (snapshot: ClusterSnapshot, moves: ReadonlyArray<ShardMo
   const indexes = new Map(snapshot.nodes.map(({ id }, index) => [id, index]))
   for (const { from, shard, to } of moves) {
     const row = replicas.subarray(shard * copies, (shard + 1) * copies)
-    const [giver, taker] = [row.indexOf(indexes.get(from ?? "") ?? -1), row.indexOf(indexes.get(to) ?? -1)]
+    const giver = row.indexOf(indexes.get(from ?? "") ?? -1)
+    const taker = row.indexOf(indexes.get(to) ?? -1)
     if (taker >= 0) row[taker] = indexes.get(from ?? "") ?? -1
     row[giver] = indexes.get(to) ?? -1
   }

@@ -128,7 +128,9 @@ const brokenPromises = (rows: ReadonlyArray<PlannerRow>, proofMillis: number): R
   const ours = rows.filter(({ copies, planner }) => copies === 1 && planner.startsWith("coterie"))
   const find = (shards: number, settle: number) =>
     ours.find((row) => row.shards === shards && row.planner.endsWith(`${settle}`))
-  const [quick, fine, slots] = [find(1e6, 0.05), find(1e6, 0.03), find(16_384, 0.05)]
+  const quick = find(1e6, 0.05)
+  const fine = find(1e6, 0.03)
+  const slots = find(16_384, 0.05)
   expect((quick?.after ?? 9) <= 1.06, "1,000,000 shards: the fullest node is above 1.06 of its fair share")
   expect((quick?.millis ?? 9e9) <= 2000, "1,000,000 shards: 1.06 of a fair share takes more than 2 s")
   expect((fine?.after ?? 9) <= 1.04, "1,000,000 shards: the fullest node is above 1.04 of its fair share")

@@ -51,7 +51,8 @@ const shuffled = (count: number, random: () => number): Int32Array => {
   const order = Int32Array.from({ length: count }, (_, index) => index)
   for (let index = count - 1; index > 0; index--) {
     const other = Math.floor(random() * (index + 1))
-    const [a = 0, b = 0] = [order[index], order[other]]
+    const a = order[index] ?? 0
+    const b = order[other] ?? 0
     order[index] = b
     order[other] = a
   }

@@ -103,7 +103,8 @@ const untilAtRest = (wanted: number) =>
 
 /** Runs the commands, so many at a time, and returns the median duration. */
 const timeAll = async (lines: ReadonlyArray<string>, atOnce: number) => {
-  const [queue, times] = [lines.values(), [] as Array<number>]
+  const queue = lines.values()
+  const times = [] as Array<number>
   let givenUp = 0
   const work = async () => {
     for (const line of queue) {

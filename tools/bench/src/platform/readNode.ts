@@ -30,7 +30,8 @@ export const replicasOn = (machine: Machine): ReadonlyArray<number> =>
 /** Also gives the last term that the agent has led. */
 export const readNode = async (machine: Machine): Promise<NodeCost & { readonly term: number }> => {
   const { id } = machine
-  const [agent, replicas] = [readProcess(agentOn(machine)), replicasOn(machine).map(readProcess)]
+  const agent = readProcess(agentOn(machine))
+  const replicas = replicasOn(machine).map(readProcess)
   const metrics = await askAgent(id, "/metrics")
   const requests = metrics.matchAll(/^\w*(?:etcd|rqlite)_requests_total\{.*path="([^"]*)".*\} (\d+)/gm)
   return {
@@ -46,7 +47,8 @@ export const readNode = async (machine: Machine): Promise<NodeCost & { readonly 
 }
 
 const readProcess = (pid: number) => {
-  const [stat, status] = [readOrEmpty(`/proc/${pid}/stat`), readOrEmpty(`/proc/${pid}/status`)]
+  const stat = readOrEmpty(`/proc/${pid}/stat`)
+  const status = readOrEmpty(`/proc/${pid}/status`)
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
   const [user = 0, system = 0, childrenUser = 0, childrenSystem = 0] = fields.slice(11, 15).map(Number)
   return {

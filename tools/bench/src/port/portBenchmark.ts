@@ -15,13 +15,15 @@ import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { median } from "../harness/median.ts"
 import { type Forwarder, groups, startForwarder } from "./startForwarder.ts"
 
-const [writers, connectionsWanted] = [32, 10_000]
+const writers = 32
+const connectionsWanted = 10_000
 const pair = { key: btoa("key"), value: btoa("v".repeat(256)) }
 
 /** The duration of each request, in ms. */
 const load = async (url: string, body: object, clients: number, seconds: number) => {
   const agent = new Agent({ keepAlive: true })
-  const [end, durations] = [performance.now() + 1000 * seconds, [] as Array<number>]
+  const end = performance.now() + 1000 * seconds
+  const durations = [] as Array<number>
   const client = async () => {
     for (let start = performance.now(); start < end; start = performance.now()) {
       await askThrough(agent)(url, body)

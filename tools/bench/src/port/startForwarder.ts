@@ -34,7 +34,8 @@ export const startForwarder = Effect.fnUntraced(function* (
   yield* Effect.promise(() =>
     pollUntil(() => (existsSync(path) ? undefined : "it has no socket"), { timeoutMillis: 30_000 })
   )
-  const [ports, host] = [yield* Effect.promise(() => freePorts(groups)), "127.0.0.1"]
+  const ports = yield* Effect.promise(() => freePorts(groups))
+  const host = "127.0.0.1"
   const routes = ports.map((port) => ({
     listen: { host, port },
     target: { host, port: target },

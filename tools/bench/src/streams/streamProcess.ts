@@ -34,7 +34,8 @@ const { system } = await streamSystems[name]()
 const text = "x".repeat(64)
 const greeted = new Set<string>()
 let latencies: Array<number> = []
-let [firstSentAt, lastReadAt] = [Infinity, 0]
+let firstSentAt = Infinity
+let lastReadAt = 0
 
 const onMessage = ({ number, room, sentAt }: Message): void => {
   if (number < 0) return void greeted.add(room)

@@ -8,7 +8,10 @@ interface Recorded {
   readonly rtt: { readonly links: ReadonlyArray<object> }
 }
 
-const [nodeCount, groupCount, slotCount, zoneCount] = [200, 1000, 16_384, 5]
+const nodeCount = 200
+const groupCount = 1000
+const slotCount = 16_384
+const zoneCount = 5
 
 const times = <A>(length: number, make: (index: number) => A) => Array.from({ length }, (_, index) => make(index))
 

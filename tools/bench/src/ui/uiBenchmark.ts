@@ -21,7 +21,8 @@ type Row = readonly [what: string, found: string]
 /** Each window of processor time lasts `seconds`. */
 export const uiBenchmark = (seconds: number): Promise<BenchmarkReport> =>
   Effect.gen(function* () {
-    const [agent, browser] = [yield* startAgents, yield* launchBrowser]
+    const agent = yield* startAgents
+    const browser = yield* launchBrowser
     return yield* Effect.promise(async () => {
       const size = await sizeOfPage(agent.url)
       const drawing = await drawLargeCluster(browser, agent.url)

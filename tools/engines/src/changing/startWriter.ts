@@ -50,7 +50,8 @@ export const startWriter = (
       )
     yield* Effect.promise(() => anywhere(store.prepare))
     const run = { isOn: true, failed: 0, acknowledged: [] as Array<number> }
-    const [gaps, shardGaps] = [makeGaps(1), makeGaps(cluster.engine === "valkey" ? valkeyKeys.length : 1)]
+    const gaps = makeGaps(1)
+    const shardGaps = makeGaps(cluster.engine === "valkey" ? valkeyKeys.length : 1)
     const writing = (async () => {
       for (; run.isOn; await pause(40)) {
         const value = nextValue++

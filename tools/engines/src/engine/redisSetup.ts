@@ -112,12 +112,14 @@ const planNodes = async (
   const ports = await freePorts(12)
   const hostOf = (machine: number) => placements?.[machine]?.address ?? "127.0.0.1"
   return Array.from({ length: topology === "single" ? 1 : 6 }, (_, index): Plan => {
-    const [id, machine] = [`n${index + 1}`, index % (placements?.length ?? 3)]
+    const id = `n${index + 1}`
+    const machine = index % (placements?.length ?? 3)
     const [client = 0, bus = 0] = ports.slice(2 * index)
     const isSentinel = topology === "sentinel" && index >= 3
     const first = `${hostOf(0)} ${ports[0]}`
     const { namespace, underlayAddress = "127.0.0.1" } = placements?.[machine] ?? {}
-    const [data, path] = [join(directory, "data", id), join(directory, `${id}.conf`)]
+    const data = join(directory, "data", id)
+    const path = join(directory, `${id}.conf`)
     mkdirSync(data)
     const server = ['save ""', "repl-diskless-sync-delay 0", "repl-ping-replica-period 1", extraConfiguration]
     const own = {

@@ -40,7 +40,8 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 /** A certificate for 127.0.0.1 that is its own authority. */
 const selfSigned = (): TlsFiles => {
-  const [certificate, key] = [join(folder, "certificate.pem"), join(folder, "key.pem")]
+  const certificate = join(folder, "certificate.pem")
+  const key = join(folder, "key.pem")
   const kind = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=127.0.0.1"
   const names = ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate]
   execFileSync(locateCommand("openssl") ?? "openssl", [...kind.split(" "), ...names], { stdio: "ignore" })
@@ -103,7 +104,8 @@ describe.skipIf(!requireEngine("rqlite", "rqlite cluster").available)("rqlite cl
         users,
         raftElectionTimeout: "2 seconds"
       })
-      const [voter, reader] = [nodeAt(nodes, 0), nodeAt(nodes, 1)]
+      const voter = nodeAt(nodes, 0)
+      const reader = nodeAt(nodes, 1)
       assert.deepStrictEqual([voter.voter, reader.voter], [true, false])
       assert.strictEqual((yield* send(voter, "/db/execute", "CREATE TABLE t (x)")).status, 401)
       assert.strictEqual((yield* send(voter, "/db/execute", "CREATE TABLE t (x)", admin)).status, 200)

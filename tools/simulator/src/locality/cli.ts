@@ -58,7 +58,9 @@ export interface LocalityRow {
 /** A row for each size. */
 export function* localityReport({ firstSeed, nodes, runs }: LocalityCommand): Generator<LocalityRow> {
   for (const size of nodes === undefined ? [3, 5] : [nodes]) {
-    let [handOvers, frozen, regretMillis] = [0, 0, 0]
+    let handOvers = 0
+    let frozen = 0
+    let regretMillis = 0
     let failure: LocalityRow["failure"]
     for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
       const measure = runPlacement({ nodes: size, seed })

@@ -39,7 +39,8 @@ export const runPlacement = ({ limits: changed, nodes, seed }: PlacementRun): Pl
   const members = "abcdefghijklmnopqrstuvwxyz".slice(0, nodes).split("")
   const places = new Map<string, { readonly x: number; readonly y: number }>()
   const rtt = (from: string, to: string): number => {
-    const [a, b] = [places.get(from), places.get(to)]
+    const a = places.get(from)
+    const b = places.get(to)
     return a === undefined || b === undefined ? 0 : 1 + Math.hypot(a.x - b.x, a.y - b.y)
   }
   let onNextCall: ((from: string) => void) | undefined

@@ -167,9 +167,11 @@ const fewLinks =
     converged(stage)
     const { nodes, world } = stage
     const shuffled = some(stage, nodes).map(({ index }) => index)
-    const [inside, outside] = [shuffled.slice(0, count(stage)), shuffled.slice(count(stage))]
+    const inside = shuffled.slice(0, count(stage))
+    const outside = shuffled.slice(count(stage))
     const links = world.random.pick([1, 2])
-    const [few, others] = [outside.slice(0, links), outside.slice(-links)]
+    const few = outside.slice(0, links)
+    const others = outside.slice(-links)
     const { hears, sendsTo } = world.random.pick([
       { sendsTo: few, hears: few },
       { sendsTo: few, hears: others },

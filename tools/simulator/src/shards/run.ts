@@ -36,7 +36,8 @@ const failOverOf = ({ atStore = false }: ShardScenario): number =>
 /** Runs a scenario and says what it showed. */
 export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): ShardMeasure => {
   const failOverMillis = failOverOf(scenario)
-  const [database, stagingDatabase] = [new Database(), new Database()]
+  const database = new Database()
+  const stagingDatabase = new Database()
   const timing = shardTiming({ intervalMillis: election.heartbeatMillis, failOverMillis })
   if (typeof timing === "string") throw new RangeError(timing)
   const shards = scenario.state === undefined ? 8 : 12

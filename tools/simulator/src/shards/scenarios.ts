@@ -49,10 +49,12 @@ const scripted = (
 const handOverMillisMax = 100
 
 /** All nodes start within this time, and run every shard again this long after the leases of before have run out. */
-const [startSpreadMillis, restartMillisMax] = [1000, 5000]
+const startSpreadMillis = 1000
+const restartMillisMax = 5000
 
 /** Eight shards are spread over three to five nodes. */
-const [shards, shareMax] = [8, 3]
+const shards = 8
+const shareMax = 3
 
 const crashCoordinator = ({ failOverMillis, intervalMillis, leaseMillis, world }: Stage): Promised => {
   world.crash(coordinatorOf(world))

@@ -86,7 +86,8 @@ export const listAtSize = async (size: { readonly groups: number; readonly nodes
   await waitFor(unsettled)
   for (const process of world.alive) process.end("SIGKILL")
   await startAgents()
-  const [lost, [further = "it is created"]] = [await send("set", names), await send("create", ["further"])]
+  const lost = await send("set", names)
+  const [further = "it is created"] = await send("create", ["further"])
   if (lost.length > 0) throw new Error(lost[0])
   return [
     `after a restart of all ${hosts.length} agents, the list has all ${names.length} groups`,

@@ -37,7 +37,8 @@ const replaceAfter = "10s"
 const repairMillisMax = 300_000
 
 const createGroups = (platform: Platform, hosts: ReadonlyArray<Host>, groups: number): void => {
-  const [nodes, { world }] = [hosts.length, platform.site]
+  const nodes = hosts.length
+  const { world } = platform.site
   for (let group = 0; group < groups; group++) {
     // Each round over the nodes has another stride, so that a node shares its groups with many others.
     const stride = 1 + (Math.floor(group / nodes) % Math.floor((nodes - 1) / 2))

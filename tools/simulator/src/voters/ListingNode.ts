@@ -117,7 +117,8 @@ export class ListingNode implements Contender<ListingMessage> {
 
   /** Joins the election, leaves it, or gives it the new list. */
   #follow(nowMillis: number): void {
-    const [voters, listVersion] = [idsOf(this.#list), this.#list.version]
+    const voters = idsOf(this.#list)
+    const listVersion = this.#list.version
     if (!this.#report.votes) this.#contender = undefined
     else if (this.#contender !== undefined) this.#contender.relist(nowMillis, voters, listVersion)
     else {

@@ -53,7 +53,8 @@ export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effec
       const dueMillis = performance.now() - boundMillis
       const due = acknowledged.findLast(({ atMillis }) => atMillis < dueMillis)?.value ?? 0
       const response = await query(proxy, millis)
-      const [server, body] = [String(response.headers["x-server"]), await text(response)]
+      const server = String(response.headers["x-server"])
+      const body = await text(response)
       const value = Number(/"values":\[\[(\d+)/.exec(body)?.[1] ?? Number.NaN)
       if (Number.isNaN(value)) return `failed with ${response.statusCode} ${body.slice(0, 80)}`
       return value < due ? `got a stale answer from ${server}` : `answered by ${server}`

@@ -43,7 +43,9 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
 
 const faultsOf = (cluster: ValkeyCluster, agents: ReadonlyArray<Agent>): ReadonlyArray<Fault> => {
   const { command, primaries, replicas } = cluster
-  const [[agent], [first, second], [replica]] = [agents, primaries, replicas]
+  const [agent] = agents
+  const [first, second] = primaries
+  const [replica] = replicas
   if (!agent || !first || !second || !replica) throw new Error("the trial needs three shards")
 
   const setRights = (rule: string) =>

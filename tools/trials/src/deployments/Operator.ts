@@ -196,7 +196,8 @@ export class Operator {
     words: ReadonlyArray<string>,
     { interruption, removed }: { readonly interruption?: Interruption; readonly removed?: Node } = {}
   ): Promise<Outcome> {
-    const [before, start] = [await this.#state(), performance.now()]
+    const before = await this.#state()
+    const start = performance.now()
     const leaders = await this.#leaders()
     const ending = await this.#coterie.run(words, interruption)
     const displaced = words[0] === "restart" ? await this.#displaced(leaders, ending) : undefined
@@ -230,7 +231,8 @@ export class Operator {
   /** The output names a leader if one of its lines has the group and the node that leads it now. */
   async #displaced(before: ReadonlyArray<Node | undefined>, { said }: Ending): Promise<string | undefined> {
     const moved = (await this.#leaders()).flatMap((now, index) => {
-      const [was, { name }] = [before[index], this.#deployment.groups[index] as Group]
+      const was = before[index]
+      const { name } = this.#deployment.groups[index] as Group
       if (was === undefined || now === undefined || now === was) return []
       // Coterie calls the only group of etcd and rqlite the cluster.
       const title =

@@ -108,7 +108,8 @@ export class Site {
   #issueCertificates() {
     const authority = join(this.job.folder, "ca.crt")
     const issue = (name: string, subject: string, ...more: ReadonlyArray<string>): Certificate => {
-      const [certificate, key] = [join(this.job.folder, `${name}.crt`), join(this.job.folder, `${name}.key`)]
+      const certificate = join(this.job.folder, `${name}.crt`)
+      const key = join(this.job.folder, `${name}.key`)
       const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj ${subject}`
       execFileSync("openssl", [...request.split(" "), "-out", certificate, "-keyout", key, ...more], {
         stdio: "ignore"

@@ -117,7 +117,8 @@ export class Server {
 
   /** Drops the packets between it and the other members. Clients still reach it. */
   cutFromPeers(): () => void {
-    const [user, ports] = [`${this.port}-${this.port}`, `${this.port}-${this.port + 9}`]
+    const user = `${this.port}-${this.port}`
+    const ports = `${this.port}-${this.port + 9}`
     return route([
       `pref 10 uidrange ${user} dport ${ports} lookup local`,
       `pref 20 uidrange ${user} dport 7000-7099 unreachable`,

@@ -65,7 +65,9 @@ export class Platform {
 
   /** `wrapper` is a command that runs the agent's command. It gets the node's id first. */
   start(node: number, wrapper: ReadonlyArray<string> = []): void {
-    const [{ directory }, id, place] = [this, idOf(node), this.#wan.node(node)]
+    const { directory } = this
+    const id = idOf(node)
+    const place = this.#wan.node(node)
     const config = this.#configOf(addressesOf(place), {
       node: { stateFolder: id },
       api: { allowPlaintext: true },

@@ -100,7 +100,8 @@ export const runTrial = (engine: TrialEngine, scenario: Scenario, options: Trial
     const watch = yield* watchCluster(cluster, client)
     const first = yield* watch.latest
     const { read, write } = yield* cluster.client(client)
-    const [writer, reader] = [yield* series(write), yield* series(read)]
+    const writer = yield* series(write)
+    const reader = yield* series(read)
 
     yield* say(`led by ${idOf(leader)}; measuring for ${options.beforeSeconds} s`)
     const beforeStart = now()

@@ -32,7 +32,8 @@ export const useReno = ({ nodes }: Wan): void => {
 }
 
 /** The faults during which a bounded read must stay available. */
-export const [stopped, busy] = ["stopped", "busy with a long write"]
+export const stopped = "stopped"
+export const busy = "busy with a long write"
 
 const seconds = (count: number) => Effect.sleep(count * 1000)
 

@@ -61,7 +61,8 @@ export const makeReaders = (
   }
   const gated = through(reads, level)
   // A bound that is longer than the faults.
-  const [longLevel, longBound] = ["bounded_staleness:15", { isPromised: true, boundMillis: 15_000 }] as const
+  const longLevel = "bounded_staleness:15"
+  const longBound = { isPromised: true, boundMillis: 15_000 } as const
   const plain = (url: string, words: ReadWords) => async () => ({ value: await engine.read(url, words) })
   const cache = reads.cache({ level, load: (_: string, target) => engine.read(target.url, target) })
   let kept = { value: 0, untilMillis: 0 }

@@ -52,7 +52,8 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   const calmLocalShare = yield* Effect.gen(function* () {
     yield* Effect.forEach(readers, keepReading)
     yield* Effect.sleep("20 seconds")
-    const [asked, calmUntil] = [gate.asked, performance.now()]
+    const asked = gate.asked
+    const calmUntil = performance.now()
     for (const [name, fault] of faultsOn({ wan, farNode, lead, writeLarge, writeLong, withoutWrites })) {
       yield* say(`${engine.name}: the far node is ${name}`)
       const fromMillis = performance.now()

@@ -20,7 +20,8 @@ export interface Site {
 }
 
 const ipOf = (node: string): string => `127.0.1.${node.slice(1)}`
-const [apiPort, peerPort] = [7480, 7481]
+const apiPort = 7480
+const peerPort = 7481
 
 const addressesOf = (id: string) => ({ id, ops: `${ipOf(id)}:${apiPort}`, peer: `${ipOf(id)}:${peerPort}` })
 const configOf = clusterOf(agentVoters.map(addressesOf), "swim")
@@ -102,7 +103,8 @@ export class Node {
 
   /** Drops the packets between it and the other nodes, while clients reach both sides. Returns the repair. */
   cut(): () => void {
-    const [own, ip] = [`${this.#user}-${this.#user}`, ipOf(this.id)]
+    const own = `${this.#user}-${this.#user}`
+    const ip = ipOf(this.id)
     const rules = [
       `pref 10 uidrange ${own} to ${ip} lookup local`,
       `pref 20 uidrange ${own} to 127.0.1.0/24 blackhole`,

@@ -126,7 +126,8 @@ export class Platform {
 
   /** Makes the change, and waits until it has led to a new replica. */
   async change({ kind, node: id }: Change): Promise<{ readonly firstMoveMs: number }> {
-    const [node, movesBefore] = [this.node(id), this.moves]
+    const node = this.node(id)
+    const movesBefore = this.moves
     this.timeline.note(`${kind} of ${id}`)
     if (kind === "join" || kind === "return") await node.start()
     else if (kind === "death") await this.powerOff(node)

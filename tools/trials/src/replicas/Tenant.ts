@@ -149,7 +149,8 @@ export class Tenant {
       values: await this.#engine.read(url),
       command: await this.#engine.command(url)
     })
-    let [copies, differences]: [Array<Copy>, Array<string>] = [[], []]
+    let copies: Array<Copy> = []
+    let differences: Array<string> = []
     const compare = async () => {
       const { voters } = this
       copies = (await Promise.all(voters.map((voter) => copyAt(voter).catch(() => [])))).flat()
@@ -199,7 +200,8 @@ export class Tenant {
   }
 
   async #write(url: string, isLarge = false): Promise<void> {
-    const [value, turn] = [valueOf(this.group, this.#sent++), this.acknowledgedMs.length]
+    const value = valueOf(this.group, this.#sent++)
+    const turn = this.acknowledgedMs.length
     await this.#engine.write(url, value, {
       isLarge,
       isTransaction: this.usesOnlyTransactions || turn % 2 === 1,

@@ -19,7 +19,8 @@ const timeline = new Timeline(join(folder, "timeline.log"))
 const data = join(folder, "data")
 
 const measureJoin = async (platform: Platform): Promise<Join> => {
-  const [startMs, movesBefore] = [timeline.now(), platform.moves]
+  const startMs = timeline.now()
+  const movesBefore = platform.moves
   const { firstMoveMs } = await platform.change({ kind: "join", node: "n5" })
   await platform.settle()
   const endMs = timeline.now()
@@ -34,7 +35,8 @@ const measureJoin = async (platform: Platform): Promise<Join> => {
 }
 
 const runSeed = async (platform: Platform): Promise<History> => {
-  let [measured, unsettled]: [Join?, string?] = []
+  let measured: Join | undefined
+  let unsettled: string | undefined
   try {
     await Promise.all(platform.nodes.map((node) => node.start()))
     await platform.settle()

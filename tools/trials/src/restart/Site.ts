@@ -18,7 +18,8 @@ const slowTime = "5 seconds"
 
 /** Starts the nodes through a link, and then points it at the engine's program, as installing a package does. */
 const startCluster = Effect.fnUntraced(function* ({ engine, start, upgradesFrom }: Scenario) {
-  const [now, before] = [locate(engine), upgradesFrom === undefined ? locate(engine) : upgradesFrom()]
+  const now = locate(engine)
+  const before = upgradesFrom === undefined ? locate(engine) : upgradesFrom()
   if (now === undefined || before === undefined)
     return yield* Effect.die(`${engine} is missing; run npm run engines:install`)
   const folder = yield* tempDirectory("installed")

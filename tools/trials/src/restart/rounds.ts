@@ -62,7 +62,8 @@ const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duratio
           killsAfter
         )
   )
-  const [served, broken] = [[] as Array<string>, [] as Array<string>]
+  const served = [] as Array<string>
+  const broken = [] as Array<string>
   for (;;) {
     yield* until("a request or the end", () => site.hasRequest() || command.exit !== undefined)
     if (!site.hasRequest()) break

@@ -78,10 +78,8 @@ export const useLiveKeys = async (parts: LiveParts, shards: Shards): Promise<voi
   let count = 0
   const keepOpen = async (kind: "resuming" | "plain" | "socket"): Promise<void> => {
     for (; server.listening; await sleep(100)) {
-      const [id, key] = [
-        `${kind}-${settings.process}-${++count}`,
-        settings.keys[draw.below(settings.keys.length)] ?? ""
-      ]
+      const id = `${kind}-${settings.process}-${++count}`
+      const key = settings.keys[draw.below(settings.keys.length)] ?? ""
       record({ _tag: "Opening", id, kind })
       const items = 5 + draw.below(40)
       const code = await (kind === "socket"

@@ -83,7 +83,8 @@ const goThroughFaults = Effect.fnUntraced(function* (
 })
 
 const sendCalmBurst = ({ hosts }: Cluster) => {
-  const [prefix, count] = ["calm", 1000]
+  const prefix = "calm"
+  const count = 1000
   const { at } = hosts.record({ _tag: "CalmBurst", prefix })
   hosts.send(0, { _tag: "Burst", prefix, count, kinds: ["read"], timeoutMillis: 20_000 })
   return waitFor(() => {

@@ -96,7 +96,8 @@ const start = (extraConfiguration: string) =>
   startRedisSetup({ engine: "valkey", topology: "single", extraConfiguration })
 
 const atOneAddress = Effect.gen(function* () {
-  const [primary, ...others] = [yield* start(""), yield* start(""), yield* start("")] as const
+  const primary = yield* start("")
+  const others = [yield* start(""), yield* start("")] as const
   const replicas = others.flatMap(({ servers }) => servers)
   for (const { command } of replicas) yield* command("REPLICAOF", "127.0.0.1", new URL(primary.url).port)
   const info = Effect.forEach(primary.servers, ({ command }) => command("INFO", "replication"))

@@ -86,11 +86,9 @@ const startAgent = Effect.fnUntraced(function* ({ directory, primaries }: Valkey
 
 /** Empties both servers of a one-shard cluster, and has them join the other cluster as a primary and its replica. */
 const addShard = Effect.fnUntraced(function* (cluster: ValkeyCluster, { command, primaries, replicas }: ValkeyCluster) {
-  const [primary, replica, seed] = [primaries[0], replicas[0], cluster.primaries[0]] as [
-    EngineNode,
-    EngineNode,
-    EngineNode
-  ]
+  const primary = primaries[0] as EngineNode
+  const replica = replicas[0] as EngineNode
+  const seed = cluster.primaries[0] as EngineNode
   for (const node of [replica, primary]) yield* command(node, "CLUSTER", "RESET", "HARD")
   for (const node of [replica, primary])
     yield* command(node, "CLUSTER", "MEET", "127.0.0.1", String(seed.ports["client"]), String(seed.ports["bus"]))

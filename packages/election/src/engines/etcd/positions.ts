@@ -26,7 +26,8 @@ export const makePositions = Effect.fnUntraced(function* (options: EtcdOptions, 
     withGrpc(http, etcdRangeCall)
   )
   // Behind a cut linearizable ranges hang. They have connections of their own, so that no local range waits behind them.
-  const [toMajority, toMember] = [yield* connect, yield* connect]
+  const toMajority = yield* connect
+  const toMember = yield* connect
   const clusters = followGroups(options.groups, hooks, ({ auth = options.auth, tls = options.tls, url }) => {
     const endpoint = { origin: new URL(url).origin, auth, tls }
     const majority: Client = makeEtcdClient(toMajority, endpoint)

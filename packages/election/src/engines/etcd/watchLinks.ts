@@ -41,7 +41,9 @@ const sample = Effect.fnUntraced(
     // Two samples must be less than one heartbeat apart.
     const read = readMetrics(caller, origin, Duration.millis(Math.floor((heartbeatMillis - pauseMillis) / 2)))
     const later = Effect.delay(read, pauseMillis)
-    const [first, middle, last] = [yield* read, yield* later, yield* later]
+    const first = yield* read
+    const middle = yield* later
+    const last = yield* later
     const samples: Samples | undefined = first && middle && last && [first, middle, last]
     // A load balancer may pass each request to another member.
     return samples?.every((metrics) => metrics.id === id) === true ? samples : undefined

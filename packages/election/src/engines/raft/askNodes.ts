@@ -50,7 +50,8 @@ export const makeNodes = <State extends NodeState>(
   memory: Memory,
   firstTimeout: Duration.Duration
 ) => {
-  const [{ local }, remembered] = [reader, memory.members]
+  const { local } = reader
+  const remembered = memory.members
   const answers = new Map<string, Looks<State> & { readonly atMillis: number }>()
   const failures = new Map<string, Reason>()
   const asked = new Set<string>()

@@ -45,7 +45,9 @@ export const readPeerChain = (
     Effect.orElseSucceed(() => [])
   )
 
-const [serverAuth, clientAuth, anyUsage] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2", "2.5.29.37.0"]
+const serverAuth = "1.3.6.1.5.5.7.3.1"
+const clientAuth = "1.3.6.1.5.5.7.3.2"
+const anyUsage = "2.5.29.37.0"
 
 const validityOf = (text: Buffer | string, host?: string, isOfOurCa = false): Validity => {
   const certificate = new X509Certificate(text)
@@ -80,7 +82,8 @@ const hostOf = (origin: string): string => new URL(origin).hostname.replaceAll(/
 const handshake = (origin: string, tls: EngineTls | undefined) =>
   Effect.acquireUseRelease(
     Effect.try(() => {
-      const [host, { port }] = [hostOf(origin), new URL(origin)]
+      const host = hostOf(origin)
+      const { port } = new URL(origin)
       return connect({
         host,
         port: Number(port === "" ? 443 : port),

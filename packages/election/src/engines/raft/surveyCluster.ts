@@ -21,7 +21,9 @@ import type { NodeState, RaftSurvey } from "./RaftSurvey.ts"
  * Shares of the timeout: how long a node has for its first answer, from when it is asked, when peer ports are asked at
  * the latest, and when all answers are due.
  */
-const [firstShare, peerShare, lastShare] = [0.6, 0.45, 0.95]
+const firstShare = 0.6
+const peerShare = 0.45
+const lastShare = 0.95
 
 /** A healthy cluster is checked within 3 s. */
 const dataTimeoutMax = Duration.millis(1500)
@@ -45,7 +47,8 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
         // A member that hangs would leave no time to ask its peer port afterwards.
         yield* Effect.timeoutOption(Fiber.await(asking), Duration.times(timeout, peerShare))
         if (nodes.view().running.length === 0) yield* Fiber.await(asking)
-        const [early, left] = [nodes.view(), yield* until(due)]
+        const early = nodes.view()
+        const left = yield* until(due)
         return yield* Effect.all(
           {
             peerChains: readPeerChains(early, left, readsData),
@@ -56,7 +59,8 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
       })
     )
     yield* Fiber.join(asking)
-    const [first, left] = [nodes.view(), yield* until(due)]
+    const first = nodes.view()
+    const left = yield* until(due)
     if (first.members.length === 0) return yield* nodes.failures.get(reader.local) ?? notJoined(reader, first)
     const watching = yield* Effect.forkChild(reader.watchLinks?.(first, left) ?? Effect.undefined)
     const [handshakes, peers, announcedSilence, leaderReport] = yield* Effect.all(
@@ -131,6 +135,7 @@ const askAboutSilent = <State extends NodeState>(
   view: ClusterView<State>,
   timeout: Duration.Duration
 ) => {
-  const [leader, ids] = [view.leader?.answers, silentButReached(view)]
+  const leader = view.leader?.answers
+  const ids = silentButReached(view)
   return askLeader && leader && ids.length > 0 ? askLeader(leader, ids, timeout) : Effect.undefined
 }

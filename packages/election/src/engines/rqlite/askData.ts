@@ -32,7 +32,8 @@ const columnsQuery = `SELECT t.name, c.name, c.dflt_value, (SELECT group_concat(
   WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
 
 /** The checksums of all columns share these amounts, and read at most twice as much. */
-const [valuesMax, digitsMax] = [100_000, 2_000_000]
+const valuesMax = 100_000
+const digitsMax = 2_000_000
 
 const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`
 

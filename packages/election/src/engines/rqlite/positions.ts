@@ -15,7 +15,8 @@ export const makePositions = Effect.fnUntraced(function* ({ client, directory, o
   const { responseBytesMax, statusTimeout: timeout } = options
   const connect = makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
   // Queries hang behind a cut, and statuses during a long write. Each kind has its own connections, so that nothing else waits behind them.
-  const [forQueries, forVars] = [yield* connect, yield* connect]
+  const forQueries = yield* connect
+  const forVars = yield* connect
   const scope = yield* Effect.scope
   const readables = new Map<string, ReturnType<typeof makeReadable>>()
   const requestsTo = (endpoint: RqliteEndpoint): NodeRequests => {

@@ -62,7 +62,8 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
       Effect.mapError(failureOf)
     )
   const { makeChange, range } = inBatches(ask)
-  const [change, renew] = [makeChange(), makeChange()]
+  const change = makeChange()
+  const renew = makeChange()
   const isDone = Effect.map((revision: number | undefined) => revision !== undefined)
 
   return {

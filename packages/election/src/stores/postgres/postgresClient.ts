@@ -50,7 +50,9 @@ export interface PostgresClient {
 export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: PostgresTarget) {
   const { config, passwords } = connectionsTo(pg, target)
   const open = (max: number) => openPool(pg, { ...config, max }, target.timeout)
-  const [usual, urgent, waiting] = [yield* open(1), yield* open(2), yield* open(1)]
+  const usual = yield* open(1)
+  const urgent = yield* open(2)
+  const waiting = yield* open(1)
   const timeoutMillis = Math.ceil(Duration.toMillis(target.timeout))
   const settings = settingsFor(timeoutMillis)
 

@@ -80,7 +80,8 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
     primary = at
     return yield* runAt(at, call).pipe(
       Effect.catch((failure) => {
-        const [importer, owner] = [redirection("ASK", failure), redirection("MOVED", failure)]
+        const importer = redirection("ASK", failure)
+        const owner = redirection("MOVED", failure)
         if (importer !== undefined) return runAt(at, call, importer)
         return owner === undefined || movedTo !== undefined ? Effect.fail(failure) : run(call, owner)
       })

@@ -46,7 +46,8 @@ export const refuseOtherDriver = (path: string): void => {
 }
 
 const findOtherDriver = (path: string): string | undefined => {
-  const [file, index] = [statSync(path), fileAt(`${path}-shm`)]
+  const file = statSync(path)
+  const index = fileAt(`${path}-shm`)
   if (timesOpen(file) === 0) return undefined
   if (keptReaders.some((kept) => isSame(file, kept.file))) return `${openElsewhere}; ${remedy}`
   if (timesOpen(index) > 0) return sharesIndex(path, index) ? undefined : `${openElsewhere}; ${remedy}`
@@ -122,7 +123,8 @@ const counting = { descriptorsMax: 500, timeShare: 0.01 }
 
 /** Each function says what has happened to the file, if anything. */
 const watch = (database: DatabaseSync, path: string) => {
-  const [log, index] = [fileAt(`${path}-wal`), fileAt(`${path}-shm`)]
+  const log = fileAt(`${path}-wal`)
+  const index = fileAt(`${path}-shm`)
   const otherTable = database.prepare(
     "SELECT 1 FROM sqlite_master WHERE tbl_name NOT IN ('coterie_lease', 'coterie_fence', 'lease_promise')"
   )
@@ -135,7 +137,8 @@ const watch = (database: DatabaseSync, path: string) => {
 
   /** All connections of one copy share one descriptor for the log's index. */
   const secondCopy = () => {
-    const [beganAtMillis, all] = [performance.now(), descriptors()]
+    const beganAtMillis = performance.now()
+    const all = descriptors()
     const copies = timesOpen(index, all)
     const pauseMillis = (performance.now() - beganAtMillis) / counting.timeShare
     countAtMillis = all.length > counting.descriptorsMax ? beganAtMillis + pauseMillis : 0

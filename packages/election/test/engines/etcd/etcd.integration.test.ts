@@ -193,7 +193,8 @@ for (const { available, name, program } of requireVersions("etcd", "the etcd dri
 
       it.effect("status lists the members again only when the log has grown", () =>
         Effect.gen(function* () {
-          const [{ leader }, { learner }] = [yield* roles, yield* Cluster]
+          const { leader } = yield* roles
+          const { learner } = yield* Cluster
           const sent = []
           const groups = yield* driverAt(leader.url, timing, { onRequest: (_, path) => sent.push(path) })
           const poll = Effect.map(groups.status("default"), ({ nonVoters }) => [

@@ -31,7 +31,9 @@ const start = Effect.fnUntraced(function* (program: string | undefined) {
     electionTimeout: "500 millis",
     extraArguments: ["--quota-backend-bytes=2000000", "--bcrypt-cost=4"]
   })
-  const [n1, n2, n3] = [present(nodes[0]), present(nodes[1]), present(nodes[2])]
+  const n1 = present(nodes[0])
+  const n2 = present(nodes[1])
+  const n3 = present(nodes[2])
   const groups = yield* driverAt(n1.url, { auth: { username: "reader", password: Redacted.make("p") } })
   return { directory, groups, n1, n2, n3, program: present(program) }
 })

@@ -15,7 +15,8 @@ describeFaults("etcd", [
   [
     "a learner that died after catching up is not promoted; a cancel removes it, but not another one's learner",
     Effect.fnUntraced(function* ({ cluster, drive, plan }) {
-      const [mine, other] = [yield* plan("follower"), yield* plan("follower")]
+      const mine = yield* plan("follower")
+      const other = yield* plan("follower")
       yield* drive(mine.removal, { until: /^promote / })
       yield* cluster.node(mine.replacement.name).kill
       assert.strictEqual((yield* drive(mine.removal, { until: /./ })).last, `start ${mine.replacement.name}`)

@@ -70,7 +70,8 @@ describeFaults("nats", [
       const { old, third, ...planned } = yield* plan("follower")
       // Before 2.15, a stream with one replica moves only with this consent.
       const removal = { ...planned.removal, acceptsLoss: true }
-      const [app, other] = [asking(operator, third.name), asking(operator, third.name, "other")]
+      const app = asking(operator, third.name)
+      const other = asking(operator, third.name, "other")
       const foreign = yield* streamOn(other, "FOREIGN", old.name)
       const tied = yield* streamOn(app, "TIED", old.name, true)
       const config = { durable_name: "worker", ack_policy: "none" }

@@ -15,7 +15,8 @@ it.effect(
   "a member's certificate is fine when new, a problem in its last hour, refused under another CA, and read at a peer port under any",
   () =>
     Effect.gen(function* () {
-      const [{ certificate: cert, key }, other] = [yield* selfSigned, yield* selfSigned]
+      const { certificate: cert, key } = yield* selfSigned
+      const other = yield* selfSigned
       const server = yield* Effect.acquireRelease(
         Effect.sync(() => createServer({ cert, key }, (socket) => socket.on("error", () => undefined).resume())),
         (open) => Effect.sync(() => open.close())

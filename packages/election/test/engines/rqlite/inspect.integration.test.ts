@@ -23,7 +23,9 @@ const { available } = requireEngine("rqlite", "the inspection of rqlite")
 const start = Effect.gen(function* () {
   const { certificate, files } = yield* selfSigned
   const { directory, nodes } = yield* startRqliteCluster({ tls: files })
-  const [n1, n2, n3] = [present(nodes[0]), present(nodes[1]), present(nodes[2])]
+  const n1 = present(nodes[0])
+  const n2 = present(nodes[1])
+  const n3 = present(nodes[2])
   const execute = (sql: string, query = "") =>
     Effect.promise(() =>
       pollUntil(

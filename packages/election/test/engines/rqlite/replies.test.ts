@@ -7,7 +7,8 @@ import { recorded } from "../../support/inspections.ts"
 const lacksWal = (status: string) => Effect.runSync(decodeStatus("", status)).health.database?.lacksWal
 
 it("misses a WAL only if the file alone is smaller than the database", () => {
-  const [[withWal], [checkpointed]] = [recorded("rqlite-8"), recorded("rqlite-10")]
+  const [withWal] = recorded("rqlite-8")
+  const [checkpointed] = recorded("rqlite-10")
   assert.deepStrictEqual([withWal, checkpointed, withWal.replace(/"wal_size":\d+/, '"wal_size":0')].map(lacksWal), [
     false,
     false,

@@ -42,7 +42,8 @@ it("runs no tick twice, and skips none that a leader holds within a period, whoe
   fc.assert(
     fc.property(fc.tuple(replica, replica, replica), turns, (replicas, turns) => {
       let record: ReadonlyArray<Tick> = [at(-1000)]
-      const [ran, claimed] = [[] as Array<number>, new Set<string>()]
+      const ran = [] as Array<number>
+      const claimed = new Set<string>()
       for (const { leader, realMillis } of turns.toSorted((one, other) => one.realMillis - other.realMillis)) {
         const { delays, skew }: { delays: Array<number>; skew: number } = replicas[leader]
         const nowMillis = realMillis - skew

@@ -78,7 +78,8 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
     it.effect("a deleted Lease counts as held, and comes back with its notes and a higher epoch", () =>
       Effect.gen(function* () {
         const options = yield* account("deleted")
-        const [holder, follower] = [yield* open(options), yield* open(options)]
+        const holder = yield* open(options)
+        const follower = yield* open(options)
         const by = yield* take(holder, "a#1")
         yield* notesOf(holder).write("jobs", "text", { by, from: 0, text: "n2 is drained" })
         const before = yield* follower.read("jobs")
@@ -186,7 +187,8 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
       Effect.gen(function* () {
         const options = yield* account("rotated")
         const folder = yield* temporaryFolder
-        const [tokenFile, caFile] = [join(folder, "token"), join(folder, "ca.crt")]
+        const tokenFile = join(folder, "token")
+        const caFile = join(folder, "ca.crt")
         writeFileSync(tokenFile, "expired")
         writeFileSync(caFile, (yield* selfSigned).certificate)
         const store = yield* open({ ...options, tokenFile, caFile })

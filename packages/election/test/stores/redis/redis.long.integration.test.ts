@@ -100,7 +100,8 @@ for (const [engine, topology] of setups) {
       it.effect("a lease that has vanished is waited out for its own time, and its notes come back", () =>
         Effect.gen(function* () {
           const { settled, url } = yield* Setup
-          const [a, b] = [yield* LeaseStore, yield* open(url)]
+          const a = yield* LeaseStore
+          const b = yield* open(url)
           const first = yield* take(a, "lost", "a", 1500)
           yield* a.notes.write("lost", "text", { by: first, from: 0, text: "n1 is drained" })
           yield* b.read("lost")
@@ -366,7 +367,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     ["has lost its replicas", () => ["CONFIG", "SET", "min-replicas-to-write", "1"]]
   ] as const)("follows its address to the new primary when the old one %s", ([, demotion]) =>
     Effect.gen(function* () {
-      const [old, next] = [yield* start(), yield* start()]
+      const old = yield* start()
+      const next = yield* start()
       let primary = old
       const store = yield* open(yield* addressFor(() => primary.url))
       const by = yield* take(store, "moved", "a")
@@ -380,7 +382,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
 
   it.live("waits for a replica only once it has loaded the data, and then needs WAIT", () =>
     Effect.gen(function* () {
-      const [{ servers, url }, other] = [yield* start("repl-diskless-sync-delay 600"), yield* start()]
+      const { servers, url } = yield* start("repl-diskless-sync-delay 600")
+      const other = yield* start()
       const replicaIs = (state: RegExp) =>
         servers[0].command("INFO", "replication").pipe(
           Effect.filterOrFail((info) => state.test(String(info))),
@@ -403,7 +406,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
 
   it.live("renews many leases at once although one of two replicas is frozen", () =>
     Effect.gen(function* () {
-      const [{ servers, url }, ...replicas] = [yield* start(), yield* start(), yield* start()]
+      const { servers, url } = yield* start()
+      const replicas = [yield* start(), yield* start()]
       for (const replica of replicas) yield* replica.servers[0].command("REPLICAOF", "127.0.0.1", new URL(url).port)
       yield* servers[0].command("INFO", "replication").pipe(
         Effect.filterOrFail((info) => String(info).match(/state=online,offset=[1-9]/g)?.length === 2),

@@ -10,7 +10,8 @@ describe.skipIf(!requireEngine("rqlite", "leases after a change of members").ava
   it.live("can be read after a node has left or joined an idle cluster", () =>
     Effect.gen(function* () {
       const { nodes } = yield* startRqliteCluster({ voters: 1, nonVoters: 1 })
-      const [leader, other] = [present(nodes[0]), present(nodes[1])]
+      const leader = present(nodes[0])
+      const other = present(nodes[1])
       const store = Context.get(
         yield* Layer.build(layerRqlite({ urls: [leader.url], timeout: "5 seconds" })),
         LeaseStore

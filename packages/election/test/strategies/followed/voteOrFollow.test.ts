@@ -114,7 +114,8 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
 
   it.effect("LeaseElection has no voters, so any node may lead", () =>
     watched(function* () {
-      const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
+      const membership = yield* makeMembership
+      const store = yield* Layer.build(LeaseStore.layerMemory)
       const node = (self) =>
         start(Layer.provide(LeaseElection.layer({ self }), [Layer.succeedContext(store), membership(self, three)]))
       const d = yield* node("d")

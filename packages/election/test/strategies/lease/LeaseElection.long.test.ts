@@ -324,7 +324,8 @@ describe("LeaseElection", () => {
       const { start } = yield* makeCluster
       const a = yield* start("a")
       const b = yield* start("b")
-      const [fromA, fromB] = [a.calls(), b.calls()]
+      const fromA = a.calls()
+      const fromB = b.calls()
       yield* TestClock.adjust("100 seconds")
       assert.approximately(a.calls() - fromA, 30, 1)
       assert.approximately(b.calls() - fromB, 222, 26)

@@ -39,7 +39,8 @@ const makePair = Effect.fnUntraced(function* (options: { readonly storeOutage?: 
     yield* pass(5)
     return election
   })
-  const [a, b] = [yield* start("a"), yield* start("b")]
+  const a = yield* start("a")
+  const b = yield* start("b")
   const separate = Effect.andThen(network.cut("a", "b"), network.cut("b", "a"))
   return { a, b, store, withoutStore, separate }
 })

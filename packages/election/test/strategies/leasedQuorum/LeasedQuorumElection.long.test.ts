@@ -384,7 +384,8 @@ describe("LeasedQuorumElection", () => {
     return Effect.gen(function* () {
       const node = yield* Election
       const lease = yield* node.whileLeader(LeaderLease)
-      const [before, check] = [yield* node.isLeader, yield* Effect.exit(lease.check)]
+      const before = yield* node.isLeader
+      const check = yield* Effect.exit(lease.check)
       assert.deepStrictEqual([before, check._tag], [true, "Success"])
       // One synchronous stretch: no fiber and no timer runs in between.
       const runSync = Effect.runSyncWith(yield* Effect.context())
@@ -454,7 +455,9 @@ describe("LeasedQuorumElection.transfer", () => {
   it.effect("hands leadership back to a member that just gave it up, when it is named", () =>
     Effect.gen(function* () {
       const world = yield* ElectionWorld
-      const [a, b, c] = [yield* world.start("a"), yield* world.start("b"), yield* world.start("c")]
+      const a = yield* world.start("a")
+      const b = yield* world.start("b")
+      const c = yield* world.start("c")
       yield* pass(3)
       yield* Effect.forkDetach(a.transfer("b"))
       yield* pass(1)

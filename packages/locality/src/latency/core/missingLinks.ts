@@ -44,7 +44,8 @@ export const intervalOf = (
   b: number
 ): LinkInterval => {
   const band = triangleBand(links, a, b)
-  const [here, there] = [places[a], places[b]]
+  const here = places[a]
+  const there = places[b]
   if (here === undefined || there === undefined || !isUsable(here) || !isUsable(there)) return band
   const estimate = 1000 * estimateSeconds(here.coordinate, there.coordinate)
   const clamped = Math.min(band.hiMillis, Math.max(band.loMillis, estimate))
@@ -69,7 +70,8 @@ export const fitPlaces = (links: MeasuredLinks): ReadonlyArray<VivaldiNode> => {
   for (let round = 0; round < fitRounds; round++) {
     for (const [here, row] of links.entries()) {
       for (const [there, millis] of row.entries()) {
-        const [node, peer] = [places[here], places[there]]
+        const node = places[here]
+        const peer = places[there]
         if (here === there || millis === undefined || node === undefined || peer === undefined) continue
         places[here] = observe(node, {
           peer: String(there),

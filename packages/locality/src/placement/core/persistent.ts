@@ -47,7 +47,8 @@ class ChunkedMap<K, V> implements ReadonlyMap<K, V> {
       this.#positions.set(key, position)
     }
     const at = Math.floor(position / chunkSize)
-    const [chunks, chunk] = [this.#chunks.slice(), this.#chunks[at]?.slice() ?? []]
+    const chunks = this.#chunks.slice()
+    const chunk = this.#chunks[at]?.slice() ?? []
     chunk[position % chunkSize] = [key, value]
     chunks[at] = chunk
     return new ChunkedMap(this.#positions, chunks, Math.max(this.size, position + 1))

@@ -77,7 +77,8 @@ describe("vivaldi", () => {
     const places = fitPlaces(truth)
     const errors = truth.flatMap((row, a) =>
       row.flatMap((millis, b) => {
-        const [here, there] = [places[a], places[b]]
+        const here = places[a]
+        const there = places[b]
         if (a === b || here === undefined || there === undefined) return []
         return [Math.abs(1000 * estimateSeconds(here.coordinate, there.coordinate) - millis) / millis]
       })

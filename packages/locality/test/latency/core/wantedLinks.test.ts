@@ -33,11 +33,9 @@ describe("openLinks", () => {
 describe("distinctLinks", () => {
   it("are each link once", () => {
     const askedAtMillis = 1
-    const [one, same, other] = [
-      { ...ba, askedAtMillis },
-      { ...ab, askedAtMillis },
-      { from: "a", to: "c", askedAtMillis }
-    ]
+    const one = { ...ba, askedAtMillis }
+    const same = { ...ab, askedAtMillis }
+    const other = { from: "a", to: "c", askedAtMillis }
     assert.deepStrictEqual(distinctLinks([one, other, same]), [same, other])
   })
 })

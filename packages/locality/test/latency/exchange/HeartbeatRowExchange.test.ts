@@ -45,7 +45,8 @@ describe("HeartbeatRowExchange", () => {
   it.effect("a report arrives with the next beat, in the times of the receiver", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
-      const [a, b] = [yield* start("a", network), yield* start("b", network)]
+      const a = yield* start("a", network)
+      const b = yield* start("b", network)
       yield* TestClock.adjust("10 seconds")
       yield* a.publish({
         ...report(1),
@@ -66,7 +67,8 @@ describe("HeartbeatRowExchange", () => {
   it.effect("a peer that looks only every 90 s learns of all attempts of a busy agent", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
-      const [a, b] = [yield* start("a", network), yield* start("b", network)]
+      const a = yield* start("a", network)
+      const b = yield* start("b", network)
       const attempts = Array.from({ length: 120 }, (_, index) => ({
         group: `g${index}`,
         from: "x",
@@ -86,7 +88,8 @@ describe("HeartbeatRowExchange", () => {
   it.effect("links that are wanted arrive with the time of asking, 64 at most", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
-      const [a, b] = [yield* start("a", network), yield* start("b", network)]
+      const a = yield* start("a", network)
+      const b = yield* start("b", network)
       yield* TestClock.adjust("10 seconds")
       const wanted = Array.from({ length: 65 }, (_, index) => ({
         from: "px",
@@ -105,7 +108,8 @@ describe("HeartbeatRowExchange", () => {
   it.effect("a long report travels in parts, and replaces the one before it as a whole", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
-      const [a, b] = [yield* start("a", network), yield* start("b", network)]
+      const a = yield* start("a", network)
+      const b = yield* start("b", network)
       yield* a.publish(report(1000, 20))
       yield* TestClock.adjust("20 seconds")
       yield* a.publish(report(1000, 30))

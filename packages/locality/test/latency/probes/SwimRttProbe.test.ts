@@ -29,7 +29,9 @@ const world = Effect.fnUntraced(function* (options: SwimRttProbeOptions = patien
         RttProbe | Swim | PeerCalls
       >
     )
-  const [a, b, c] = [yield* start("a"), yield* start("b"), yield* start("c")]
+  const a = yield* start("a")
+  const b = yield* start("b")
+  const c = yield* start("c")
   yield* untilMeshed([a, b, c].map((context) => Context.get(context, Swim)))
   network.part(["a"], ["c"])
   return { a, probe: Context.get(a, RttProbe) }

@@ -27,7 +27,9 @@ const probeOn = (own: number, ports: Readonly<Record<string, number>>, key = sec
 
 /** Agents on free ports, and a port where nobody listens. */
 const world = Effect.gen(function* () {
-  const [here, there, silent] = [yield* freeUdpPort, yield* freeUdpPort, yield* freeUdpPort]
+  const here = yield* freeUdpPort
+  const there = yield* freeUdpPort
+  const silent = yield* freeUdpPort
   const ports = { there, silent }
   yield* Layer.build(probeOn(there, ports))
   return { here, there, ports, context: yield* Layer.build(probeOn(here, ports)) }
@@ -51,7 +53,8 @@ describe.concurrent("UdpEchoProbe", () => {
 
   it.live("agents with another key are silent to each other, and the forgery is counted", () =>
     Effect.gen(function* () {
-      const [here, there] = [yield* freeUdpPort, yield* freeUdpPort]
+      const here = yield* freeUdpPort
+      const there = yield* freeUdpPort
       yield* Layer.build(probeOn(there, {}, "another secret, as long as the first"))
       const context = yield* Layer.build(probeOn(here, { there }))
       const failure = yield* Effect.flip(Context.get(context, RttProbe).measure(target("there")))
@@ -98,7 +101,8 @@ describe.concurrent("UdpEchoProbe", () => {
 
   it.live("a sample during which this process was busy is not used", () =>
     Effect.gen(function* () {
-      const [here, there] = [yield* freeUdpPort, yield* freeUdpPort]
+      const here = yield* freeUdpPort
+      const there = yield* freeUdpPort
       yield* Layer.build(probeOn(there, {}))
       const strict = UdpEchoProbe.layer({
         key: Redacted.make(secret),

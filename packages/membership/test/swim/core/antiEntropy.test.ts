@@ -70,7 +70,8 @@ describe("push/pull", () => {
     })
     fc.assert(
       fc.property(fc.array(fact, { maxLength: 60 }), fc.array(fact, { maxLength: 60 }), (one, other) => {
-        const [a, b] = [new Bench(), new Bench()]
+        const a = new Bench()
+        const b = new Bench()
         take(a, one)
         take(b, other)
         exchange(a, b)
@@ -83,7 +84,8 @@ describe("push/pull", () => {
   })
 
   it("sends the entries of differing buckets only", () => {
-    const [a, b] = [new Bench(), new Bench()]
+    const a = new Bench()
+    const b = new Bench()
     for (let index = 0; index < 400; index += 1) {
       for (const bench of [a, b]) bench.hear(recordOf(`m${index}`), "z", 0)
     }
@@ -106,7 +108,8 @@ describe("push/pull", () => {
   })
 
   it("ages tombstones on their way, and leaves those forgotten that are past their time", () => {
-    const [a, b] = [new Bench(), new Bench()]
+    const a = new Bench()
+    const b = new Bench()
     b.hear(alive(0))
     b.hearDeath(dead(0))
     b.nowMillis += tombstoneTtlMillis - 5000

@@ -55,7 +55,8 @@ const checkPaths = (world: SwimWorld) => {
 
 const act = (world: SwimWorld, random: () => number, generations: Map<string, number>) => {
   const pick = () => ids[Math.floor(random() * ids.length)] ?? "n1"
-  const [one, other] = [pick(), pick()]
+  const one = pick()
+  const other = pick()
   const dice = random()
   const node = world.node(one)
   if (dice < 0.15) world.pause(one, random() * 30_000)

@@ -39,7 +39,8 @@ describe("hash of a view", () => {
     const id = fc.integer({ min: 0, max: 9 }).map((index) => `m${index}`)
     fc.assert(
       fc.property(fc.uniqueArray(id), fc.func(fc.integer()), (ids, order) => {
-        const [one, other] = [new Bench(), new Bench()]
+        const one = new Bench()
+        const other = new Bench()
         for (const member of ids) one.hear(recordOf(member), "z", 0)
         for (const member of ids.toSorted((a, b) => order(a) - order(b))) other.hear(recordOf(member), "z", 0)
         assert.strictEqual(viewHash(one.state), viewHash(other.state))

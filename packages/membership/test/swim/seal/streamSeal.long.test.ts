@@ -133,7 +133,8 @@ describe.for(modes.slice(0, 2))("sealed streams in mode $mode", (keys) => {
   it("are taken once, and not as a packet", () => {
     const { one, other } = pair(keys)
     const bytes = openStream(one.trust, a).seal(question)
-    const [first, second] = [answerStream(other.trust, b), answerStream(other.trust, b)]
+    const first = answerStream(other.trust, b)
+    const second = answerStream(other.trust, b)
     // Both ends have the header before either has the message.
     first.receive(bytes.subarray(0, 47))
     second.receive(bytes.subarray(0, 47))
@@ -147,7 +148,8 @@ describe.for(modes.slice(0, 2))("sealed streams in mode $mode", (keys) => {
   it("refuse messages out of order, twice, or of another stream", () => {
     const { answerer, one, opener } = pair(keys)
     const first = opener.seal(question)
-    const [second, third] = [opener.seal(answer), opener.seal(question)]
+    const second = opener.seal(answer)
+    const third = opener.seal(question)
     assert.deepStrictEqual(received(answerer, first), [question])
     assert.strictEqual(received(answerer, third), "forged")
     const { answerer: again, opener: fresh } = pair(keys)

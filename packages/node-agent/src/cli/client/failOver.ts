@@ -37,7 +37,8 @@ const choose = Effect.fnUntraced(function* (
   const turns = endpoints.map(() => Deferred.makeUnsafe<void>())
   let best: Unfit = { endpoint: "", rank: -1 }
   const attempt = Effect.fnUntraced(function* (endpoint: string, index: number) {
-    const [turn, next] = [turns[index], turns[index + 1]]
+    const turn = turns[index]
+    const next = turns[index + 1]
     if (turn !== undefined) yield* Effect.timeoutOption(Deferred.await(turn), index * headStart)
     return yield* Effect.tapError(probe(client, endpoint, Duration.times(timeout, 0.4)), (unfit) => {
       if (unfit.rank > best.rank) best = unfit

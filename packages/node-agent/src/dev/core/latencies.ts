@@ -36,7 +36,8 @@ export const parseLink = (text: string, nodes: ReadonlyArray<string>): Link | st
   const match = /^([^-=]+)-([^-=]+)=(\d+(?:\.\d+)?)(ms|s)$/.exec(text.trim())
   if (match === null) return "expected two nodes and a round trip, such as a-b=80ms or a-b=0.2s"
   const [, first = "", second = "", amount, unit] = match
-  const [one, other] = [findNode(first, nodes), findNode(second, nodes)]
+  const one = findNode(first, nodes)
+  const other = findNode(second, nodes)
   if (one === undefined || other === undefined)
     return `there is no node ${one === undefined ? first : second}; the nodes are ${nodes.join(", ")}`
   if (one === other) return `${one} has no link to itself; name two different nodes`

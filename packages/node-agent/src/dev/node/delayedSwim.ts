@@ -51,7 +51,8 @@ export const layerDelayedSwim = (
             const line = lineTo(address)
             return (act: () => void) => line(act, breakOff)
           }
-          const [there, back] = [direction(), direction()]
+          const there = direction()
+          const back = direction()
           let isOpen = true
           const whileOpen = (act: () => void) => () => {
             if (isOpen) act()

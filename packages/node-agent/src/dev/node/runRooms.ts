@@ -10,7 +10,8 @@ import { Duration, Effect, Layer } from "effect"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { type StartNode, zoneOf } from "./nodeConfig.ts"
 
-const [usersPerRoom, usersPerBusyRoom] = [10, 60]
+const usersPerRoom = 10
+const usersPerBusyRoom = 60
 
 /** Runs the node's rooms until the scope closes, and keeps their numbers in `owned`. */
 export const runRooms = Effect.fnUntraced(function* (

@@ -75,7 +75,8 @@ const leaderLine = (state: DemoState): string => {
 
 const writeLine = (state: DemoState): string => {
   const writes = writesLedBy(state, agreedLeader(state)).slice(-recentWrites)
-  const [p50, p95] = [percentile(writes, 0.5), percentile(writes, 0.95)]
+  const p50 = percentile(writes, 0.5)
+  const p95 = percentile(writes, 0.95)
   return p50 === undefined || p95 === undefined
     ? "No write was acknowledged under this leader yet."
     : `Writes: p50 ${millis(p50)}, p95 ${millis(p95)} over the last ${writes.length}; ${state.failedWrites} failed since the start.`

@@ -56,7 +56,8 @@ export const etcd = defineEngine({
     ownFlags:
       /^(name|(data|wal)-dir|listen-.*|(initial-)?advertise-.*|initial-cluster.*|discovery.*|proxy|config-file|log-outputs?|(enable-)?log-rotation.*|force-.*|version|h|help)$/,
     grantAdvice: ({ username }, url) => {
-      const [etcdctl, user] = [`etcdctl --endpoints ${url} --user root user`, username ?? "coterie"]
+      const etcdctl = `etcdctl --endpoints ${url} --user root user`
+      const user = username ?? "coterie"
       const commands = `run ${etcdctl} add ${user}, and ${etcdctl} grant-role ${user} root`
       return username === undefined
         ? `${commands}; then set backend.username and backend.password_file on every machine, and run coterie reload`

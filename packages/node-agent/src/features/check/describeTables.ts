@@ -77,7 +77,8 @@ const partIn = ({ copies, leader, rule }: ReplicaGroup, lagOf: (name: string) =>
       return copy.canLead ? "voter" : "no vote"
     },
     COPY: ({ name }) => {
-      const [copy, lag = 0] = [copyOf(name), lagOf(name)]
+      const copy = copyOf(name)
+      const lag = lagOf(name) ?? 0
       // A copy may have the leader's position, and still not have applied its log.
       return copy?.state === "behind" && lag > 0 ? `behind by ${lag}` : copy && stateOf(copy)
     }

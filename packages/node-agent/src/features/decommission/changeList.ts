@@ -55,7 +55,8 @@ const wonUnder = Effect.map(Effect.serviceOption(LeaderLease), (lease) => Option
 const areNotesWritten = Effect.gen(function* () {
   // A feature that has not started yet may have notes too.
   if ((yield* (yield* Health).startup) !== undefined) return false
-  const [{ namedNotes }, lease] = [yield* AgentElection, yield* Effect.serviceOption(LeaderLease)]
+  const { namedNotes } = yield* AgentElection
+  const lease = yield* Effect.serviceOption(LeaderLease)
   return Option.isNone(lease) || namedNotes?.areOpenIn(lease.value.term) !== false
 })
 
@@ -192,7 +193,8 @@ export const leaveList = Effect.fnUntraced(function* (
 
 /** Tells the successor that it is to vote. Returns a blocker if that fails. */
 const appoint = Effect.fnUntraced(function* (operation: Operation) {
-  const [appointee, { agentsExchange: exchange }] = [yield* appointeeOf(operation), yield* PeerNetwork]
+  const appointee = yield* appointeeOf(operation)
+  const { agentsExchange: exchange } = yield* PeerNetwork
   if (appointee === undefined || exchange === undefined) return undefined
   return yield* Effect.match(exchange.appoint(appointee), {
     onSuccess: () => undefined,

@@ -83,7 +83,9 @@ const standing = Effect.gen(function* () {
 
 /** Voters are asked even if they count as dead, and without the circuit breaker, because they may just have returned. */
 const askSurvivors = Effect.gen(function* () {
-  const [{ agents }, calls, membership] = [yield* PeerNetwork, yield* PeerCalls, yield* Membership]
+  const { agents } = yield* PeerNetwork
+  const calls = yield* PeerCalls
+  const membership = yield* Membership
   const { self } = membership
   const members = yield* membership.members
   const living = members.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id)
@@ -107,7 +109,8 @@ const recover = Effect.fnUntraced(function* (exchange: AgentsExchange, request: 
   const plan = planRecovery(facts)
   if ("refusal" in plan) return yield* refuse(plan.refusal)
   if ("recovered" in plan) {
-    const [voters, lost] = [voterIds(plan.recovered), stillLost(plan.recovered)]
+    const voters = voterIds(plan.recovered)
+    const lost = stillLost(plan.recovered)
     const sentences = ["the agents have already recovered their quorum; nothing was changed"]
     return {
       state: "unchanged",

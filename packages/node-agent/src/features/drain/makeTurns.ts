@@ -105,7 +105,8 @@ const openTurn = Effect.gen(function* () {
 
 /** Serves this agent's moves. Returns how to find a move of any agent that concerns a turn. */
 const shareMoves = Effect.fnUntraced(function* (moves: Effect.Effect<ReadonlyArray<RunningMove>>) {
-  const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
   const here = (turn: ReadonlyArray<string>) =>
     Effect.map(moves, (all) => all.find(({ nodes }) => firstIn(turn, nodes) !== undefined)?.what ?? null)
   yield* movesCall.serve(calls, here)

@@ -49,7 +49,8 @@ export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyAr
   const fileOf = (id: string) => inFolder(flags.tls ? join(id, configFile) : `coterie-${id}.yaml`)
   const configs = places.map((place) => ({ path: fileOf(place.id), text: platformText(platform, place) }))
   for (const { text } of configs) yield* checkWritten(schema, parse(text))
-  const [token, tokenFile] = [newToken(), inFolder("operator.token")]
+  const token = newToken()
+  const tokenFile = inFolder("operator.token")
   const secrets = Object.entries({
     [keysFile]: `${newSwimKey()}\n`,
     [tokensFile]: `${tokenLine(token, operator)}\n`,

@@ -55,7 +55,8 @@ const readJobs = Effect.fnUntraced(
   function* (flags: JobsFlags) {
     if (Option.isSome(flags.format) && (yield* Json))
       return yield* usageError("--format cannot be combined with --json")
-    const [store, timeout] = [yield* storeOf(flags), yield* Timeout]
+    const store = yield* storeOf(flags)
+    const timeout = yield* Timeout
     for (const name of flags.names) yield* checkLeadOptions({ store, name })
     const statuses = yield* Effect.forEach(flags.names, (name) => readJobStatus(name, timeout), {
       concurrency: 32

@@ -46,7 +46,10 @@ export type Report =
 /** How often the watchdog looks for descendants that are ending. */
 const pollMillis = 25
 
-let [leaseEndMillis, stopEndMillis, warningMillis, handOverMillis] = [0, Infinity, 0, 0]
+let leaseEndMillis = 0
+let stopEndMillis = Infinity
+let warningMillis = 0
+let handOverMillis = 0
 let wasCut = false
 let hasKilled = false
 const sent = new Set<NodeJS.Signals>()

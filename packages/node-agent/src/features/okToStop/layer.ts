@@ -45,7 +45,8 @@ export const okToStopReport = (selection: Selection) =>
  * agent knows the drains.
  */
 const restarting: Effect.Effect<Pick<Selection, "inTurn" | "mayBeInTurn">> = Effect.gen(function* () {
-  const [turns, overrides] = [yield* Effect.serviceOption(Turns), yield* Effect.serviceOption(Overrides)]
+  const turns = yield* Effect.serviceOption(Turns)
+  const overrides = yield* Effect.serviceOption(Overrides)
   // An agent without the feature `drain` knows no restarts.
   if (Option.isNone(turns) || Option.isNone(overrides)) return {}
   const inTurn = yield* turns.value.confirmed

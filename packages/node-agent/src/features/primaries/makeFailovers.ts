@@ -18,7 +18,8 @@ export type Failovers = Effect.Success<ReturnType<typeof makeFailovers>>
 
 /** The scope closes only when no failover is running. */
 export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = false }: EnginePrimaries) {
-  const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
+  const { observer } = yield* Groups
+  const turn = yield* Semaphore.make(1)
   const failOver = yield* makeCheckedFailover(choosesSuccessor)
   let askedAtMillis = -Infinity
   // Nothing else waits for a request that another agent has forwarded, and an exit would cut its failover short.
@@ -64,7 +65,8 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
  * against the reading of `check`.
  */
 const makeCheckedFailover = Effect.fnUntraced(function* (choosesSuccessor: boolean) {
-  const [health, turns] = [yield* EngineHealth, yield* Turns]
+  const health = yield* EngineHealth
+  const turns = yield* Turns
   const check = Effect.fnUntraced(function* ({ primary }: PrimaryGroup, to: string, acceptsUnchecked: boolean) {
     const [handover] = (yield* health.thorough).flatMap(({ reading }) =>
       reading.groups

@@ -102,7 +102,8 @@ const makeHold = Effect.fnUntraced(function* (
   { failovers, recordedAtMillis, settings }: Parts,
   state: () => { readonly leadsSinceMillis: number; readonly backoffs: number }
 ) {
-  const [{ election }, overrides] = [yield* AgentElection, yield* Overrides]
+  const { election } = yield* AgentElection
+  const overrides = yield* Overrides
   return Effect.gen(function* () {
     const { backoffs, leadsSinceMillis } = state()
     return placementHold({

@@ -10,7 +10,8 @@ import type { HandOver, LeaderChange } from "../groups/history/LeaderChange.ts"
 
 /** `noun` is what the engine calls a group. `recordedAtMillis` is the monotonic time of the last failover. */
 export const makeRecorder = Effect.fnUntraced(function* (noun: string) {
-  const [{ history, observer }, events] = [yield* Groups, yield* EventLog]
+  const { history, observer } = yield* Groups
+  const events = yield* EventLog
   let recordedAtMillis = -Infinity
   const record = Effect.fnUntraced(function* (failovers: ReadonlyArray<SeenFailover>) {
     if (failovers.length === 0) return

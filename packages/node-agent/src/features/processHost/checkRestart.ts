@@ -37,7 +37,9 @@ const identityCall = PeerCall.make({
  * replica.
  */
 export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles }: HostParts) {
-  const [{ members, self }, calls, { all }] = [yield* Membership, yield* PeerCalls, yield* OpenEngines]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
+  const { all } = yield* OpenEngines
   const own = Effect.gen(function* () {
     const { tls, username } = all[0]?.login() ?? {}
     // The file may hold the key too.

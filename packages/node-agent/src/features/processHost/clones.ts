@@ -134,7 +134,8 @@ export const watchClones = Effect.fnUntraced(function* (
   guard: CloneGuard,
   replicas: HostedReplicas
 ) {
-  const [{ swim }, run] = [yield* PeerNetwork, yield* FiberSet.makeRuntime()]
+  const { swim } = yield* PeerNetwork
+  const run = yield* FiberSet.makeRuntime()
   const processes = () => replicas.all().map(({ home }) => home.record().process)
   const headStart = yield* headStartMillis(processes())
   const bornAt = (yield* monotonicMillis) - headStart
@@ -170,7 +171,8 @@ export const watchClones = Effect.fnUntraced(function* (
 })
 
 const exchangeClaims = Effect.fnUntraced(function* (config: HostConfig, guard: CloneGuard, own: Effect.Effect<Claim>) {
-  const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
   const { run } = guard.identity
   const verdicts = new Map<string, { readonly verdict: Verdict; readonly until: number }>()
   const note = (node: string, verdict: Verdict) =>

@@ -16,7 +16,8 @@ import { clientCaPathIn, tenancyVersionOf } from "./tenancy.ts"
 
 /** The same command, unless the profile confines its replicas. */
 export const confinedIfWanted = Effect.fnUntraced(function* (profiles: Profiles, profile: Runnable, command: Command) {
-  const [sandbox, { args, directory, program }] = [yield* profiles.sandboxOf(profile), command]
+  const sandbox = yield* profiles.sandboxOf(profile)
+  const { args, directory, program } = command
   if (sandbox === undefined) return command
   const options = sandboxOptions({
     readable: [program, ...(yield* filesNamedIn(args, directory))],
@@ -41,7 +42,8 @@ export const ownFlags = Effect.fnUntraced(function* (
   directory: string
 ) {
   const { listeners, read } = startFiles(engine, directory, profile.flags)
-  const [{ clientCaPem, maxBytes } = {}, platformCa] = [record.tenancy, clientCaPathIn(engine, profile.flags)]
+  const { clientCaPem, maxBytes } = record.tenancy ?? {}
+  const platformCa = clientCaPathIn(engine, profile.flags)
   if (clientCaPem !== undefined && platformCa === undefined) return yield* new Refused({ message: unverified(record) })
   const clientCaFile = clientCaPem === undefined ? undefined : join(directory, replicaFiles.clientCas)
   if (clientCaFile !== undefined) {

@@ -19,7 +19,8 @@ export const makeExpiryClock: Effect.Effect<Effect.Effect<number>> = Effect.gen(
   let lastOffset = trustedOffset
   let jumpedAt = -Infinity
   return Effect.gen(function* () {
-    const [wall, elapsed] = [yield* Clock.currentTimeMillis, yield* monotonicMillis]
+    const wall = yield* Clock.currentTimeMillis
+    const elapsed = yield* monotonicMillis
     const offset = wall - elapsed
     const jumpMillis = offset - lastOffset
     lastOffset = offset

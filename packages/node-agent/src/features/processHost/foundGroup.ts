@@ -81,7 +81,8 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string, tools
     const offset = yield* logSize(log)
     const { exit } = yield* args === undefined ? home.launch(profile, "found") : home.spawn(profile, program, args)
     return Effect.gen(function* () {
-      const [code, output] = [yield* exit, yield* logSince(log, offset)]
+      const code = yield* exit
+      const output = yield* logSince(log, offset)
       const said = errorIn(output, profile.flags)
       return { code, output, failure: `${basename(program)} exited with ${code}: ${said}` }
     })
@@ -136,7 +137,8 @@ const store = Effect.fnUntraced(function* (
   file: string,
   space: number
 ) {
-  let [size, checkAt] = [0, 0]
+  let size = 0
+  let checkAt = 0
   async function* withinRoom() {
     for await (const chunk of bytes) {
       size += chunk.length
@@ -159,10 +161,12 @@ const store = Effect.fnUntraced(function* (
 
 const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
   const { home } = survivor
-  const [{ isFounding, name }, data] = [home.record(), home.pathOf("data")]
+  const { isFounding, name } = home.record()
+  const data = home.pathOf("data")
   if (isFounding || !(yield* home.hasData)) return yield* new DataDamaged({ message: `${name} has no data to recover` })
   // One copy, and the data that the engine makes of it.
-  const [needed, room] = [2 * (yield* sizeOf(data)), roomOf(yield* diskOf(data))]
+  const needed = 2 * (yield* sizeOf(data))
+  const room = roomOf(yield* diskOf(data))
   if (needed > room)
     return yield* new DiskFull({
       message: `a recovery needs ${formatBytes(needed)}, and the disk has room for ${formatBytes(room)}`

@@ -89,7 +89,8 @@ export const hostLayer = (config: HostConfig) =>
   )
 
 const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
-  const [{ host }, [only]] = [config.replicas, enginesOf(config)]
+  const { host } = config.replicas
+  const [only] = enginesOf(config)
   const hosting = only && (yield* Engines)[only.engine.kind]?.hosting
   if (host === undefined || only === undefined || hosting === undefined)
     return yield* new AgentFailed({

@@ -54,10 +54,12 @@ const sampleMillisMin = 500
 
 /** Returns a function that says how busy the processors have been since its last sample, from 0 to 1. */
 export const makeCpuMeter = (): (() => number) => {
-  let [before, share] = [cpuTimes(), 0]
+  let before = cpuTimes()
+  let share = 0
   return () => {
     const now = cpuTimes()
-    const [busy, idle] = [Math.max(0, now.busy - before.busy), Math.max(0, now.idle - before.idle)]
+    const busy = Math.max(0, now.busy - before.busy)
+    const idle = Math.max(0, now.idle - before.idle)
     if (busy + idle >= sampleMillisMin) [before, share] = [now, busy / (busy + idle)]
     return share
   }

@@ -162,7 +162,8 @@ const inspect = (id: ProcessId | undefined, test: (path: string) => Promise<bool
 /** Whether it runs in another directory of the same name. A script around the server may have changed to any other. */
 export const runsElsewhere = (id: ProcessId | undefined, directory: string): Effect.Effect<boolean> =>
   inspect(id, async (path) => {
-    const [actual, expected] = [await stat(`${path}/cwd`), await stat(directory)]
+    const actual = await stat(`${path}/cwd`)
+    const expected = await stat(directory)
     const name = basename(await readlink(`${path}/cwd`)).replace(/ \(deleted\)$/, "")
     return name === basename(directory) && (actual.dev !== expected.dev || actual.ino !== expected.ino)
   })
@@ -248,7 +249,9 @@ const readProc = (path: string): string => {
 const birthInProc = async (pid: number): Promise<string | undefined> => {
   const line = readProc(`${pid}/stat`)
   const fields = line.slice(line.lastIndexOf(")") + 2).split(" ")
-  const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
+  const state = fields[0]
+  const threads = fields[17]
+  const startTime = fields[19]
   // A zombie holds its files and ports until its last thread has ended.
   return startTime === undefined || (state === "Z" && threads === "1") ? undefined : `${bootId()}/${startTime}`
 }

@@ -32,7 +32,8 @@ export const makeProfiles = Effect.fnUntraced(function* (
   current: () => ReadonlyMap<string, Profile>,
   engine: EngineProcesses
 ) {
-  const [versionOf, bubblewrap] = [yield* cachedVersions(engine), yield* findBubblewrap(findProgram)]
+  const versionOf = yield* cachedVersions(engine)
+  const bubblewrap = yield* findBubblewrap(findProgram)
   const locate = Effect.fnUntraced(function* (name: string) {
     const profile = current().get(name)
     if (profile === undefined)

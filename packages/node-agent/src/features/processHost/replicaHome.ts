@@ -66,7 +66,8 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     yield* write(() => mkdir(temporary, { recursive: true, mode: 0o700 }))
     const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
     const wanted = { program, args, directory, environment, log: pathOf("log") }
-    const [command, starts] = [yield* confinedIfWanted(profiles, profile, wanted), (record.starts ?? 0) + 1]
+    const command = yield* confinedIfWanted(profiles, profile, wanted)
+    const starts = (record.starts ?? 0) + 1
     child = yield* spawnRecorded(command, (process) => save({ ...change, process, starts }))
     return child
   })

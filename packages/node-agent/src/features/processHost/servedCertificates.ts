@@ -59,7 +59,9 @@ const differsAt = Effect.fnUntraced(function* (
   const known = results.get(home) ?? new Map<string, Result>()
   results.set(home, known)
   const versionNow = versionOf(home.record(), paths)
-  const [version, now, last] = [yield* versionNow, yield* monotonicMillis, known.get(port)]
+  const version = yield* versionNow
+  const now = yield* monotonicMillis
+  const last = known.get(port)
   if (last?.version === version && now < last.until) return last.differs
   const { read } = startFiles(parts.engine, home.directory, [])
   const texts = { cert: plainLines(yield* read(paths.cert)), key: plainLines(yield* read(paths.key)) }

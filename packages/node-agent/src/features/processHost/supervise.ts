@@ -181,7 +181,8 @@ const noteData = Effect.fnUntraced(function* (home: ReplicaHome) {
 })
 
 const endProbation = Effect.fnUntraced(function* (home: ReplicaHome) {
-  const [{ servingSince, spec }, now] = [home.record(), yield* Clock.currentTimeMillis]
+  const { servingSince, spec } = home.record()
+  const now = yield* Clock.currentTimeMillis
   if (spec?.isRebuilt !== true) return
   if (servingSince === undefined) yield* home.save({ servingSince: now })
   else if (now - servingSince >= probationMillis)
@@ -207,7 +208,8 @@ const makeRunner = (
 ) => {
   let restarts = noFailures
   const { name } = home.record()
-  const [launcher, holds] = [makeLauncher(home), watchHolds(parts, home)]
+  const launcher = makeLauncher(home)
+  const holds = watchHolds(parts, home)
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home, holds.why)
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
@@ -221,7 +223,9 @@ const makeRunner = (
     poll: Effect.gen(function* () {
       yield* noteData(home)
       if (!(yield* shouldRun)) return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
-      const [held, runs, now] = [yield* holds.enforce, yield* isRunning, yield* monotonicMillis]
+      const held = yield* holds.enforce
+      const runs = yield* isRunning
+      const now = yield* monotonicMillis
       if (held !== undefined) {
         restarts = noFailures
         return noteState(held, now)

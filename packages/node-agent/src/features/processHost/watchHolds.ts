@@ -26,7 +26,8 @@ export const watchHolds = ({ engine, fullDisk }: HostParts, home: ReplicaHome) =
     why: () => (isLimited() ? overLimit(home.record().tenancy?.maxBytes) : waitsForRoom()),
     /** Stops it if its limit says so. Returns undefined unless it is stopped and must stay so. */
     enforce: Effect.gen(function* () {
-      const [limit, { process }] = [hostedLimitOf(engine, home.record()), home.record()]
+      const limit = hostedLimitOf(engine, home.record())
+      const { process } = home.record()
       if (!isOverLimit())
         exceeded = limit !== undefined && (yield* exceedsLimit(engine, home, limit)) ? limit : undefined
       if (isLimited()) return yield* Effect.as(endProcess(process), "stopped" as const)

@@ -19,7 +19,8 @@ import { rebalancerStatus } from "./status.ts"
 
 export const serveBalance = Effect.fnUntraced(function* (balancer: Balancer) {
   const { runs, unit } = balancer
-  const [{ election }, node] = [yield* AgentElection, (yield* CurrentConfig).node.id]
+  const { election } = yield* AgentElection
+  const node = (yield* CurrentConfig).node.id
   const answer = Effect.fnUntraced(function* <E>(report: Effect.Effect<object, E>, status = 200) {
     const leader = unit === "shard" ? election && (yield* election.leadership).leader : undefined
     return leader === undefined || leader === election?.self

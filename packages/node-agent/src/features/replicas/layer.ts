@@ -71,7 +71,8 @@ export const replicasLayer = (config: ReplicasConfig) =>
     Effect.gen(function* () {
       const settings = yield* followSettings(config)
       const { calls, measureAt, node, nodes, reports, withPortClosed } = yield* startNode(config, settings)
-      const [{ host }, { locateLeaders }] = [node, yield* Groups]
+      const { host } = node
+      const { locateLeaders } = yield* Groups
       if (locateLeaders !== undefined) yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
 
       let state: ReturnType<Latest>

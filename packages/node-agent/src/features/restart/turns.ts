@@ -72,7 +72,8 @@ const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
       ? []
       : (yield* Effect.mapError(decisions.read, storeFailure)).drained
     const drains = wanted.filter((node) => own.includes(node) || !earlier.includes(node))
-    const [drained, alsoDrained] = [drains[0], drains.length > 1 ? drains.slice(1) : undefined]
+    const drained = drains[0]
+    const alsoDrained = drains.length > 1 ? drains.slice(1) : undefined
     yield* intents.restart.change(() => turn && { ...turn, drained, alsoDrained })
     for (const node of drains) yield* decide("drain", node)
   })

@@ -49,7 +49,8 @@ const captureServices = Effect.map(
 )
 
 const reportSlots = Effect.fnUntraced(function* ({ membership }: SlotsConfig) {
-  const [status, provide] = [yield* Status, yield* captureServices]
+  const status = yield* Status
+  const provide = yield* captureServices
   yield* status.logAtStart({ backend: "valkey" })
   yield* Ref.update((yield* Groups).storeFields, (fields) => ({ ...fields, valkey: provide(valkeyReport) }))
   yield* status.show(valkeyStatus, provide(Effect.map(clusterState("survey"), ({ table }) => valkeySummary(table))))

@@ -92,7 +92,8 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const { part } = fixed
   const { configured } = part
   const stateFolder = yield* openStateFolder(config)
-  const [path, founderPath] = [join(stateFolder, "agents.json"), join(stateFolder, "founder")]
+  const path = join(stateFolder, "agents.json")
+  const founderPath = join(stateFolder, "founder")
   // An agent that joins may have lost part of its directory.
   let isFounder = !part.joins && existsSync(founderPath)
   let kept = yield* start(path, configured)
@@ -145,7 +146,8 @@ export const awaitsChange = (agents: KeptAgents): boolean =>
 
 /** Whether this agent should vote and cannot, as after a reinstall. */
 export const awaitsVote = (agents: KeptAgents): boolean => {
-  const [{ list, votes }, { part }] = [agents.current(), agents]
+  const { list, votes } = agents.current()
+  const { part } = agents
   if (votes) return false
   return Core.voterIds(list).includes(part.self) || (Core.wantsVote(part, agents.isAppointed()) && awaitsChange(agents))
 }

@@ -105,7 +105,8 @@ export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
 
 /** Answers the leader's calls about this agent's vote. Returns how to make the report. */
 const serveReport = Effect.fnUntraced(function* (agents: KeptAgents) {
-  const [calls, { members, self }] = [yield* PeerCalls, yield* Membership]
+  const calls = yield* PeerCalls
+  const { members, self } = yield* Membership
   const asSentence = Effect.mapError(({ message }: AgentFailed) => message)
   const report = Effect.gen(function* () {
     const wantsVote = Core.wantsVote(agents.part, agents.isAppointed())

@@ -10,7 +10,8 @@ import { crc32, createInflateRaw } from "node:zlib"
 
 const remedy = "unpack it, and give the backup that it holds"
 
-const [stored, deflated] = [0, 8]
+const stored = 0
+const deflated = 8
 
 /** The real value is in a ZIP64 record. */
 const tooLarge = 0xffff_ffff
@@ -27,7 +28,8 @@ const entriesOf = async (file: string) => {
   if (directory === tooLarge || directory < start) throw new Error(`the zip file is too large; ${remedy}`)
   let rest = tail.subarray(directory - start)
   return Array.from({ length: tail.readUInt16LE(end + 10) }, () => {
-    const [entry, nameEnd] = [rest, 46 + rest.readUInt16LE(28)]
+    const entry = rest
+    const nameEnd = 46 + rest.readUInt16LE(28)
     rest = entry.subarray(nameEnd + entry.readUInt16LE(30) + entry.readUInt16LE(32))
     return {
       name: entry.toString("utf8", 46, nameEnd),

@@ -8,7 +8,10 @@ const page = { flags: 8, count: 10, overflow: 12, body: 16 }
 
 const meta = { magic: 16, pageBytes: 24, root: 32, transaction: 64, end: 80 }
 
-const [branchFlag, leafFlag, elementBytes, bucketBytes] = [1, 2, 16, 16]
+const branchFlag = 1
+const leafFlag = 2
+const elementBytes = 16
+const bucketBytes = 16
 
 /** A revision is one byte longer if it deletes its key. */
 const revisionBytes = 17
@@ -46,7 +49,8 @@ const keyOf = (record: Buffer): string => {
 
 /** Visits the entries of a top-level bucket, in order. */
 const walkBucket = async (file: FileHandle, name: string, visitEntry: Visit): Promise<void> => {
-  const [{ size }, seen] = [await file.stat(), new Set<number>()]
+  const { size } = await file.stat()
+  const seen = new Set<number>()
   const read = async (at: number, length: number) => {
     if (at + length > size || length >= 2 ** 31) throw new Error("it is cut off or damaged")
     return (await file.read(Buffer.alloc(length), 0, length, at)).buffer

@@ -17,7 +17,8 @@ export const watchMembers = Effect.fnUntraced(function* (
     Effect.fnUntraced(function* (change) {
       const { kind, member, previous, reason } = change
       const { id, state } = member
-      const [before, now] = [said.get(id) ?? nothingSaid, saidBy(member)]
+      const before = said.get(id) ?? nothingSaid
+      const now = saidBy(member)
       // Members come and go, so one that is gone is forgotten, unless its drain has yet to end.
       if ((state === "dead" || state === "left") && !now.drains) said.delete(id)
       else said.set(id, now)

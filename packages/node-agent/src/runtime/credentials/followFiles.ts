@@ -36,7 +36,8 @@ export const watchFiles = Effect.fnUntraced(function* (
   const registry = yield* FilesInUse
   registry?.set(key, () => ({ ...inUse(), error }))
   const poll = Effect.gen(function* () {
-    const [before, { paths, texts }] = [seen, inUse()]
+    const before = seen
+    const { paths, texts } = inUse()
     seen = yield* Effect.result(readFiles(paths))
     // Waits to see the same change twice, so that half-written files are not used.
     if (!Equal.equals(seen, before) || paths !== inUse().paths) return

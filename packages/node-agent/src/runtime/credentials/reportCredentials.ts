@@ -37,8 +37,10 @@ const credentialsCall = PeerCall.make({
 
 /** Responds to the other agents until the scope closes. */
 export const reportCredentials = Effect.gen(function* () {
-  const [{ calls }, { members, self }] = [yield* PeerNetwork, yield* Membership]
-  const [registry, engines] = [yield* FilesInUse, yield* OpenEngines]
+  const { calls } = yield* PeerNetwork
+  const { members, self } = yield* Membership
+  const registry = yield* FilesInUse
+  const engines = yield* OpenEngines
   const own: Effect.Effect<CredentialFacts> = Effect.gen(function* () {
     const followed = Array.from(registry ?? [], ([key, read]) => ({ key, ...read() }))
     return {

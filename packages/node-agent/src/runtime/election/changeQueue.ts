@@ -18,7 +18,8 @@ const dropped = "nothing has changed, because an earlier change is still waiting
  * will.
  */
 export const makeChangeQueue = Effect.gen(function* () {
-  const [scope, { stateDisks }] = [yield* Effect.scope, yield* AgentElection]
+  const scope = yield* Effect.scope
+  const { stateDisks } = yield* AgentElection
   const turn = yield* Semaphore.make(1)
   return Effect.fnUntraced(function* <A, E, R>(change: Effect.Effect<A, E, R>) {
     let hasBegun = false as boolean

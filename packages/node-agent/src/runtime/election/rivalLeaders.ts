@@ -14,7 +14,9 @@ const leadsCall = PeerCall.make({ name: "leader.leads", reply: Schema.Boolean, t
 
 /** Reports them in the status, and answers the other agents until the scope closes. */
 export const reportRivalLeaders = Effect.gen(function* () {
-  const [{ election }, { agents, calls }, { members }] = [yield* AgentElection, yield* PeerNetwork, yield* Membership]
+  const { election } = yield* AgentElection
+  const { agents, calls } = yield* PeerNetwork
+  const { members } = yield* Membership
   if (election === undefined) return
   yield* leadsCall.serve(calls, () => election.isLeader)
 

@@ -14,7 +14,8 @@ export const shareFromLeader = Effect.fnUntraced(function* <Request, Reply>(
   call: PeerCall<Request, Reply>,
   here: (request: NoInfer<Request>) => Effect.Effect<NoInfer<Reply>>
 ) {
-  const [{ calls }, { election }] = [yield* PeerNetwork, yield* AgentElection]
+  const { calls } = yield* PeerNetwork
+  const { election } = yield* AgentElection
   yield* call.serve(calls, here)
   return (request: Request): Effect.Effect<Reply | undefined> =>
     election === undefined

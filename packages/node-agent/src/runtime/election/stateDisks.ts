@@ -41,7 +41,8 @@ const diskCall = PeerCall.make({
 
 /** Reports such agents in the status, and responds to the others until the scope closes. */
 export const watchStateDisks = Effect.fnUntraced(function* (config: RuntimeConfig) {
-  const [{ agents, calls }, { members, self }] = [yield* PeerNetwork, yield* Membership]
+  const { agents, calls } = yield* PeerNetwork
+  const { members, self } = yield* Membership
   const ownFailure = yield* makeProbe(self, yield* openStateFolder(config))
   yield* diskCall.serve(calls, () => ownFailure)
   const failuresOf = (ids: ReadonlyArray<string>) =>
@@ -71,7 +72,9 @@ export const watchStateDisks = Effect.fnUntraced(function* (config: RuntimeConfi
 })
 
 /** How long a result is reused, how long a caller waits for a new one, and when a write counts as hung. */
-const [reuseMillis, waitMillis, hungMillis] = [2000, 500, 5000]
+const reuseMillis = 2000
+const waitMillis = 500
+const hungMillis = 5000
 
 /** Runs one write at a time, so that a hung disk blocks only one thread. */
 const makeProbe = Effect.fnUntraced(function* (agent: string, directory: string) {

@@ -120,8 +120,10 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
     const peers = peersOf(self, yield* members, (agent) => parts.ask(agent, 1000))
     return [yield* complete({ name, reading, seen, isOfGroups: false }, peers)]
   })
-  const [status, agesOfAll] = [yield* Status, yield* shareAges(parts.ages)]
-  let [{ judge }, judgedAtMillis] = [makeJudge(parts.readers, parts.engines, status), -Infinity]
+  const status = yield* Status
+  const agesOfAll = yield* shareAges(parts.ages)
+  let { judge } = makeJudge(parts.readers, parts.engines, status)
+  let judgedAtMillis = -Infinity
   const check = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
     if (nowMillis - judgedAtMillis > gapMillisMax) judge = makeJudge(parts.readers, parts.engines, status).judge

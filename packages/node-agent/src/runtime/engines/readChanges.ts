@@ -25,7 +25,8 @@ export const makeReadChanges = (readers: ReadonlyMap<string, EngineReader>, self
     const nowMillis = yield* monotonicMillis
     observed = withObserved(observed, seen, nowMillis)
     const others = new Set(livingAgents(members).filter((id) => id !== self))
-    const [ages, elsewhere] = [new Map<string, number>(), inspectedElsewhere(seen, others)]
+    const ages = new Map<string, number>()
+    const elsewhere = inspectedElsewhere(seen, others)
     for (const [group, { sinceMillis }] of observed) {
       const inTurn = inspectionAgeMillis(nowMillis - sinceMillis, ownGroups, yield* Random.next)
       const untilChange = Math.min(nowMillis - sinceMillis, noted.has(group) ? notedAgeMillis : Infinity)

@@ -29,7 +29,9 @@ export const withStalls = <A, E, R>(use: (stalls: () => Stalls) => Effect.Effect
 
 const countStalls = (clock: Clock.Clock) => {
   const startMillis = monotonicMillisOf(clock)
-  let [lastMillis, stalledMillis, isCounting] = [startMillis, 0, isReal(clock)]
+  let lastMillis = startMillis
+  let stalledMillis = 0
+  let isCounting = isReal(clock)
   const read = (): Stalls => {
     const nowMillis = monotonicMillisOf(clock)
     if (isCounting && nowMillis - lastMillis > gapMillisMax) stalledMillis += nowMillis - lastMillis - tickMillis

@@ -22,7 +22,8 @@ const agesCall = PeerCall.make({
 
 /** Serves this agent's ages until the scope closes. Returns how to get those of all agents that respond. */
 export const shareAges = Effect.fnUntraced(function* (own: Effect.Effect<Ages>) {
-  const [{ members, self }, { calls }] = [yield* Membership, yield* PeerNetwork]
+  const { members, self } = yield* Membership
+  const { calls } = yield* PeerNetwork
   yield* agesCall.serve(calls, () => own)
   return Effect.gen(function* () {
     const { answers } = yield* gather(livingAgents(yield* members), (agent) =>

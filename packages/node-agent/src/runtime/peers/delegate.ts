@@ -13,7 +13,8 @@ export const delegate = Effect.fnUntraced(function* <Request, Reply, Failure>(
   handler: (request: Request) => Effect.Effect<Reply, Failure>,
   limits?: () => { readonly timeout: Duration.Duration }
 ) {
-  const [membership, calls] = [yield* Membership, yield* PeerCalls]
+  const membership = yield* Membership
+  const calls = yield* PeerCalls
   yield* peerCall.serve(calls, handler)
   const { call } = abandonWhen(peerCall, (agent) => untilGone(membership, agent))
   return (agent: string, request: Request): Effect.Effect<Reply, CallFailed | Failure> =>

@@ -14,7 +14,8 @@ it.each([
   ["is for another host", { host: "127.0.0.2" }],
   ["specify its CA with --ca-file", { isForeign: true }]
 ])("a command says of an agent's certificate: %s", async (words, { host = "127.0.0.1", isForeign = false, period }) => {
-  const [{ ca, issue }, file] = [await makeCa(), `${String(await forTest(temporaryFolder))}/ca.pem`]
+  const { ca, issue } = await makeCa()
+  const file = `${String(await forTest(temporaryFolder))}/ca.pem`
   writeFileSync(file, isForeign ? (await makeCa()).ca : ca)
   const server = createServer(await issue("n1", period))
   await once(server.listen(0, host), "listening")

@@ -26,7 +26,8 @@ const agent = async (fault?: "closed" | "frozen" | "starting" | "dying") => {
 const run = (line, ...agents) => callProgram(`${line} --endpoint "${agents.map(({ address }) => address).join(", ")},"`)
 
 it.each(["closed", "frozen", "starting"] as const)("a change skips an agent that is %s", async (fault) => {
-  const [first, second] = [await agent(fault), await agent()]
+  const first = await agent(fault)
+  const second = await agent()
   assert.include((await run("pause", first, second)).err, "it has arrived")
   assert.deepStrictEqual([first.received, second.received], [[], ["POST"]])
 })
@@ -41,13 +42,15 @@ it("repeats a read whose connection breaks, but not a change", async () => {
 })
 
 it.each(["reload", "recover-quorum --yes"])("%s never goes to another agent", async (line) => {
-  const [first, second] = [await agent("closed"), await agent()]
+  const first = await agent("closed")
+  const second = await agent()
   assert.include((await run(line, first, second)).err, `no agent answers at http://${first.address};`)
   assert.isEmpty(second.received)
 })
 
 it("names all agents if none responds, and refuses a wrong entry", async () => {
-  const [first, second] = [await agent("closed"), await agent("closed")]
+  const first = await agent("closed")
+  const second = await agent("closed")
   assert.include((await run("status", first, second)).err, `${first.address} or http://${second.address}`)
   assert.strictEqual((await run("status", first, { address: "no port" })).code, 2)
 })

@@ -141,7 +141,8 @@ export const sentinelSuite: Suite = {
       survey.claims = [{ server: address, group: "other", primary: "10.9.9.9:6379" }]
     }),
     "min-replicas-and-a-replica-of-a-replica": healthy((survey) => {
-      const [primary, [middle, last]] = [primaryIn(survey), replicasIn(survey)]
+      const primary = primaryIn(survey)
+      const [middle, last] = replicasIn(survey)
       const [host, port] = survey.servers.find(({ answer }) => answer === middle).address.split(":")
       Object.assign(last.fields, { master_host: host, master_port: port })
       primary.fields.min_slaves_good_slaves = "1"

@@ -142,7 +142,8 @@ it.live(
   "a given address that cannot be read, or at which another engine answers, counts as unanswered",
   () =>
     Effect.gen(function* () {
-      const [nats, greeter] = [yield* natsPort, yield* natsPort]
+      const nats = yield* natsPort
+      const greeter = yield* natsPort
       const etcd = yield* listen((socket) =>
         socket.once("data", () =>
           socket.end('HTTP/1.0 200 OK\r\nAccess-Control-Allow-Origin: *\r\n\r\n{"etcdserver":"3.7.0"}')

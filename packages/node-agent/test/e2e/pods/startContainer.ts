@@ -51,7 +51,8 @@ export const startContainer = (container: Container, pod: Pod, atEnd: Lifetime) 
     [...command, ...args].map((word) => expand(word, variables))
   ].flat()
   const child = spawn(first ?? "", words, { stdio: ["ignore", "pipe", "pipe", "pipe"] })
-  let [log, pid] = ["", 0]
+  let log = ""
+  let pid = 0
   for (const stream of [child.stdout, child.stderr]) stream?.on("data", (text) => (log += String(text)))
   child.stdio[3]?.once("data", (text) => (pid = Number(String(text))))
   const ended = once(child, "close").then(() => child.exitCode)

@@ -56,7 +56,8 @@ const engines = {
 it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
   "the guide to tenants works as typed on %s, and no write of a quiet tenant fails",
   async (engine) => {
-    const [{ type }, { fill, isFull, mischief, write, written }] = [await openSite(engine, 3), engines[engine]]
+    const { type } = await openSite(engine, 3)
+    const { fill, isFull, mischief, write, written } = engines[engine]
     const run = async (commands, shown = "") => {
       const works = (output) => !output.includes("FAILED: ") && output.includes(shown)
       const output = await eventually(

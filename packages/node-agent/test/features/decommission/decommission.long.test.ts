@@ -31,7 +31,8 @@ describe("coterie decommission", () => {
     () =>
       Effect.gen(function* () {
         const { start } = yield* makeFleet()
-        const [n1, n2] = [yield* start("n1"), yield* start("n2")]
+        const n1 = yield* start("n1")
+        const n2 = yield* start("n2")
         yield* (yield* n2.runRooms()).ready
         const check = n1.run("decommission n2 --dry-run")
         yield* eventually(check, (said) => said.includes("5: blocked: no other process can run the shards of rooms"))
@@ -59,7 +60,9 @@ describe("coterie decommission", () => {
   it.live("keeps the number of a shard's copies, and waits until the new ones are warm", () =>
     Effect.gen(function* () {
       const { start } = yield* makeFleet()
-      const [n1, n2, n3] = [yield* start("n1"), yield* start("n2"), yield* start("n3")]
+      const n1 = yield* start("n1")
+      const n2 = yield* start("n2")
+      const n3 = yield* start("n3")
       for (const agent of [n1, n2]) yield* agent.runRooms(withState(Effect.void))
       yield* n1.until("shards", /all have a warm standby/)
       assert.match(yield* n1.run("decommission n2"), /^5: [^]*rooms would keep 1 of their 2 copies/)
@@ -93,7 +96,9 @@ describe("coterie decommission", () => {
   it.live("takes no node out while a restart runs, and then only the node at which it stopped", () =>
     Effect.gen(function* () {
       const { start } = yield* makeFleet()
-      const [n1] = [yield* start("n1"), yield* start("n2"), yield* start("n3")]
+      const n1 = yield* start("n1")
+      yield* start("n2")
+      yield* start("n3")
       const restart = (method: string, body: object) =>
         Effect.promise(async () => {
           const headers = { "content-type": "application/json" }

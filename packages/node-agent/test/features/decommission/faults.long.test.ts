@@ -93,7 +93,8 @@ describe.concurrent("a replacement", () => {
   it.live("can be cancelled before each of its steps: a learner goes, a voter stays, and the drain ends", () =>
     Effect.gen(function* () {
       const { engine, start } = yield* makeFleet(["n1"], ["n2", "n3", "n4"])
-      const [n1, n2] = [yield* start("n1"), yield* start("n2")]
+      const n1 = yield* start("n1")
+      const n2 = yield* start("n2")
       const before = { ...engine.state }
       for (const [putsOff, waitsFor, left] of [
         ["Admit", /"add n9 as a learner"/, "n2 n3 n4"],
@@ -156,7 +157,8 @@ describe.concurrent("a replacement", () => {
   it.live("of an agent is refused while it reaches no member, and a member has no agent", () =>
     Effect.gen(function* () {
       const { engine, start } = yield* makeFleet(["n1"], ["n1", "m2"])
-      const [n1] = [yield* start("n1"), yield* start("n2", { member: "m2" })]
+      const n1 = yield* start("n1")
+      yield* start("n2", { member: "m2" })
       Object.assign(engine.state.members[1] ?? {}, { id: "m3", name: "m3" })
       yield* n1.until("decommission n2 --dry-run", /^5: .*n2 reaches no member of the cluster, and may belong to m3/)
     }).pipe(quietly)

@@ -51,7 +51,8 @@ it.effect("a majority that was only cut off gives way, with its tokens and its d
     yield* says("recover-quorum --yes", /^0: [^]*n1 leads/, "n1")
     yield* says("drain n1", /^0: /)
     yield* says("pause --for 24h", /^0: /)
-    const [ours, theirs] = [yield* request("/leader"), yield* request("/leader", { at: "n2" })]
+    const ours = yield* request("/leader")
+    const theirs = yield* request("/leader", { at: "n2" })
     assert.isAbove(ours.term, theirs.term + 1_000_000)
 
     reconnect()

@@ -17,7 +17,8 @@ const write = (folder: string, name: string, text: string) => {
 
 it.live("the status names the discovery files that were skipped, of each engine, until they are gone", () =>
   Effect.gen(function* () {
-    const [one, other] = [yield* temporaryFolder, yield* temporaryFolder]
+    const one = yield* temporaryFolder
+    const other = yield* temporaryFolder
     for (const name of ["a", "b", "c", "d"]) write(one, name, '{"password":"hunter2"')
     write(other, "off", '{"namespace_name":"off","local_ports":{"rqlite_http_port":0}}')
     const custom = makeAgent([drain, groups])

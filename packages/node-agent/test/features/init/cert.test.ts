@@ -81,7 +81,8 @@ it.each(["rsa:2048", "ed25519", "ec -pkeyopt ec_paramgen_curve:P-384"])(
     const { certificate, folder, openssl, run, text, verify } = workstation()
     await run("cert ca")
     await run("cert client patroni --no-common-name")
-    const [oldCa, oldKey] = [text("ca.pem"), createPrivateKey(text("patroni.key"))]
+    const oldCa = text("ca.pem")
+    const oldKey = createPrivateKey(text("patroni.key"))
     openssl(
       `req -x509 -newkey ${algorithm} -nodes -days 9 -subj /C=DE/CN=own -addext keyUsage=keyCertSign -keyout ca.key -out ca.pem`
     )

@@ -20,7 +20,8 @@ const start = async (line: string) => {
   })
   const [, output, , input] = child.stdio
   assert(output && input)
-  const [exited, closed] = [once(child, "exit"), once(child, "close")]
+  const exited = once(child, "exit")
+  const closed = once(child, "close")
   const pid = Number(await once(output, "data"))
   const descendants = descendantsOf(child.pid, mark)
   onTestFinished(async () => {

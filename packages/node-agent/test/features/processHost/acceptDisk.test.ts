@@ -18,7 +18,9 @@ import { platform } from "./machine.ts"
 
 it.effect("gives up the replicas of a missing directory, and of no other", () =>
   Effect.gen(function* () {
-    const [network, folder, keys] = [yield* makeSwimMemoryNetwork, yield* temporaryFolder, [newSwimKey()]]
+    const network = yield* makeSwimMemoryNetwork
+    const folder = yield* temporaryFolder
+    const keys = [newSwimKey()]
     const together = yield* stopTogether
     const start = Effect.fnUntraced(function* (number: number) {
       const config = yield* platform.configFrom({

@@ -49,7 +49,8 @@ it.skipIf(!etcd.available)("retries the command across restarts, and deletes onl
   const remote = `${String(await forTest(temporaryFolder))}/with space`
   const command = ["cp", "{file}", `${remote}/{group} {name}`]
   const { directory, node, take } = await withBackups(etcd, { keep: "1s", command })
-  const [first, last] = [await take(), await take()]
+  const first = await take()
+  const last = await take()
   await until("a problem", async () => (await node.host.backups.status()).copyProblem === "cp exited with 1")
   await node.halt()
   const foreign = "acme_id-a_n1_20200101T000000.000Z.db"
@@ -77,7 +78,8 @@ for (const engine of [etcd, rqlite])
       execFileSync("mount", ["-t", "tmpfs", "-o", "size=40m", "tmpfs", directory])
       onTestFinished(() => void execFileSync("umount", ["--lazy", directory]))
       const { name } = await take()
-      const [earlier, filler] = [readFileSync(`${directory}/${name}`), `${directory}/filler`]
+      const earlier = readFileSync(`${directory}/${name}`)
+      const filler = `${directory}/filler`
       writeFileSync(filler, Buffer.alloc(34 * 2 ** 20))
       assert.match(await failureOf(take()), /more than 85 % full/)
       rmSync(filler)

@@ -16,7 +16,9 @@ import { failureOf, isAlive, platform } from "./machine.ts"
 
 /** `n1` is the only voter. A machine's number gives its address, and `n2` is listed at that of machine 2. */
 const machines = Effect.fnUntraced(function* (mode: "heartbeat" | "swim") {
-  const [folder, keys, network] = [yield* temporaryFolder, [newSwimKey()], yield* makeSwimMemoryNetwork]
+  const folder = yield* temporaryFolder
+  const keys = [newSwimKey()]
+  const network = yield* makeSwimMemoryNetwork
   const ports = [0, ...(yield* Effect.promise(() => freePorts(3)))]
   const addressOf = (number) => `127.0.0.1:${ports[number]}`
   const program = `${folder}/engine`
@@ -79,10 +81,12 @@ const rounds = Effect.sleep("12 seconds")
 it.effect("a clone ends its replica, deletes nothing, and stays stopped until an operator acts", () =>
   Effect.gen(function* () {
     const { addressOf, boot, folder, marker, pidAt } = yield* machines("heartbeat")
-    const [n1, original] = [yield* boot("n1", 1), yield* boot("n2", 2)]
+    const n1 = yield* boot("n1", 1)
+    const original = yield* boot("n2", 2)
     yield* original.startReplica
     yield* Effect.sleep("1 second")
-    const [pid, clone] = [pidAt(2), yield* boot("n2", 3)]
+    const pid = pidAt(2)
+    const clone = yield* boot("n2", 3)
     yield* clone.startReplica
     yield* until(clone.runs, (runs) => !runs)
     const both = `at ${addressOf(3)} is taken for a clone of the one at ${addressOf(2)}`
@@ -123,7 +127,8 @@ it.effect("a restart, also at a new address, is not taken for a clone", () =>
 it.effect("a clone that SWIM shuts out yields too", () =>
   Effect.gen(function* () {
     const { addressOf, boot, marker } = yield* machines("swim")
-    const [, original] = [yield* boot("n1", 1), yield* boot("n2", 2)]
+    yield* boot("n1", 1)
+    const original = yield* boot("n2", 2)
     yield* Effect.andThen(original.startReplica, rounds)
     const clone = yield* boot("n2", 3)
     yield* until(clone.says, (said) => said.includes(`a clone of the one at ${addressOf(2)}`))

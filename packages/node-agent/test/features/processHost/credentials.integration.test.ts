@@ -69,11 +69,14 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
 })
 
 it.skipIf(!rqlite.available)("changed users or CAs outdate a replica, and must not lock the agent out", async () => {
-  const [node, first, second] = [await machine(rqlite), await makeCa(), await makeCa()]
+  const node = await machine(rqlite)
+  const first = await makeCa()
+  const second = await makeCa()
   const [ca, cert, key, auth, trusted] = ["ca", "cert", "key", "auth", "trusted"].map(
     (name) => `${node.folder}/${name}`
   )
-  const [user, pair] = [{ username: "agent", password: "secret" }, await first.issue("n1")]
+  const user = { username: "agent", password: "secret" }
+  const pair = await first.issue("n1")
   const users = (change) => JSON.stringify([{ ...user, perms: ["all"], ...change }])
   const files = { [ca]: first.ca, [cert]: pair.cert, [key]: pair.key, [auth]: users(), [trusted]: first.ca }
   for (const file of [ca, cert, key, auth]) writeFileSync(file, files[file])
@@ -123,10 +126,12 @@ it.skipIf(!rqlite.available)("changed users or CAs outdate a replica, and must n
 })
 
 it.skipIf(!rqlite.available)("a certificate with an old time gets loaded, or its replica is outdated", async () => {
-  const [node, issuer] = [await machine(rqlite), await makeCa()]
+  const node = await machine(rqlite)
+  const issuer = await makeCa()
   const [ca, cert, key] = ["ca", "cert", "key"].map((name) => `${node.folder}/${name}`)
   const install = async (days) => {
-    const [pair, time] = [await issuer.issue("n1"), Date.now() / 1000 + days * 86_400]
+    const pair = await issuer.issue("n1")
+    const time = Date.now() / 1000 + days * 86_400
     for (const [file, text] of [
       [cert, pair.cert],
       [key, pair.key]

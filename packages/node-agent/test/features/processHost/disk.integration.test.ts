@@ -104,12 +104,10 @@ describe.skipIf(!rqlite.available || !requireCapability("root", "a full disk").a
       const snapshots = () => globSync(`${node.pathOf(replica, "data")}/*snapshots/*[0-9]`)
       await until("a snapshot", () => snapshots().length > 0)
       // The agent runs in this process, so it cannot poll until the disk is full.
-      const [before, wait] = [
-        snapshots().join(),
-        () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
-      ]
+      const before = snapshots().join()
+      const never = new Int32Array(new SharedArrayBuffer(4))
       execFileSync("curl", ["-s", `${replica.url}/db/execute`, "--json", `["INSERT INTO t VALUES ('two')"]`])
-      for (let tries = 0; tries < 600 && snapshots().join() === before; tries++) wait()
+      for (let tries = 0; tries < 600 && snapshots().join() === before; tries++) Atomics.wait(never, 0, 0, 50)
       fill(directory)
       await until("the evidence", async () => (await node.host.diskFaults()).damaged.length > 0)
       assert.match((await node.host.diskFaults()).damaged[0].reason, /^its snapshot \d+-\d+-\d+ may lack writes/)

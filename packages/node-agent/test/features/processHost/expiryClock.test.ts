@@ -3,11 +3,13 @@ import { Clock, Effect, Logger } from "effect"
 
 import { makeExpiryClock } from "../../../src/features/processHost/expiryClock.ts"
 
-const [hour, year] = [3_600_000, 365 * 24 * 3_600_000]
+const hour = 3_600_000
+const year = 365 * 24 * 3_600_000
 
 /** The expiry times in hours, for readings of the hours that have passed and the wall clock's error. */
 const timesAt = Effect.fnUntraced(function* (...readings: Array<[number, number]>) {
-  let [elapsed, error] = [0, 0]
+  let elapsed = 0
+  let error = 0
   const clock = {
     currentTimeMillis: Effect.sync(() => elapsed * hour + error),
     currentTimeMillisUnsafe: () => elapsed * hour + error,

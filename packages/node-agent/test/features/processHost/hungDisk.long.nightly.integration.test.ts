@@ -14,7 +14,8 @@ it.skipIf(!rqlite.available || !requireCapability("root", "the host's disk").ava
   { timeout: 180_000 },
   async () => {
     const folder: string = await forTest(temporaryFolder)
-    const [image, directory] = [`${folder}/image`, `${folder}/disk`]
+    const image = `${folder}/image`
+    const directory = `${folder}/disk`
     mkdirSync(directory)
     execFileSync("mkfs.ext4", ["-q", image, "200M"])
     execFileSync("mount", ["-o", "loop", image, directory])

@@ -35,7 +35,8 @@ export const forTest = (effect) => {
 
 const portRange = async (count) => {
   const ports = await freePorts(count)
-  const [first, last] = [Math.min(...ports), Math.max(...ports)]
+  const first = Math.min(...ports)
+  const last = Math.max(...ports)
   return last - first === count - 1 ? `${first}-${last}` : portRange(count)
 }
 

@@ -38,7 +38,8 @@ it("takes no replica that it cannot run, or whose names are unsafe", async () =>
 
 it("keeps the data of a destroyed replica for keepRemoved", async () => {
   const node = await machine(engine)
-  const [used, unused] = [await node.host.prepare("acme", "a"), await node.host.prepare("acme", "b")]
+  const used = await node.host.prepare("acme", "a")
+  const unused = await node.host.prepare("acme", "b")
   mkdirSync(node.pathOf(used, "data/member/wal"), { recursive: true })
   for (const replica of [used, unused, used]) await node.host.destroy(replica, { isReplaced: false })
   await node.boot()
@@ -53,7 +54,8 @@ it("keeps the data of a destroyed replica for keepRemoved", async () => {
 
 it("leaves a replica with a damaged record alone, and refuses another node's directory", async () => {
   const node = await machine(engine)
-  const [damaged, sound] = [await node.host.prepare("acme", "a"), await node.host.prepare("acme", "b")]
+  const damaged = await node.host.prepare("acme", "a")
+  const sound = await node.host.prepare("acme", "b")
   writeFileSync(node.pathOf(damaged, "replica.json"), "")
   await node.boot()
   assert.deepStrictEqual(

@@ -15,7 +15,8 @@ const sql = async ({ url }, route, ...statements) =>
 describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
   it("can name no file outside its directory, and stops gracefully after a restart of its agent", async () => {
     const node = await machine(rqlite)
-    const [other, own] = [await node.found("other"), await node.found("own")]
+    const other = await node.found("other")
+    const own = await node.found("own")
     await rqlite.write(other, "secret")
     const read = (path) =>
       sql(own, "query?level=none", `ATTACH '${path}/data/db.sqlite' AS other`, "SELECT k FROM other.t")
@@ -31,7 +32,8 @@ describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
       assert.include(await sql(own, "execute", `VACUUM INTO '${directory}/copy'`), "error")
     assert.isFalse(existsSync(`${node.folder}/copy`))
 
-    const [restored, pid] = [await node.found("restored", backupOf(await rqlite.backup(own))), node.pidOf(own)]
+    const restored = await node.found("restored", backupOf(await rqlite.backup(own)))
+    const pid = node.pidOf(own)
     await holds(rqlite, restored, ["mine"])
     await node.boot({ confine: true })
     await node.host.stop(own)
@@ -40,7 +42,8 @@ describe.skipIf(!rqlite.available || !canConfine)("confined rqlite", () => {
   })
 
   it("gets a certificate that is replaced by a rename", async () => {
-    const [first, second] = [(await forTest(selfSigned)).files, (await forTest(selfSigned)).files]
+    const first = (await forTest(selfSigned)).files
+    const second = (await forTest(selfSigned)).files
     const bundle = `${first.certificate}.both`
     writeFileSync(bundle, [first, second].map(({ certificate }) => readFileSync(certificate, "utf8")).join(""))
     const flags = [`-http-cert=${first.certificate}`, `-http-key=${first.key}`]

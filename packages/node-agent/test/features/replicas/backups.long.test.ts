@@ -9,7 +9,8 @@ import { storeOf } from "./memoryServices.ts"
 const soon = (holds) => until(Effect.sync(holds), Boolean)
 
 const platform = Effect.gen(function* () {
-  const [fleet, clock] = [yield* makeFleet("learner"), yield* Clock.Clock]
+  const fleet = yield* makeFleet("learner")
+  const clock = yield* Clock.Clock
   const backups = Object.fromEntries(three.map((node) => [node, storeOf(node, fleet, clock)]))
   Object.assign(fleet.state, { profiles: {}, backups })
   yield* fleet.start(...three)
@@ -68,7 +69,8 @@ it.effect("failing and overdue backups are findings that block neither a stop no
 it.effect("group backup passes over a node whose directory hangs, and shows its progress", () =>
   Effect.gen(function* () {
     const fleet = yield* platform
-    const [{ take }, sleep] = [fleet.n1, yield* FiberSet.makeRuntimePromise()]
+    const { take } = fleet.n1
+    const sleep = yield* FiberSet.makeRuntimePromise()
     fleet.n1.take = async (replica, approve, onProgress) => {
       onProgress(2048)
       await sleep(Effect.sleep("15 seconds"))

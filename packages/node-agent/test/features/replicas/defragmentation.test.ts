@@ -40,7 +40,8 @@ const replica = { group: "t1", name: "a" }
 /** The readings follow one another, and the last one stays. */
 const watching = (...readings) => {
   const read = () => Effect.sync(() => (readings.length > 1 ? readings.shift() : readings[0]))
-  const [engine, host] = [{ members: Effect.succeed({ storage: { read } }) }, { disk: Effect.undefined }]
+  const engine = { members: Effect.succeed({ storage: { read } }) }
+  const host = { disk: Effect.undefined }
   return watchStorage({ engine, host }, {})
 }
 

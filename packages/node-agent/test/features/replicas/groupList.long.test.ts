@@ -129,7 +129,8 @@ it.effect("set grows and shrinks a group", () =>
 it.effect("clients find their group without a coordinator, and a lost list loses no group", () =>
   Effect.gen(function* () {
     const { loseList, run, says, start, state, stop } = yield* withAcme("learner")
-    const [before, steps] = [yield* run("group show acme"), state.log.length]
+    const before = yield* run("group show acme")
+    const steps = state.log.length
     yield* stop("n1")
     yield* Effect.sleep("10 seconds")
     assert.lengthOf(urls(yield* run("group endpoints acme")), 2)

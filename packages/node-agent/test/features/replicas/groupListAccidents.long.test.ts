@@ -135,7 +135,8 @@ it.effect("a node obeys no deletion of a deposed coordinator", () =>
 it.effect("a group returns to the list although all agents have lost their state", () =>
   Effect.gen(function* () {
     const { run, says, start, state, stateFolder, stop } = yield* withAcme("voter")
-    const [before, steps] = [yield* run("group endpoints acme"), state.log.length]
+    const before = yield* run("group endpoints acme")
+    const steps = state.log.length
     yield* Effect.forEach(three, stop)
     rmSync(`${stateFolder}/test`, { recursive: true })
     yield* start(...three)
@@ -150,7 +151,8 @@ it.effect("a list from the time of a failed founding does not begin a ready grou
     const { powerOff, run, says, start, state, stateFolder, stop } = yield* emptyPlatform("voter", three)
     for (const node of three) state.faults[node] = { found: () => Promise.reject(new Error("bad flag")) }
     yield* run("group create acme")
-    const [notes, copy] = [`${stateFolder}/test/n1/notes`, `${stateFolder}/copy`]
+    const notes = `${stateFolder}/test/n1/notes`
+    const copy = `${stateFolder}/copy`
     cpSync(notes, copy, { recursive: true })
     state.faults = {}
     yield* run("group create acme")

@@ -27,7 +27,8 @@ export const emptyPlatform = Effect.fnUntraced(function* (
     )
   /** The node's next founding waits until the returned promise is settled. */
   const holdFounding = (node: string) => {
-    const [gate, { founder }] = [Promise.withResolvers<void>(), fleet.hostOf(node)]
+    const gate = Promise.withResolvers<void>()
+    const { founder } = fleet.hostOf(node)
     const held = { ...gate, hasBegun: false }
     fleet.state.faults[node] = {
       found: async (...given) => {

@@ -139,7 +139,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     const [voters, nonVoters] = [group.voters, group.learners].map((names) =>
       names.map((id) => ({ id, address: addressesOf(name, id).peerAddress }))
     )
-    const [{ term }, alarms] = [group, state.alarms[name]]
+    const { term } = group
+    const alarms = state.alarms[name]
     return Effect.succeed({ group: name, self, leader, term, voters, nonVoters, electing: false, alarms })
   }
   const inspect = (node: string, { groups: asked = [...groups.keys()], maxAge }) =>

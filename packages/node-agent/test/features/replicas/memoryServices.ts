@@ -51,7 +51,8 @@ export const storeOf = (node, { replicas }, clock) => {
     prune: async (known) => void (own.pruned = known),
     take: async ({ group, name }, approve) => {
       if (own.problem !== "") throw new Error(own.problem)
-      const [{ id }, takenAt] = [replicas.find((one) => one.name === name).spec, clock.currentTimeMillisUnsafe()]
+      const { id } = replicas.find((one) => one.name === name).spec
+      const takenAt = clock.currentTimeMillisUnsafe()
       const verdict = await approve(own.draft)
       own.files.push({
         ...verdict,

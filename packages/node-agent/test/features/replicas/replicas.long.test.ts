@@ -102,7 +102,9 @@ it.effect("balancing waits for the CPU, and then makes the fewest moves", () =>
       3
     )
 
-    const [first, again, second] = [yield* place("t5"), yield* place("t5"), yield* place("t6")]
+    const first = yield* place("t5")
+    const again = yield* place("t5")
+    const second = yield* place("t6")
     assert.deepStrictEqual(again, first)
     assert.strictEqual(new Set([...first, ...second].map(({ node }) => node)).size, 4)
     assert.match((yield* Effect.flip(place("t1"))).message, /group t1 exists/)

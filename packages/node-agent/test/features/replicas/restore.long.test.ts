@@ -15,7 +15,8 @@ const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => 
 /** n1 coordinates, and n2 receives the file. */
 const restoring = Effect.gen(function* () {
   const fleet = yield* withAcme("voter")
-  const [old, before] = [[...fleet.replicas], yield* fleet.run("group show acme")]
+  const old = [...fleet.replicas]
+  const before = yield* fleet.run("group show acme")
   const restore = (flags = "--yes", content = "backup 1", at = "n2") => {
     writeFileSync(`${fleet.stateFolder}/file`, content)
     return fleet.run(`group restore acme --from ${fleet.stateFolder}/file ${flags}`, at)
@@ -87,7 +88,8 @@ it.effect("names the cause of a late failure, and lets the host drop the copy", 
   Effect.gen(function* () {
     const { holdFounding, hostOf, isAsBefore, restore, state } = yield* restoring
     for (const node of ["n1", "n3"]) state.faults[node] = { stop: () => Promise.reject(new Error("EROFS")) }
-    const [copy, destroyed] = [holdFounding("n2"), []]
+    const copy = holdFounding("n2")
+    const destroyed = []
     const command = yield* Effect.forkChild(restore())
     yield* Effect.andThen(
       waitFor(() => copy.hasBegun),

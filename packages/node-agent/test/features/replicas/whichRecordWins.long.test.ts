@@ -14,7 +14,8 @@ const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => 
 /** Two voters are stopped, and n2 is building a copy. */
 const recovering = Effect.gen(function* () {
   const fleet = yield* withAcme("voter")
-  const [before, lost] = [yield* fleet.run("group show acme"), fleet.replicas.filter(({ node }) => node !== "n2")]
+  const before = yield* fleet.run("group show acme")
+  const lost = fleet.replicas.filter(({ node }) => node !== "n2")
   for (const replica of lost) replica.isRunning = false
   const copy = fleet.holdFounding("n2")
   const command = yield* Effect.forkChild(fleet.run("group recover acme --from n2 --yes", "n3"))
@@ -130,7 +131,9 @@ it.effect("a copy that cannot be removed does not block a recovery from another 
 it.effect("a group goes on after an earlier release has stored two failed recoveries", () =>
   Effect.gen(function* () {
     const { replicas, run, says, start, stateFolder, stop } = yield* withAcme("voter")
-    const [before, { id }, notes] = [yield* run("group show acme"), replicas[0].spec, `${stateFolder}/test/n1/notes`]
+    const before = yield* run("group show acme")
+    const { id } = replicas[0].spec
+    const notes = `${stateFolder}/test/n1/notes`
     yield* stop("n1")
     const page = readdirSync(notes)
       .map((name) => `${notes}/${name}`)

@@ -19,11 +19,9 @@ const clusterKey = newSwimKey()
 
 it.effect("an agent follows backend.tls, keeps the last usable files, and another agent's status says so", () =>
   Effect.gen(function* () {
-    const [folder, network, { ca, issue }] = [
-      yield* temporaryFolder,
-      yield* makeSwimMemoryNetwork,
-      yield* Effect.promise(makeCa)
-    ]
+    const folder = yield* temporaryFolder
+    const network = yield* makeSwimMemoryNetwork
+    const { ca, issue } = yield* Effect.promise(makeCa)
     const [old, renewed] = yield* Effect.promise(() => Promise.all([issue("old", expired), issue("new")]))
     const tls = { ca: `${folder}/ca.pem`, cert: `${folder}/node.pem`, key: `${folder}/node.key` }
     const write = (texts) => Object.entries(texts).map(([role, text]) => writeFileSync(tls[role], text))
@@ -53,7 +51,8 @@ it.effect("an agent follows backend.tls, keeps the last usable files, and anothe
         (config) => Layer.build(program.layer(config, { swimTransport: network.layer(`127.0.0.1:${number}`) }))
       )
     write({ ca, ...old })
-    const [n1, n2] = [yield* start(1), yield* start(2, { backend: { kind: "fake", tls } })]
+    const n1 = yield* start(1)
+    const n2 = yield* start(2, { backend: { kind: "fake", tls } })
     const says = (pattern) =>
       eventually(Effect.provideContext(statusReport, n1), ({ problems }) => pattern.test(problems.join()))
 

@@ -9,7 +9,8 @@ it.effect("a late change takes effect afterwards only if its error said that it 
   Effect.gen(function* () {
     const stateDisks = { withCause: (message) => Effect.succeed(`${message}; n2 is full`) }
     const enqueue = yield* Effect.provideService(makeChangeQueue, AgentElection, { stateDisks })
-    const [room, stored] = [Latch.makeUnsafe(), []]
+    const room = Latch.makeUnsafe()
+    const stored = []
     const store = (name) => enqueue(Effect.map(room.await, () => stored.push(name)))
     const calls = yield* Effect.forEach(["a", "b"], (name) => Effect.forkChild(Effect.flip(store(name))))
     yield* TestClock.adjust("7 seconds")

@@ -170,7 +170,8 @@ it.effect("agents at rest seldom read the members, and still record a state that
       summary: "m2 is slow",
       problemAfterMillis: 10_000
     } as const
-    let [count, isSlow] = [0, false]
+    let count = 0
+    let isSlow = false
     const { agents } = yield* startAgents((member) => {
       if (member === "m1") count++
       return { ...reading(names), findings: isSlow ? [slow] : [] }

@@ -21,7 +21,8 @@ const readingOf = (changes = {}) => ({
 
 /** Returns a background check after so many seconds. It gives the groups whose inspection from the start is too old. */
 const startChecks = Effect.fnUntraced(function* (besideLeader = "a", findings = []) {
-  let [due, seconds] = [[], 0]
+  let due = []
+  let seconds = 0
   const readRecent = (maxAge) =>
     Effect.sync(() => {
       due = names.filter((name) => Duration.toSeconds(maxAge(name)) <= seconds - 1)

@@ -19,7 +19,8 @@ export type Connections = Effect.Success<ReturnType<typeof makeConnections>>
 /** Without `sentinelLogin`, a Sentinel that requires authentication gets the servers' credentials. */
 export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptions, sentinelLogin?: Login) {
   const anonymous = Struct.omit(options, ["username", "password"])
-  const [toServer, withoutLogin] = [yield* makeSend(() => options), yield* makeSend(() => anonymous)]
+  const toServer = yield* makeSend(() => options)
+  const withoutLogin = yield* makeSend(() => anonymous)
   const ofSentinels = { ...anonymous, ...sentinelLogin }
   const withAnyLogin = orElse(withoutLogin, toServer)
   const toSentinel = sentinelLogin === undefined ? withAnyLogin : yield* makeSend(() => ofSentinels)

@@ -147,10 +147,8 @@ const isUnmoved = Effect.fnUntraced(function* (connections: Connections, plan: P
   const { name, primary, sentinel } = plan
   const watch = fieldsOf(yield* briefly(connections.toSentinel(sentinel, "SENTINEL MASTER", name)))
   if (watch.get("failover-state") !== "wait_promotion") return false
-  const [own, its] = [
-    yield* infoAt(connections, primary.address, "replication"),
-    yield* infoAt(connections, replica, "replication")
-  ]
+  const own = yield* infoAt(connections, primary.address, "replication")
+  const its = yield* infoAt(connections, replica, "replication")
   return own?.["role"] === "master" && own["master_failover_state"] === "no-failover" && its?.["role"] === "slave"
 })
 

@@ -122,7 +122,8 @@ const makeJudge = () => {
   return {
     expect: (slots: ReadonlyArray<number>): void => void (moved = [...moved, ...slots]),
     take: Effect.fnUntraced(function* (load: Float64Array) {
-      const [before, slots] = [latest, moved]
+      const before = latest
+      const slots = moved
       latest = load
       moved = []
       if (before === undefined || slots.length === 0) return

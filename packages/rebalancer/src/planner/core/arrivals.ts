@@ -43,8 +43,10 @@ const nodeMatcher = (
 ): ((before: number, now: number) => boolean) => {
   if (oldIds.length === newIds.length && oldIds.every((id, index) => id === newIds[index]))
     return (before, now) => before === now
-  const [known, listed] = [new Set(oldIds), new Set(newIds)]
-  const [isGone, isNew] = [oldIds.map((id) => !listed.has(id)), newIds.map((id) => !known.has(id))]
+  const known = new Set(oldIds)
+  const listed = new Set(newIds)
+  const isGone = oldIds.map((id) => !listed.has(id))
+  const isNew = newIds.map((id) => !known.has(id))
   // Redis names no shards, so a node's id there changes when a replica joins it. Its shards have not moved.
   return (before, now) => oldIds[before] === newIds[now] || (isGone[before] === true && isNew[now] === true)
 }

@@ -57,7 +57,8 @@ export const believeLoads = (
   return {
     shards: { ...shards, load: leading.load, followerLoad: following.load },
     doubt: leading.doubt.map((doubt, index) => {
-      const [led, followed] = [leading.carried[index]!, following.carried[index]!]
+      const led = leading.carried[index]!
+      const followed = following.carried[index]!
       return followed === 0 ? doubt : (doubt * led + following.doubt[index]! * followed) / (led + followed)
     })
   }

@@ -70,7 +70,8 @@ const addedRanges = ({ home }: Layout, shards: ReadonlyArray<number>, { from, to
   const beside = (neighbour: number): number => (home[neighbour] === from ? 1 : home[neighbour] === to ? -1 : 0)
   const gaps = new Int32Array(shards.length)
   for (let index = 1; index < shards.length; index++) {
-    const [before, shard] = [shards[index - 1]!, shards[index]!]
+    const before = shards[index - 1]!
+    const shard = shards[index]!
     gaps[index] = gaps[index - 1]! + (shard === before + 1 ? 0 : beside(before + 1) + beside(shard - 1))
   }
   return (first: number, end: number): number =>

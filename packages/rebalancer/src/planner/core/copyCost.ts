@@ -30,7 +30,8 @@ export const isWorthCopying = (layout: Layout, row: number, to: number, from = l
   if (needed === 0) return true
   const { dimensions, home, load, perShare } = layout
   for (let d = 0; d < dimensions; d++) {
-    const [source, target] = [from * dimensions + d, to * dimensions + d]
+    const source = from * dimensions + d
+    const target = to * dimensions + d
     const moved = loadsOf(layout, row)[firstLoadOf(layout, row) + d]!
     const before = (load[source]! + (home[row] === from ? 0 : moved)) * perShare[source]!
     const after = Math.max(before - moved * perShare[source]!, (load[target]! + moved) * perShare[target]!)

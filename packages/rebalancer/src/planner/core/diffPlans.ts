@@ -11,7 +11,8 @@ export interface PlanDifference {
 
 /** Compares the moves of two plans. Two moves are equal if they take the same shard from the same node to the same node. */
 export const diffPlans = (earlier: Plan, later: Plan): PlanDifference => {
-  const [before, after] = [new Set(earlier.moves.map(moveKey)), new Set(later.moves.map(moveKey))]
+  const before = new Set(earlier.moves.map(moveKey))
+  const after = new Set(later.moves.map(moveKey))
   return {
     added: later.moves.filter((move) => !before.has(moveKey(move))),
     dropped: earlier.moves.filter((move) => !after.has(moveKey(move)))

@@ -60,7 +60,8 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
   // A drain's runs hold only its own shards. A move that needs another's room is left out of the plan, and the sweep then adds it alone.
   const gathering = isEmptying(layout) ? correcting.layout : layout
-  const [homeless, misplaced] = [countHomeless(layout), countMisplaced(layout)]
+  const homeless = countHomeless(layout)
+  const misplaced = countMisplaced(layout)
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
   // Runs may leave load above a limit to the next plan, but half of it at most. Otherwise plans could move runs forever and never get below it.
@@ -180,7 +181,8 @@ const correct = (search: Search, { start }: PlannerSettings): void => {
 const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean): number => {
   const { cost, home, load, nodes, start } = layout
   const rangeCost = shardsPerRange * (cost === undefined ? 1 : 2)
-  const [before, after] = [countRanges(start), countRanges(home)]
+  const before = countRanges(start)
+  const after = countRanges(home)
   const added = after - before
   const ranges = isBalancing
     ? added + Math.max(0, after - Math.max(before, usualRangesPerNode * nodes)) ** 2 / nodes

@@ -105,7 +105,8 @@ const carrying = (shards: ReadonlyArray<Weighed>, wanted: number): ReadonlyArray
 const shortestRun = (shards: ReadonlyArray<Weighed>, wanted: number): ReadonlyArray<Weighed> => {
   const weightAt = (index: number): number => shards[index]?.weight ?? Infinity
   let best = { first: 0, end: shards.length }
-  let [first, sum] = [0, 0]
+  let first = 0
+  let sum = 0
   for (const [index, { weight }] of shards.entries()) {
     sum += weight
     while (sum - weightAt(first) >= wanted) sum -= weightAt(first++)

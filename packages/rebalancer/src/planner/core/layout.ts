@@ -265,7 +265,8 @@ export const firstStanding = ({ held, load, start, tenantCopies }: Layout): Stan
 export const handLead = (layout: Layout, row: number): void => {
   const { copies, home } = layout
   const leading = row - (row % copies)
-  const [from, to] = [home[leading]!, home[row]!]
+  const from = home[leading]!
+  const to = home[row]!
   place(layout, leading, -1)
   place(layout, row, -1)
   place(layout, leading, to)
@@ -283,7 +284,8 @@ export const dropCopy = (layout: Layout, row: number): void => {
 
 /** Rows of the copies that the node has now. */
 export const copiesAt = ({ firstResident, guests, home, residents }: Layout, node: number): Int32Array => {
-  const [first, end] = [firstResident[node]!, firstResident[node + 1]!]
+  const first = firstResident[node]!
+  const end = firstResident[node + 1]!
   const came = new Set(guests[node])
   const found = new Int32Array(end - first + came.size)
   let count = 0

@@ -18,7 +18,8 @@ export const makeRanking = (most: number): ((keys: Float64Array) => Uint32Array)
   const ranks = new Uint32Array(most)
   const byLowDigit = new Uint32Array(most)
   const sorted = new Uint32Array(most)
-  const [low, high] = [new Uint32Array(digits + 1), new Uint32Array(digits + 1)]
+  const low = new Uint32Array(digits + 1)
+  const high = new Uint32Array(digits + 1)
   return (keys) => {
     const count = keys.length
     let largest = 0

@@ -32,7 +32,8 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
   return {
     allows: (index, isRepair) => {
       if (moves.isHandOver[index] === 1) return true
-      const [row, to] = [rowOf(index), moves.to[index]!]
+      const row = rowOf(index)
+      const to = moves.to[index]!
       return isRepair ? mayHold(layout, row, to) : mayBalance(layout, row, to)
     },
     make: (index) => {

@@ -147,9 +147,12 @@ const tryExchanges = (search: Search, own: Int32Array, partner: number, found: S
 
 const peakAfterExchange = (layout: Layout, row: number, back: number): number => {
   const { dimensions, home, load, perShare } = layout
-  const [rowLoads, backLoads] = [loadsOf(layout, row), loadsOf(layout, back)]
-  const [rowFirst, backFirst] = [firstLoadOf(layout, row), firstLoadOf(layout, back)]
-  const [here, there] = [home[row]! * dimensions, home[back]! * dimensions]
+  const rowLoads = loadsOf(layout, row)
+  const backLoads = loadsOf(layout, back)
+  const rowFirst = firstLoadOf(layout, row)
+  const backFirst = firstLoadOf(layout, back)
+  const here = home[row]! * dimensions
+  const there = home[back]! * dimensions
   let peak = 0
   for (let d = 0; d < dimensions; d++) {
     const shift = rowLoads[rowFirst + d]! - backLoads[backFirst + d]!

@@ -41,7 +41,8 @@ const isBursty = (
   d: number
 ): boolean => {
   const moved = new Set(arrived)
-  let [loaded, low] = [0, 0]
+  let loaded = 0
+  let low = 0
   for (let shard = 0, index = d; index < reading.length; shard++, index += dimensions) {
     if (average[index] === 0 || moved.has(shard) || restarts.has(index)) continue
     loaded += 1
@@ -52,7 +53,8 @@ const isBursty = (
 
 /** The reading, with the average in place of each load that is catching up. It updates `restarts`. */
 export const replaceRestarted = (reading: Float64Array, history: History, arrivals: Arrivals): Float64Array => {
-  const [{ average, restarts }, { arrived, dimensions }] = [history, arrivals]
+  const { average, restarts } = history
+  const { arrived, dimensions } = arrivals
   for (let d = 0; d < dimensions && arrived.length > 0; d++)
     for (const shard of isBursty(reading, history, arrivals, d) ? [] : arrived) {
       const index = shard * dimensions + d
@@ -64,7 +66,8 @@ export const replaceRestarted = (reading: Float64Array, history: History, arriva
   if (restarts.size === 0) return reading
   const believed = reading.slice()
   for (const [index, { flatRounds, high }] of restarts) {
-    const [load, usual] = [reading[index]!, average[index]!]
+    const load = reading[index]!
+    const usual = average[index]!
     if (!isReadable(load)) continue
     if (load >= usual || flatRounds >= flatRoundsMax) {
       restarts.delete(index)

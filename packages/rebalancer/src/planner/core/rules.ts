@@ -53,7 +53,9 @@ const restingShards = (count: number, resting: ReadonlyArray<number>): Uint8Arra
 }
 
 const domainLevel = (snapshot: ClusterSnapshot, level: number): DomainLevel => {
-  const [{ nodes }, { copies }, takers] = [snapshot, snapshot.shards, takersIn(snapshot)]
+  const { nodes } = snapshot
+  const { copies } = snapshot.shards
+  const takers = takersIn(snapshot)
   const indexes = new Map<string, number>()
   const domainOf = Int32Array.from(nodes, ({ domains = [], id }) => {
     // Two racks may have one name in different zones.
@@ -122,7 +124,8 @@ export const repairPenalty = (layout: Layout, row: number, to: number): number =
 /** Whether the copy may take the lead: its node is open, and neither it nor the leader's node goes over a limit. */
 export const mayLead = (layout: Layout, row: number): boolean => {
   const { copies, dimensions, follow, home, lead, load, open, rules } = layout
-  const [from, to] = [home[row - (row % copies)]!, home[row]!]
+  const from = home[row - (row % copies)]!
+  const to = home[row]!
   if (open[to] !== 1 || isAvoided(layout, row, to)) return false
   const first = Math.floor(row / copies) * dimensions
   for (let d = 0; rules.limits !== undefined && d < dimensions; d++) {

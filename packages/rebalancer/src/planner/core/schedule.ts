@@ -128,7 +128,9 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
     return isWorthIt(made, after, [moves.from[index]!, moves.to[index]!])
   }
   return (index: number, earliest: number): boolean => {
-    const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
+    const from = moves.from[index]!
+    const shard = moves.shard[index]!
+    const to = moves.to[index]!
     if (unsettled?.shards.has(shard) === true || rehearsal?.allows(index, isRepair(shard, from)) === false) return false
     if (helps(index)) wave[index] = waveOf(index, earliest)
     if (wave[index]! < 0) return false

@@ -372,7 +372,8 @@ const findGroupFault = (snapshot: ClusterSnapshot): string | undefined => {
 const findDoubleCopy = ({ nodes, shards: { copies, names, replicas } }: ClusterSnapshot): string | undefined => {
   const lastShardOn = new Int32Array(nodes.length).fill(-1)
   for (let row = 0; row < replicas.length; row++) {
-    const [node, shard] = [replicas[row]!, Math.floor(row / copies)]
+    const node = replicas[row]!
+    const shard = Math.floor(row / copies)
     if (node < 0) continue
     if (lastShardOn[node] === shard)
       return `shard ${names?.[shard] ?? shard} has two copies on ${nodes[node]!.id}: a node may have one`

@@ -29,7 +29,8 @@ export const spreadRepairs = (searched: Searched): void => {
   const { before, layout, settings, unsettled } = searched
   if (!canQueue(searched)) return
   const search = startSearch(layout, settings)
-  const [arrivals, departures] = [new Int32Array(layout.nodes), new Int32Array(layout.nodes)]
+  const arrivals = new Int32Array(layout.nodes)
+  const departures = new Int32Array(layout.nodes)
   const count = (from: number, to: number): void => {
     if (from >= 0 && unsettled.gone[from] === 0) departures[from]!++
     if (to >= 0) arrivals[to]!++

@@ -47,7 +47,8 @@ export const sayUnreadable = ({ dimensions, shards }: ClusterSnapshot): string |
   for (const column of ["load", "followerLoad"] as const) {
     const index = shards[column]?.findIndex((load) => !isReadable(load)) ?? -1
     if (index < 0) continue
-    const [shard, dimension] = [Math.floor(index / dimensions.length), dimensions[index % dimensions.length]]
+    const shard = Math.floor(index / dimensions.length)
+    const dimension = dimensions[index % dimensions.length]
     return `the ${column} of shard ${shards.names?.[shard] ?? shard} is ${shards[column]![index]} in ${dimension}, so balancing skips its nodes`
   }
   return undefined
@@ -68,7 +69,8 @@ export const sayUnmet = (
   }
   const over = findOverLimit(layout)
   if (over >= 0) {
-    const [node, dimension] = [idOf(Math.floor(over / dimensions)), snapshot.dimensions[over % dimensions]]
+    const node = idOf(Math.floor(over / dimensions))
+    const dimension = snapshot.dimensions[over % dimensions]
     return `${node} is over its limit of ${dimension}, and none of its shards can move`
   }
   for (const [shard, node] of rules.pins)

@@ -40,7 +40,8 @@ export const makeWaves = (
   let inFirstWave = running.length
 
   return (index: number, earliest: number): number => {
-    const [from, to] = [moves.from[index]!, moves.to[index]!]
+    const from = moves.from[index]!
+    const to = moves.to[index]!
     let wave = Math.max(earliest, room?.firstWave(index) ?? 0, seats.firstWave(index))
     if (wave === Infinity) return -1
     if (wave === 0 && inFirstWave >= firstWaveMax) wave = 1
@@ -79,7 +80,8 @@ const makeSeats = ({ nodes, rules: { tenants } }: Layout, moves: NetMoves, runni
 /** Either end of a move can gain load: a leader that hands over does so where following costs more than leading. */
 const makeRoom = ({ dimensions, load }: Layout, moves: NetMoves, limits: Float64Array) => {
   // Gains count at once, and relief when its move is done.
-  const [peak, settled] = [load.slice(), load.slice()]
+  const peak = load.slice()
+  const settled = load.slice()
   /** N x D: the wave after the last one that brings relief. */
   const relieved = new Int32Array(load.length)
   const forEachChange = (index: number, visit: (at: number, change: number) => void): void => {

@@ -64,7 +64,9 @@ export const makeOpenRequests = (kind: string) => {
     detail: `this process has ${openMax} ${kind} open`
   }
   const isIdle = Latch.makeUnsafe(true)
-  let [open, begun, isStopped] = [0, 0, false]
+  let open = 0
+  let begun = 0
+  let isStopped = false
   const stop = (): void => {
     isStopped = true
   }

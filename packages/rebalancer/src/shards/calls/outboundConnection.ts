@@ -51,7 +51,8 @@ interface Connection {
 }
 
 /** Their product is a safe integer. */
-const [slotsMax, cancelledMax] = [2 ** 22, 2 ** 30]
+const slotsMax = 2 ** 22
+const cancelledMax = 2 ** 30
 
 const closed: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "the owner closed the connection" }
 

@@ -213,7 +213,8 @@ export const promiseShard = <Question, Answer>(
  * not fit.
  */
 const makeOffering = (requests: RequestHandler["Service"]) => {
-  const [leaving, left] = [new AbortController(), new AbortController()]
+  const leaving = new AbortController()
+  const left = new AbortController()
   // Thousands of calls may wait for it.
   setMaxListeners(0, leaving.signal)
   const offered: Array<{ readonly kind: Offer["kind"]; readonly withdraw: () => void }> = []

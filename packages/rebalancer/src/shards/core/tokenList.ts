@@ -4,7 +4,8 @@ import type { TokenList } from "./messages.ts"
 /** Visits each shard of a list with its token. A shard that the space does not have is passed over. */
 export const eachToken = (list: TokenList, shards: number, visit: (shard: number, token: number) => void): void => {
   for (let at = 0; at + 1 < list.length; at += 2) {
-    const [shard = -1, token = 0] = [list[at], list[at + 1]]
+    const shard = list[at] ?? -1
+    const token = list[at + 1] ?? 0
     if (shard >= 0 && shard < shards) visit(shard, token)
   }
 }

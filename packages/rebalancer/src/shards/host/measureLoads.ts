@@ -10,7 +10,8 @@ const isAmount = Schema.is(Amount)
 const isAmounts = Schema.is(Schema.Record(Schema.String, Amount))
 
 /** Limits that keep a report within a renewal. */
-const [dimensionsMax, nameLengthMax] = [8, 32]
+const dimensionsMax = 8
+const nameLengthMax = 32
 
 const isLoad = (load: unknown): load is Readonly<Record<string, number>> => {
   if (load instanceof Promise || !isAmounts(load)) return false

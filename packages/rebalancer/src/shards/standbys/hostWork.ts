@@ -68,7 +68,8 @@ export const hostWork = Effect.fnUntraced(function* <State, R, R2>(
       "shards",
       `with state, shards must be at most ${statefulShardsMax}: each copy asks the database once per interval`
     )
-  const [intervalMillis, warmUpMillis] = [Duration.toMillis(options.interval), Duration.toMillis(options.warmUp)]
+  const intervalMillis = Duration.toMillis(options.interval)
+  const warmUpMillis = Duration.toMillis(options.warmUp)
   const source = provideState(code.state, yield* Effect.context<R2>())
   const copies = yield* keepCopies(name, { shards, intervalMillis, leaseMillis, warmUpMillis, loadsAtOnce }, source)
   const work = yield* makeShardWork<R | ShardOwn>(name, promoteThen(copies, code.run), handOver)

@@ -26,7 +26,8 @@ const ageGauge = Metric.gauge("shards_copy_age_seconds", {
 const logEveryMillis = 10_000
 
 /** A report has so many ages and errors: it must fit into a renewal. */
-const [agesMax, errorsMax] = [500, 20]
+const agesMax = 500
+const errorsMax = 20
 
 /** Makes what counts and logs the loads and failures of copies. */
 export const makeCopyEvents = Effect.fnUntraced(function* (name: string) {

@@ -41,7 +41,8 @@ export const serveReads = Effect.fnUntraced(function* <State>(self: NodeId, copi
     const { shard } = attempt
     const request = readRequest(attempt, server.nowMillis())
     if ("code" in request) return reply(onReply, refusal(request))
-    const [copy, open] = [loadedCopy(server, shard), copies.find(shard)]
+    const copy = loadedCopy(server, shard)
+    const open = copies.find(shard)
     if (copy === undefined || open === undefined) return refuse(onReply, noCopy)
     if (copies.source.read === undefined) return reply(onReply, noReadFunction)
     if (mayServeRead(copy, request, clockDrift)) return reply(onReply, answer(server, shard, request))
@@ -89,7 +90,8 @@ const readCopy = <State>(
   asked: StateQuestion<unknown>,
   askedAtMillis: number
 ): ShardRead<unknown> | undefined => {
-  const [copy, open] = [copies.state.copies.get(shard), copies.find(shard)]
+  const copy = copies.state.copies.get(shard)
+  const open = copies.find(shard)
   if (copy === undefined || open === undefined || copies.source.read === undefined) return undefined
   return {
     answer: copies.source.read(open.state, asked),

@@ -86,7 +86,8 @@ export const noteDeferral = ({ shards, sweep }: Failures, step: Step): void => {
 /** `startedIn` is the sweep that started the step. */
 export const noteFailure = (failures: Failures, step: Step, startedIn: number): void => {
   const { shards, sweep } = failures
-  const [before, target] = [shards.get(keyOf(step)), targetOf(step)]
+  const before = shards.get(keyOf(step))
+  const target = targetOf(step)
   const tried = before !== undefined && isWaiting(before, startedIn) ? before.targets : []
   shards.delete(keyOf(step))
   shards.set(keyOf(step), {
@@ -121,7 +122,8 @@ export const failuresIn = (
     snapshot
   )
   const shards = lastSteps.flatMap((step): NonNullable<ClusterSnapshot["backoff"]>["shards"] => {
-    const [{ shard }, streak] = [step, failures.shards.get(keyOf(step))]
+    const { shard } = step
+    const streak = failures.shards.get(keyOf(step))
     if (streak === undefined || !isWaiting(streak, failures.sweep)) return []
     // The second half of the backoff is for the targets that the shard has not tried.
     const { targets } = streak

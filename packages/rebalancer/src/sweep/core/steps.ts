@@ -52,7 +52,8 @@ export const pendingWith = (
 ): ReadonlyArray<PendingMove> => {
   const listed = new Set(pending.map(({ shard, to }) => `${shard} ${to}`))
   const unlisted = running.flatMap((step) => {
-    const [{ shard }, to] = [step, targetOf(step)]
+    const { shard } = step
+    const to = targetOf(step)
     return to === undefined || listed.has(`${shard} ${to}`) ? [] : [{ shard, from: sourceOf(step), to }]
   })
   return [...pending, ...unlisted]

@@ -45,7 +45,8 @@ const unknownLoad = 1e100
 const withUnknownLoads = (snapshot: ClusterSnapshot, unknown: ReadonlyArray<number>): ClusterSnapshot => {
   if (unknown.length === 0) return snapshot
   const { dimensions, shards } = snapshot
-  const [load, followerLoad] = [shards.load.slice(), (shards.followerLoad ?? shards.load).slice()]
+  const load = shards.load.slice()
+  const followerLoad = (shards.followerLoad ?? shards.load).slice()
   for (const column of [load, followerLoad])
     for (const shard of unknown) column.fill(unknownLoad, shard * dimensions.length, (shard + 1) * dimensions.length)
   return { ...snapshot, shards: { ...shards, followerLoad, load } }
@@ -70,7 +71,8 @@ const makeReserve = (
       .flatMap((node) => {
         const copy = copiesOf(shards, shards.replicas, shard).indexOf(node)
         return (nodes[node]?.limit ?? []).map((limit, d) => {
-          const [leading = 0, following = 0] = [lead[shard * dimensions + d], follow[shard * dimensions + d]]
+          const leading = lead[shard * dimensions + d] ?? 0
+          const following = follow[shard * dimensions + d] ?? 0
           const carried = copy < 0 ? 0 : copy === 0 ? leading : following
           return { at: node * dimensions + d, limit, gain: Math.max(leading, following) - carried }
         })

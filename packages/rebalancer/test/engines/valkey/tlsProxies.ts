@@ -18,7 +18,8 @@ const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve
 export const tlsProxies = (ports: ReadonlyArray<{ readonly from: number; readonly to: number }>) =>
   Effect.gen(function* () {
     const folder = mkdtempSync(join(tmpdir(), "coterie-tls-"))
-    const [key, certificate] = [join(folder, "key.pem"), join(folder, "certificate.pem")]
+    const key = join(folder, "key.pem")
+    const certificate = join(folder, "certificate.pem")
     const subject = ["-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost,IP:::1"]
     execFileSync("openssl", [...request, ...subject, "-keyout", key, "-out", certificate], {
       stdio: "ignore"

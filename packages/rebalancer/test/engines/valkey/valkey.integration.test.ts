@@ -147,7 +147,8 @@ describe.skipIf(!available)("Valkey Cluster", () => {
 
     it.effect("prints command lines that exchange slots between two primaries, one after the other", () =>
       Effect.gen(function* () {
-        const [there, back] = [yield* movesOf(0, 1, 100), yield* movesOf(1, 0, 100)]
+        const there = yield* movesOf(0, 1, 100)
+        const back = yield* movesOf(1, 0, 100)
         const lines = yield* (yield* ValkeyCluster).commands([...there, ...back])
         assert.lengthOf(lines, 2)
         const script = lines.join("\n").replaceAll("valkey-cli", locateCompanion("valkey", "valkey-cli") ?? "")

@@ -50,7 +50,8 @@ const named = ({ command, primaries }: Servers) => {
       Effect.map(command(node, "INFO"), (info) => Number(new RegExp(`^${name}:(.*)`, "m").exec(String(info))?.[1])),
     /** The first slots of a, as moves to the node. */
     movesTo: Effect.fn(function* (node: EngineNode, count: number, first = 0) {
-      const [source, target] = [yield* idOf(a), yield* idOf(node)]
+      const source = yield* idOf(a)
+      const target = yield* idOf(node)
       return Array.from({ length: count }, (_, index): PlannedMove => ({
         shard: first + index,
         group: first + index,

@@ -73,7 +73,8 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
           )
           // While each primary restarts, 100 slots go from one shard to the next.
           const plan = servers.primaries.map((_, round) => {
-            const [from, to] = [round, (round + 1) % 3]
+            const from = round
+            const to = (round + 1) % 3
             const own = [...slots.replicas.keys()].filter((slot) => slots.replicas[slot] === from)
             const [source = "", target = ""] = [from, to].map((index) => shards[index]?.id)
             return own

@@ -43,7 +43,8 @@ describe.skipIf(!requireEngine("redis", "watching a Redis Cluster").available)("
 
         const slotsOf = (id: string) =>
           Effect.map(cluster.shards, (all) => all.find((shard) => shard.id === id)?.slots ?? 0)
-        const [had, got] = [yield* slotsOf(source), yield* slotsOf(target)]
+        const had = yield* slotsOf(source)
+        const got = yield* slotsOf(target)
         const script = (yield* cluster.commands(moves)).join("\n")
         yield* Effect.promise(() => run("sh", ["-c", script]))
         const schedule = Schedule.spaced("50 millis")

@@ -70,7 +70,8 @@ describe("what if", () => {
 
   it("two plans differ, the difference is named", () => {
     const snapshot = clusterOf({ a: times(12, 10), b: times(12, 10), c: times(12, 10) })
-    const [idle, drained] = [planUnlimited(snapshot), planUnlimited(whatIf(snapshot, { drain: ["c"] }))]
+    const idle = planUnlimited(snapshot)
+    const drained = planUnlimited(whatIf(snapshot, { drain: ["c"] }))
     assert.lengthOf(diffPlans(idle, drained).added, 12)
     assert.deepStrictEqual(diffPlans(drained, idle), { added: [], dropped: drained.moves })
   })

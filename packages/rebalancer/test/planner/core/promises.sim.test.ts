@@ -44,10 +44,8 @@ describe("plans that are carried out until one is empty", () => {
   it.each([1, 20])("don't fill the room that they made for a missing replica, with maxMoves %i", (maxMoves) => {
     const limits = [0, 97, 0, 0, 52, Infinity, Infinity]
     const nodes = limits.map((limit, id) => ({ id: `${id}`, limit: [limit] }))
-    const [loads, wanted] = [
-      [19, 9, 6, 33, 40, 33, 5, 20],
-      [2, 1, 1, 3, 3, 3, 4, 2]
-    ]
+    const loads = [19, 9, 6, 33, 40, 33, 5, 20]
+    const wanted = [2, 1, 1, 3, 3, 3, 4, 2]
     const shards = "15 4 5 561 65 165 1654 56"
       .split(" ")
       .map((on, shard) => ({ replicas: on.split(""), load: [loads[shard]], wanted: wanted[shard] }))

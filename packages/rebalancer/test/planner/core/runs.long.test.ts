@@ -95,10 +95,8 @@ describe("a planner that prefers runs", () => {
 
   it.each([1, 2, 3])("empties a node in few ranges, though it leaves the load uneven (seed %i)", (seed) => {
     // The load is far from even, and one target has no room.
-    const [fills, meanKeys] = [
-      [0.32, 0.89, 0.43, 0.7],
-      [0.6, 0.25, 18, 2]
-    ]
+    const fills = [0.32, 0.89, 0.43, 0.7]
+    const meanKeys = [0.6, 0.25, 18, 2]
     const snapshot = makeSnapshot({
       dimensions: ["cpu", "keys", "memory"],
       nodes: [0, 1, 2, 3].map((node) => ({

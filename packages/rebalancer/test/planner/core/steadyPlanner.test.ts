@@ -82,7 +82,8 @@ it.each([
 
 /** Six nodes have eight equal shards each, whose figures are off by 30 %. Returns the rounds in which shards moved. */
 const roundsWithMoves = (isRefreshed, loadOf = (_round: number, _shard: number) => 1) => {
-  const [noise, plan] = [seededNoise(7), makeSteadyPlanner()]
+  const noise = seededNoise(7)
+  const plan = makeSteadyPlanner()
   const nodes = "abcdef".split("").map((id) => ({ id }))
   const shards = Array.from({ length: 48 }, (_, shard) => ({ replicas: [nodes[shard % 6].id], load: [0, 0] }))
   return Array.from({ length: 400 }, (_, round) => round).filter((round) => {

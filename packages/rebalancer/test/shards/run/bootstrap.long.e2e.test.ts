@@ -39,7 +39,8 @@ const secretRow = "SELECT holder FROM coterie_lease WHERE name = '#secret'"
 describe("a store that forgets", () => {
   it("gets its secret back, and tokens go on rising", async () => {
     const { runs, sql, start, warnings } = hostsHere()
-    const [a] = [await start("a"), await start("b")]
+    const a = await start("a")
+    await start("b")
     await until(() => runs("a") === 2 && runs("b") === 2)
     const secret = sql(secretRow)
     sql("DELETE FROM coterie_lease")
@@ -88,7 +89,8 @@ describe("sealing", () => {
     const { folder, runs, sql, start, warnings } = hostsHere()
     await lead({ store: `sqlite:${join(folder, "app.db")}`, signal: new AbortController().signal }, () => {})
     sql("INSERT INTO coterie_lease VALUES('rooms#leaders', 'old@127.0.0.1:4000#k3', 7, 1, 1)")
-    const [a, b] = [await start("a"), await start("b")]
+    const a = await start("a")
+    const b = await start("b")
     await until(() => runs("a") === 2 && runs("b") === 2)
     await a.ready()
     assert.isAbove(a.ownerOf("key")?.token ?? 0, 8 * 2 ** 20)

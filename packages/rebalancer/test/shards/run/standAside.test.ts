@@ -19,7 +19,9 @@ const start = Effect.fnUntraced(function* (self: string, poll = 200) {
 describe("a process that is stopping", () => {
   it.effect("leaves a free lease to another, though it finds it first", () =>
     Effect.gen(function* () {
-      const [a, b, c] = [yield* start("a"), yield* start("b", 10), yield* start("c")]
+      const a = yield* start("a")
+      const b = yield* start("b", 10)
+      const c = yield* start("c")
       yield* b.beginToStop
       yield* finish(Effect.andThen(a.resign, Effect.sleep("2 seconds")))
       assert.isTrue(yield* c.isLeader)
@@ -28,7 +30,8 @@ describe("a process that is stopping", () => {
 
   it.effect("keeps the lead that it has, and leads when no other does", () =>
     Effect.gen(function* () {
-      const [a, b] = [yield* start("a"), yield* start("b")]
+      const a = yield* start("a")
+      const b = yield* start("b")
       yield* Effect.andThen(a.beginToStop, b.beginToStop)
       yield* finish(Effect.sleep("5 seconds"))
       assert.isTrue(yield* a.isLeader)

@@ -34,7 +34,8 @@ const startProcess = async (options: object) => {
     error === undefined ? waiting.get(id)?.resolve(value) : waiting.get(id)?.reject(new Error(error))
   )
   const ask = <Name extends keyof Commands>(name: Name, ...args: Parameters<Commands[Name]>) => {
-    const [id, answer] = [waiting.size + 1, Promise.withResolvers<unknown>()]
+    const id = waiting.size + 1
+    const answer = Promise.withResolvers<unknown>()
     waiting.set(id, answer)
     child.send({ id, name, args })
     return answer.promise as Promise<Awaited<ReturnType<Commands[Name]>>>

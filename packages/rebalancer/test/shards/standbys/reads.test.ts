@@ -89,7 +89,8 @@ describe.for(["owner", "other"] as const)("a read at the %s process", (where) =>
 
 describe("a strong read", () => {
   it("does not share a catch-up that began before it, and shares the next one", async () => {
-    let [committed, begun] = [0, 0]
+    let committed = 0
+    let begun = 0
     let gate = Promise.withResolvers<void>()
     gate.resolve()
     const { owner } = await startList({
@@ -144,7 +145,8 @@ describe("an owner", () => {
   })
 
   it("warns in the user's logger, with the stack, also when a handler began the catch-up that failed", async () => {
-    const [warn, catchUp] = [vi.fn<ShardsLogger["warn"]>(), vi.fn<() => number>(() => 0)]
+    const warn = vi.fn<ShardsLogger["warn"]>()
+    const catchUp = vi.fn<() => number>(() => 0)
     const { other } = await startList({ catchUp }, { ...quiet, warn })
     await other.call("key", "apples")
     const err = new Error("no database")

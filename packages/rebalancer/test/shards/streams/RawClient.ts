@@ -12,7 +12,8 @@ export const soon = async (condition: () => boolean | Promise<boolean>) => {
 
 /** The body at the start of `text`, and what follows it. `rest` is undefined while the body is incomplete. */
 const readChunks = (text: string) => {
-  let [body, at] = ["", 0]
+  let body = ""
+  let at = 0
   for (let lineEnd = text.indexOf("\r\n"); lineEnd >= 0; lineEnd = text.indexOf("\r\n", at)) {
     const size = Number.parseInt(text.slice(at, lineEnd), 16)
     const end = size === 0 ? text.indexOf("\r\n\r\n", lineEnd) : -1

@@ -365,7 +365,8 @@ describe("forwarding", () => {
       run: (_, { serve }) => serve(({ socket }, response) => void response.end(`encrypted: ${socket.encrypted}`))
     })
     // A shared key needs no certificate.
-    const [psk, tls] = [randomBytes(32), { ciphers: "PSK+HIGH", maxVersion: "TLSv1.2" }]
+    const psk = randomBytes(32)
+    const tls = { ciphers: "PSK+HIGH", maxVersion: "TLSv1.2" }
     const server = createSecureServer({ ...tls, pskCallback: () => psk }, (request, response) =>
       reader.forward("key", request, response)
     )

@@ -148,8 +148,10 @@ describe("the recipes", () => {
       )
       await until(() => guests.every(({ socket }) => socket.connected))
 
-      const [acknowledged, failures] = [[], []]
-      let [said, longestMillis] = [0, 0]
+      const acknowledged = []
+      const failures = []
+      let said = 0
+      let longestMillis = 0
       const say = (guest) => {
         const id = String(said++)
         guest.open++

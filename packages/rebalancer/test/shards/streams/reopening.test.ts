@@ -27,7 +27,8 @@ it("the next owner gets the question as it was asked, though the reader has chan
 })
 
 it("a stream outlasts a reload of the state, though its generator returns at the signal of `run`", async () => {
-  let [opened, isLogCut] = [0, false]
+  let opened = 0
+  let isLogCut = false
   const { hosts, stop } = await testShards({
     shards: 1,
     hosts: 1,

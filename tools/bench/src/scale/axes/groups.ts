@@ -40,7 +40,8 @@ export const groups: Axis = {
   runsOn: "LeaderLocality with quorumLatency; the engine is a model, InMemoryGroups",
   run: Effect.fnUntraced(function* ({ restSeconds, size }) {
     const services = yield* Layer.build(layerOf(size))
-    const [locality, engine] = [Context.get(services, LeaderLocality), Context.get(services, InMemoryGroups)]
+    const locality = Context.get(services, LeaderLocality)
+    const engine = Context.get(services, InMemoryGroups)
     const readCost = startCostMeter()
     const measure = (name: string, phase: Effect.Effect<string>) =>
       Effect.map(phase, (note): Phase => ({ name, ...readCost(), note }))

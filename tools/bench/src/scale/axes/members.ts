@@ -52,7 +52,8 @@ const run = Effect.fnUntraced(function* (size: number) {
 
   const names = Array.from({ length: size }, (_, index) => `n${index}`)
   const all = yield* Effect.forEach(names, (self) => startMember(network, self))
-  const [victims, survivors] = [all.slice(0, Math.ceil(size / 10)), all.slice(Math.ceil(size / 10))]
+  const victims = all.slice(0, Math.ceil(size / 10))
+  const survivors = all.slice(Math.ceil(size / 10))
   const mayDie = new Set(victims.map(({ self }) => self))
   let falseDeaths = 0
   for (const { changes } of survivors)

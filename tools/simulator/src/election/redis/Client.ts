@@ -39,7 +39,8 @@ export class Client implements Contender<Message> {
         return context.send(context.id, { kind: "answer", id, holder, answer: { _tag: "Refused" } })
       if (!this.#hasAnswered) this.#primary = session.find(context.random)
       this.#hasAnswered = false
-      const [primary, server] = [this.#primary, this.#memory?.reading.server]
+      const primary = this.#primary
+      const server = this.#memory?.reading.server
       if (primary !== undefined) context.send(addressOf(primary), { ...message, primary, server, session })
     }
     this.#contender = new StoreContender({ ...context, send }, nowMillis, { timing, stopMillisMax: 50 })

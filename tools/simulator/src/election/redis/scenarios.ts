@@ -132,7 +132,8 @@ export const redisScenarios = {
   "failover and back": (stage) => {
     const { store, world } = stage
     if (store.topology === "cluster") return
-    const [old, promoted] = [store.primary, world.random.pick(replicasOf(stage))]
+    const old = store.primary
+    const promoted = world.random.pick(replicasOf(stage))
     cutOff(stage, [old, leaderOf(stage)], world.members, 15_000)
     later(stage, 1000, () => store.promote(promoted))
     later(stage, 15_000, () => {

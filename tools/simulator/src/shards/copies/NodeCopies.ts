@@ -141,7 +141,8 @@ export class NodeCopies {
   /** Tells those who wait how their catch-up has ended. */
   #wake(effect: Exclude<CopiesEffect, { _tag: "Changed" | "Open" | "CatchUp" }>, nowMillis: number): void {
     const { shard } = effect
-    const [copy, held] = [this.state.copies.get(shard), this.#held.get(shard)]
+    const copy = this.state.copies.get(shard)
+    const held = this.#held.get(shard)
     if (effect._tag === "CaughtUp" && this.#owner.broken === "K2" && copy) copy.closedMillis = nowMillis
     const waiters = [...(held?.current ?? []), ...(effect._tag === "Close" ? (held?.next ?? []) : [])]
     if (held !== undefined) held.current = undefined
@@ -177,7 +178,8 @@ export class NodeCopies {
     held.current = held.next
     held.next = []
     if (this.#goesWrong(0.0003)) return
-    const [data, from] = [this.#data, held.position]
+    const data = this.#data
+    const from = held.position
     const apply = (position: number | undefined, now: number): void => {
       if (position === undefined || data.failing.has(this.id))
         return ended({ _tag: "Failed", error: "catchUp failed" }, now)
@@ -263,7 +265,8 @@ export class NodeCopies {
   /** The copy decides, so it is enough to read where the copy is. */
   #read(shard: number, askedAtMillis: number): void {
     const data = this.#data
-    const [copy, held] = [this.state.copies.get(shard), this.#held.get(shard)]
+    const copy = this.state.copies.get(shard)
+    const held = this.#held.get(shard)
     if (copy === undefined || held === undefined || !hasCaughtUp(copy)) return
     const stalenessMillis = data.random.pick(stalenesses)
     const after = data.random.chance(0.2) ? data.position(shard) : undefined

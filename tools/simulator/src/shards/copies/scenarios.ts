@@ -198,7 +198,8 @@ export const copyScenarios: ReadonlyArray<ShardScenario> = [
     for (const id of world.members) data.stuck.add(id)
     drain(stage, drained)
     const held = () => hostAt(stage, drained)?.shards.size ?? 0
-    const [before, { warmUpMillis }] = [held(), data.setup]
+    const before = held()
+    const { warmUpMillis } = data.setup
     world.at(
       world.now + 0.9 * warmUpMillis,
       () => held() < before && watch.fail("a shard left before its learner had had its time")

@@ -19,7 +19,8 @@ const makeConnection = () =>
   )
 
 const make = (): LeaseStore["Service"] => {
-  const [usual, urgent] = [makeConnection(), makeConnection()]
+  const usual = makeConnection()
+  const urgent = makeConnection()
   const during = makeStoreCall("model", Duration.seconds(2))
   // As the search for the table: the first calls share one request, which is itself part of a batch.
   let isOpen = false

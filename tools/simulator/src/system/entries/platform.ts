@@ -73,7 +73,9 @@ type Handlers = Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>
 const agent = Effect.fnUntraced(function* (handlers: Handlers) {
   const { election } = yield* AgentElection
   const { required } = yield* Overrides
-  const [service, calls, { sources }] = [yield* Replicas, yield* PeerCalls, yield* Status]
+  const service = yield* Replicas
+  const calls = yield* PeerCalls
+  const { sources } = yield* Status
   const run = Effect.runPromiseWith(yield* Effect.context())
   const refusalOf = <A, E extends Error>(change: Effect.Effect<A, E>) =>
     run(Effect.match(change, { onSuccess: () => undefined, onFailure: ({ message }) => message }))

@@ -31,7 +31,8 @@ export const main = (openDelayMillis: () => number, onStart: (voter: Voter) => v
 }
 
 const start = Effect.fnUntraced(function* (openDelayMillis: () => number) {
-  const [{ election, namedNotes }, { decisions }] = [yield* AgentElection, yield* Overrides]
+  const { election, namedNotes } = yield* AgentElection
+  const { decisions } = yield* Overrides
   if (election === undefined || namedNotes === undefined) return yield* Effect.die("the agents need voters")
   const { open } = Context.get(yield* Layer.build(namedNotes.layer("registry")), LeaderNote)
   let note: OpenNote | undefined

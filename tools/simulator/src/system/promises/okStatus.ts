@@ -119,7 +119,8 @@ export const readAgentVoters = (agents: ReadonlyArray<StateDirectory>, founders:
   const [newest] = stored.flatMap(({ list }) => list ?? []).toSorted((one, other) => other.version - one.version)
   const works = ({ joins, name, read }: StateDirectory, index: number): boolean => {
     if (newest === undefined) return founders.includes(name) && !joins
-    const [{ folder, list } = {}, seat] = [stored[index], newest.voters.find(({ id }) => id === name)]
+    const { folder, list } = stored[index] ?? {}
+    const seat = newest.voters.find(({ id }) => id === name)
     // A founder that missed the first list is listed without its directory.
     const isKnown = seat?.folder === undefined ? read("founder") !== undefined : seat.folder === folder
     return seat !== undefined && isKnown && list?.version === newest.version

@@ -67,7 +67,8 @@ export class VoteHistory {
   }
 
   #advance(next: List): void {
-    const [world, { voters }] = [this.#world, this.latest]
+    const world = this.#world
+    const { voters } = this.latest
     const change = `the voters went from ${voters.join()} to ${next.voters.join()}`
     world.log("votes", change)
     const changed = [...voters, ...next.voters].filter((id) => voters.includes(id) !== next.voters.includes(id))

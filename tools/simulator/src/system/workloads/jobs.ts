@@ -20,7 +20,8 @@ interface Run {
 }
 
 /** Of a period. Together they stay below half a period, as the guarantee requires. */
-const [clockErrorMax, schedulerDelayMax] = [0.1, 0.25]
+const clockErrorMax = 0.1
+const schedulerDelayMax = 0.25
 
 /** The workload. */
 export const jobs: Workload<typeof Api> = {

@@ -47,7 +47,8 @@ export const members: Workload<typeof Api> = {
   setUp: (world) => {
     const { random, timeline } = world
     const own = ["a", "b", "c", "d"].slice(0, random.pick([2, 3, 4])).map((name) => world.addHost(name))
-    const [foreign, off] = [world.addHost("foreign"), world.addHost("off")]
+    const foreign = world.addHost("foreign")
+    const off = world.addHost("off")
     off.isOn = false
     const profile = random.pick(["local", "lan"] as const)
     const difference = random.pick([{ keys: [keyOf(2)] }, { cluster: "other" }, { keys: undefined, plaintext: true }])

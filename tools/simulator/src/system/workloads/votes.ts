@@ -24,10 +24,12 @@ export const votes: Workload<typeof Api> = {
   setUp: (world) => {
     const { random, timeline } = world
     const { hosts, voters } = addMachines(world)
-    const [history, leaders] = [new VoteHistory(world, voters), watchLeaders(world)]
+    const history = new VoteHistory(world, voters)
+    const leaders = watchLeaders(world)
     const agents = new Map<Process | undefined, Api.Voter>()
     const append = async (note: keyof Api.Voter["append"]) => {
-      const [process, entry] = [leaders.leader(), `${Math.round(timeline.now)};`]
+      const process = leaders.leader()
+      const entry = `${Math.round(timeline.now)};`
       const agent = agents.get(process)
       await process?.sleep(0)
       return agent !== undefined && history.append(note, () => agent.append[note](entry))
@@ -133,7 +135,9 @@ const anyVoter = ({ hosts, random }: World, { latest }: VoteHistory): Host =>
 /** The common faults are mostly too short to move a vote. */
 const strikeVoter = (world: World, history: VoteHistory): void => {
   const { network, random, timeline } = world
-  const [host, millis, isFull] = [anyVoter(world, history), random.between(7000, 11_000), random.chance(0.6)]
+  const host = anyVoter(world, history)
+  const millis = random.between(7000, 11_000)
+  const isFull = random.chance(0.6)
   world.log("fault", `${host.name} is ${isFull ? "full" : "cut off"} for ${Math.round(millis)} ms`)
   world.troubleUntilMillis = Math.max(world.troubleUntilMillis, timeline.now + millis)
   if (!isFull) return network.cut((from, to) => from === host || to === host, millis)

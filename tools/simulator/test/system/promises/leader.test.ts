@@ -13,7 +13,10 @@ const event = (at: number, process: string, report: LeaderReport, troubleUntilMi
 })
 const of = (_tag: "Began" | "Ended" | "Leads" | "Unaware") => (at: number, process: string, token: number) =>
   event(at, process, { _tag, token })
-const [began, ended, leads, unaware] = [of("Began"), of("Ended"), of("Leads"), of("Unaware")]
+const began = of("Began")
+const ended = of("Ended")
+const leads = of("Leads")
+const unaware = of("Unaware")
 const reserved = event(10, "a1", { _tag: "Reserved", token: 1, untilMillis: 500, why: "is ending" })
 
 describe("the promises about leaders", () => {

@@ -47,7 +47,8 @@ const deal = (engine: EngineName, draw: Draw): ReadonlyArray<ReadonlyArray<Setti
 /** Seed 0 is the stock deployment. Every other has the settings that it was dealt, and perhaps one more. */
 export const planSeed = (engine: EngineName, seed: number): Plan => {
   if (seed === 0) return { engine, seed, settings: [], steps: allSteps }
-  const [draw, size] = [drawFrom(seed), seedsPerRound[engine]]
+  const draw = drawFrom(seed)
+  const size = seedsPerRound[engine]
   const dealt = deal(engine, drawFrom(Math.ceil(seed / size)))[(seed - 1) % size] ?? []
   const more = shuffled(settingsOf(engine), draw).filter(
     (setting) => fits(setting, dealt) && (isSound([setting]) || !isSound(dealt))

@@ -73,7 +73,8 @@ const anonymousAt =
 
 /** Gives root's client. A learner hands out no tokens, but accepts those of the voters. */
 const enableAuthentication = async (site: Site, voters: ReadonlyArray<Node>): Promise<Call> => {
-  const [call, first] = [anonymousAt(site), voters[0] as Node]
+  const call = anonymousAt(site)
+  const first = voters[0] as Node
   for (const name of ["root", "coterie"]) await call(first, "auth/user/add", { name, password })
   await call(first, "auth/role/add", { name: "root" })
   for (const user of site.has("administrator") ? ["root", "coterie"] : ["root"])

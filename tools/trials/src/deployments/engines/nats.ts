@@ -172,10 +172,13 @@ const addOtherStreams = async (
 export const nats = async (site: Site): Promise<Deployment> => {
   const topology = topologyAt(site)
   const { east, west } = topology
-  const [nodes, first, last] = [[...east, ...west], east[0] as Node, east.at(-1) as Node]
+  const nodes = [...east, ...west]
+  const first = east[0] as Node
+  const last = east.at(-1) as Node
   const accounts = accountsAt(site)
   const configure = configurer(site, topology, accounts)
-  const [request, asOther] = [clientOf(site, accounts, "APP"), clientOf(site, accounts, "OTHER")]
+  const request = clientOf(site, accounts, "APP")
+  const asOther = clientOf(site, accounts, "OTHER")
   for (const node of nodes) configure(node)
   for (const node of nodes) node.start()
   for (const node of nodes) await retry(() => monitor(node, "/healthz"))

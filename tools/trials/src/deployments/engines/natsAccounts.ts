@@ -86,7 +86,8 @@ const block = (title: string, text: string) => `-----BEGIN ${title}-----\n${text
 const underOperator = (site: Site): Accounts => {
   const operator = nkeys.createOperator()
   const accountOf = (name: Account, storage: object) => {
-    const [account, user] = [nkeys.createAccount(), nkeys.createUser()]
+    const account = nkeys.createAccount()
+    const user = nkeys.createUser()
     const limits = {
       ...unlimited("subs data payload imports exports conn leaf"),
       wildcards: true,
@@ -103,7 +104,8 @@ const underOperator = (site: Site): Accounts => {
       login
     }
   }
-  const [app, system] = [accountOf("APP", unlimited("mem_storage disk_storage streams consumer")), accountOf("SYS", {})]
+  const app = accountOf("APP", unlimited("mem_storage disk_storage streams consumer"))
+  const system = accountOf("SYS", {})
   return {
     configuration: () => ({
       operator: jwtOf(operator, operator, "trial", { type: "operator" }),

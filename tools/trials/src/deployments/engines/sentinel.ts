@@ -104,7 +104,8 @@ const agrees = async (send: Send, sentinel: Node, group: Group): Promise<void> =
 
 /** Starts the servers, and the Sentinels once the replicas follow. */
 export const sentinel = async (site: Site): Promise<Deployment> => {
-  const [servers, sentinels] = [site.addNodes("123"), site.addNodes("456")]
+  const servers = site.addNodes("123")
+  const sentinels = site.addNodes("456")
   const others = site.has("two-primaries") ? site.addNodes("897") : []
   const send = clientAt(site, (node) => {
     if (sentinels.includes(node)) return passwordOfSentinels(site)

@@ -10,7 +10,8 @@ import { configure, request, stream } from "./nats/requests.ts"
 import { scenes } from "./nats/scenes.ts"
 
 /** ORDERS is on n1, n2 and n3. The only copy of LOGS is on n3. */
-const [orders, logs] = [stream("ORDERS", 3, "first-three"), stream("LOGS", 1, "n3")]
+const orders = stream("ORDERS", 3, "first-three")
+const logs = stream("LOGS", 1, "n3")
 
 const publishAndGet =
   (name: string): Access =>

@@ -24,7 +24,9 @@ const timing = { "down-after-milliseconds": 3000, "failover-timeout": 4000 }
 
 /** A restart keeps what the Sentinels have written into the file. */
 const serverArguments: Engine["serverArguments"] = (server, { data, password, port, tls }, all) => {
-  const [file, isSentinel, primary] = [`${data}.conf`, sentinelsOf(all).includes(server), all[1] as Server]
+  const file = `${data}.conf`
+  const isSentinel = sentinelsOf(all).includes(server)
+  const primary = all[1] as Server
   const first = isSentinel
     ? [
         `sentinel announce-ip ${server.host}`,

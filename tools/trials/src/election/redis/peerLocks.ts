@@ -31,7 +31,8 @@ const ifOwn = (command: string) =>
   `if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call(${command}) end return 0`
 
 const setNx: Take = async (client, leaseMillis) => {
-  const [key, id] = [`${tag}setNx`, randomUUID()]
+  const key = `${tag}setNx`
+  const id = randomUUID()
   if ((await client.set(key, id, "PX", leaseMillis, "NX")) === null) return undefined
   return {
     renew: async () => (await client.eval(ifOwn("'PEXPIRE', KEYS[1], ARGV[2]"), 1, key, id, leaseMillis)) === 1,

@@ -43,7 +43,8 @@ export const redisTrial = Effect.fnUntraced(function* (
     yield* inject
     yield* Effect.sleep(leaseMillis)
     yield* untilLed(all)
-    const [from, until] = [judgedUntil, (judgedUntil = now())]
+    const from = judgedUntil
+    const until = (judgedUntil = now())
     for (const [index, system] of systems.entries()) {
       const own = reigns[index] ?? []
       // Safety counts from the end of the last round, and the gap only from the fault.

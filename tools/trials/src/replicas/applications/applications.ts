@@ -72,7 +72,8 @@ const followWrites = ({ logPath, report }: Setting): void => {
 
 const apiServer = (setting: Setting): Application => {
   const { configuration, installed, logPath, password } = setting
-  const [host, key] = [addressOf("n254"), `${home}/client.key`]
+  const host = addressOf("n254")
+  const key = `${home}/client.key`
   const flags = `${configuration} --bind-address=${host} --advertise-address=${host} --endpoint-reconciler-type=none
     --token-auth-file=${fileWith("tokens.csv", `${password},admin,1,system:masters\n`)}
     --tls-cert-file=${home}/client.pem --tls-private-key-file=${key} --service-cluster-ip-range=10.96.0.0/24

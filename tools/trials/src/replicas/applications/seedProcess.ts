@@ -51,7 +51,8 @@ const start = (name: ApplicationName, configuration: string, fleet: Fleet) => {
     if (failure !== undefined && writes.at(-1)?.hasFailed !== true) timeline.note(`  ${name}: ${failure}`)
     writes.push({ atMs: timeline.now(), hasFailed: failure !== undefined })
   }
-  const [logPath, password] = [join(folder, `${name}.log`), fs.readFileSync(join(folder, "shared/password"), "utf8")]
+  const logPath = join(folder, `${name}.log`)
+  const password = fs.readFileSync(join(folder, "shared/password"), "utf8")
   const application = applications[name]({ configuration, installed, logPath, password, report })
   const { check, losses = () => 0 } = application
   application.process.start()
@@ -69,7 +70,9 @@ const start = (name: ApplicationName, configuration: string, fleet: Fleet) => {
   }
   /** Returns the function that ends the observation. */
   const observe = (step: StepName) => {
-    const [first, fromMs, lossesBefore] = [writes.length, timeline.now(), losses()]
+    const first = writes.length
+    const fromMs = timeline.now()
+    const lossesBefore = losses()
     return (): Observation => {
       const times = writes.slice(first).flatMap(({ atMs, hasFailed }) => (hasFailed ? [] : atMs))
       const gapMs = longestGap(times, fromMs, timeline.now())

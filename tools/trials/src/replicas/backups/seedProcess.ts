@@ -52,7 +52,8 @@ const untilCopied = (group: string) =>
   })
 
 const killAt = async (step: string, isReached: (path: string) => boolean): Promise<void> => {
-  const [before, watching] = [filesLike("*.db"), new AbortController()]
+  const before = filesLike("*.db")
+  const watching = new AbortController()
   let victim: Machine | undefined
   for (const machine of machines) {
     const pid = Number(machine.pidOf("agent"))

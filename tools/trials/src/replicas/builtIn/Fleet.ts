@@ -279,7 +279,10 @@ export class Fleet {
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
     const { backups, endings, healings, largeMoves, noises, restarts, usages } = this
-    const [groups, outages, directions, moves] = [this.#finished, this.#outages, this.#directions, this.seen.size]
+    const groups = this.#finished
+    const outages = this.#outages
+    const directions = this.#directions
+    const moves = this.seen.size
     return {
       groups,
       outages,
@@ -353,7 +356,8 @@ export class Fleet {
   #addMachine(voters: ReadonlyArray<string>): Machine {
     const { coterie, folder, plan } = this.#job
     const machine = new Machine(`n${this.#byId.size + 1}`, folder, coterie)
-    const [megabytes, hasOneDisk] = [500 * (plan.groups + 1), plan.hasThreeMachines === true]
+    const megabytes = 500 * (plan.groups + 1)
+    const hasOneDisk = plan.hasThreeMachines === true
     if (hasOneDisk || plan.steps.some(({ kind }) => kind === "hungDisk")) machine.addSystemDisk(megabytes)
     if (!hasOneDisk && isUnattended(plan)) machine.addDataDisk(megabytes)
     this.machines.push(machine)

@@ -27,7 +27,9 @@ export const platformName = "platform.example"
 
 const password = randomBytes(12).toString("hex")
 const basicAuthorization = `Basic ${btoa(`root:${password}`)}`
-const [ca, cert, key] = ["/etc/coterie/ca.pem", "/etc/coterie/node.pem", "/etc/coterie/node.key"]
+const ca = "/etc/coterie/ca.pem"
+const cert = "/etc/coterie/node.pem"
+const key = "/etc/coterie/node.key"
 
 /** Clients and peers need a certificate. */
 const flags: Record<EngineName, ReadonlyArray<string>> = {
@@ -117,7 +119,8 @@ export class Site {
 
   /** The one that a new connection gets. */
   async certificateAt(url: string): Promise<PeerCertificate> {
-    const [{ hostname: host, port }, { secureContext }] = [new URL(url), this.#connections.options]
+    const { hostname: host, port } = new URL(url)
+    const { secureContext } = this.#connections.options
     const socket = connect({ host, port: Number(port), secureContext })
     try {
       await once(socket, "secureConnect", { signal: AbortSignal.timeout(5000) })

@@ -49,8 +49,10 @@ const fillDisk = async ({ fleet, machine }: Scene): Promise<Course> => {
 
 /** Zeroes the page with one of the first writes, and the older copies of that page. */
 const damagePage = async ({ fleet, group, victim }: Scene): Promise<Course> => {
-  const [file, value] = [fileOf(victim, fleet.engine.databaseFile), itemOf(group.tenant.acknowledged(), 10)]
-  const [bytes, descriptor] = [fs.readFileSync(file), fs.openSync(file, "r+")]
+  const file = fileOf(victim, fleet.engine.databaseFile)
+  const value = itemOf(group.tenant.acknowledged(), 10)
+  const bytes = fs.readFileSync(file)
+  const descriptor = fs.openSync(file, "r+")
   // A disk's fault leaves the file's time as it is, and rqlite compares that to the nanosecond.
   const time = execFileSync("stat", ["--printf=%y", file], { encoding: "utf8" })
   for (let at = 0; at < bytes.length; at += pageBytes)

@@ -45,7 +45,8 @@ const readMachine = async ({ site }: Fleet, machine: Machine): Promise<MachineFa
 }
 
 const readGroup = async (fleet: Fleet, plan: Plan, { name, port, tenant, wanted }: Group): Promise<GroupFacts> => {
-  const [{ voters }, expected] = [tenant, tenant.acknowledged(lagMs)]
+  const { voters } = tenant
+  const expected = tenant.acknowledged(lagMs)
   /** Undefined if nothing listens there. */
   const hasData = (url: string) =>
     fleet.engine.read(url).then(

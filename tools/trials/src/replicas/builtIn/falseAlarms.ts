@@ -60,7 +60,8 @@ const forceElection = async (fleet: Fleet, group: string): Promise<void> => {
 
 /** A new flag makes every replica outdated. */
 const restartInTurn = async (fleet: Fleet, round: number): Promise<void> => {
-  const [before, flag] = [fleet.running, itemOf(fleet.engine.flagsOf(round), 1)]
+  const before = fleet.running
+  const flag = itemOf(fleet.engine.flagsOf(round), 1)
   for (const machine of fleet.machines) await machine.reconfigure((text) => text.replace('"flags": [', `$&"${flag}",`))
   const isLeft = () => fleet.running.some(({ pid }) => before.some((one) => one.pid === pid))
   // On busy processors, a restart takes minutes, and may lose its coordinator. The next command resumes it.

@@ -40,7 +40,8 @@ const reinstall: Run = async (fleet, step) => {
 
 /** A spare of the same zone takes over. */
 const replace: Run = async (fleet, { choice }) => {
-  const [voters, { machines, site }] = [await fleet.currentVoters(), fleet]
+  const voters = await fleet.currentVoters()
+  const { machines, site } = fleet
   const spare = itemOf(
     machines.filter(({ id }) => !voters.includes(id)),
     choice
@@ -56,7 +57,8 @@ const replace: Run = async (fleet, { choice }) => {
 
 /** The client rests meanwhile, so the restored group must have all of its writes. */
 const restoreGroup = async (fleet: Fleet, { name, tenant }: Group, choice: number): Promise<void> => {
-  const [old, outage] = [tenant.voters, fleet.machines.map((machine) => fleet.beginOutage(machine))]
+  const old = tenant.voters
+  const outage = fleet.machines.map((machine) => fleet.beginOutage(machine))
   tenant.isResting = true
   await fleet.command(`group backup ${name}`, choice)
   const at = await fleet.command(`group restore ${name} ${basename(newestBackup(fleet, name))} --again --yes`, choice)

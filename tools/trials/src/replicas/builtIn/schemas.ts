@@ -77,7 +77,8 @@ const etcd = (ask: Ask): Engine => ({
 const rqlite = (ask: Ask): Engine => ({
   ...enginesThrough.rqlite(ask),
   write: async (url, value, { isTransaction = false, route = "execute" } = {}) => {
-    const [id, body] = [serialOf(value), bodyOf(value)]
+    const id = serialOf(value)
+    const body = bodyOf(value)
     await runSql(
       ask,
       `${url}/db/${route}${isTransaction ? "?transaction" : ""}`,

@@ -21,7 +21,8 @@ const filesIn = (directory: string, pattern = "**"): ReadonlyArray<fs.Stats> =>
 
 const usageOf = (machine: Machine, minute: number): Usage => {
   const pids = { agent: machine.pidOf("agent"), forwarder: machine.pidOf("forwarder") }
-  const [state, backups] = [machine.pathOf("state"), machine.pathOf("backups")]
+  const state = machine.pathOf("state")
+  const backups = machine.pathOf("backups")
   const figures: Record<string, number> = { replicas: machine.replicas.length }
   for (const [name, pid] of Object.entries(pids)) {
     if (pid === undefined) continue

@@ -65,7 +65,8 @@ const shrink: Run = (fleet, step) =>
 const deleteGroup: Run = async (fleet, step) => {
   const group = groupOf(fleet, step.choice)
   const { name, tenant } = group
-  const [id, absent] = [await idOf(fleet, group), fleet.machineOf(itemOf(tenant.voters, step.choice).name)]
+  const id = await idOf(fleet, group)
+  const absent = fleet.machineOf(itemOf(tenant.voters, step.choice).name)
   await fleet.release(group)
   await fleet.powerOff(absent)
   await end(fleet, { group: name, id }, step, `group delete ${name} --yes`)
@@ -122,7 +123,8 @@ const restartAgents: Run = async (fleet) => {
   // A write that an earlier fault has caught takes up to 5 s to fail.
   await pause(5000)
   for (const { failures } of tenants) failures.length = 0
-  const [before, writesBefore] = [processes(), writes()]
+  const before = processes()
+  const writesBefore = writes()
   await Promise.all(fleet.machines.map((machine) => machine.crashAgent()))
   await pause(3000)
   await bringBack(fleet, fleet.machines)
@@ -152,7 +154,8 @@ const wastedMegabytes = 220
  * by itself.
  */
 const defragment: Run = async (fleet, { choice }, { megabytes }) => {
-  const [group, { site }] = [groupOf(fleet, choice), fleet]
+  const group = groupOf(fleet, choice)
+  const { site } = fleet
   const { voters } = group.tenant
   const { url } = itemOf(voters, 0)
   const statusOf = (at: string) =>

@@ -16,7 +16,8 @@ export const witness = async (
   known: Pick<Noise, "fullDisks" | "story">,
   disturb: () => Promise<Partial<Noise> | void>
 ): Promise<void> => {
-  const [replicas, earlier] = [fleet.running, linesOf(fleet)]
+  const replicas = fleet.running
+  const earlier = linesOf(fleet)
   let learned: Partial<Noise> | void = undefined
   try {
     learned = await disturb()

@@ -79,7 +79,8 @@ export class Operator {
         return servers.meet(node)
       }
       case "Replicate": {
-        const [node, shard] = [servers.nodes[step.server] as Node, this.#setup.servers[step.server]?.shard]
+        const node = servers.nodes[step.server] as Node
+        const shard = this.#setup.servers[step.server]?.shard
         const primary = this.#leaderOf(shard)
         return servers
           .replicate(node, primary)

@@ -8,7 +8,8 @@ export const whyMayNotLead = (
   group: ReplicaGroup,
   member: string
 ): string | undefined => {
-  const [copy, title] = [group.copies.find((one) => one.member === member), groupName(group)]
+  const copy = group.copies.find((one) => one.member === member)
+  const title = groupName(group)
   const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
   if (copy !== undefined && fault !== undefined) return `${member} cannot stand in: ${fault.summary}`
   if (copy?.unfit !== undefined) return `${member} ${copy.unfit.reason}`

@@ -74,7 +74,8 @@ const withoutConsequences = (findings: ReadonlyArray<Finding>): ReadonlyArray<Fi
       .flatMap((code) => byCode.get(code) ?? [])
       .filter((effect) => effect !== cause && explains(cause, effect))
   const explained = new Set(findings.flatMap(effectsOf))
-  const [kept, covered] = [new Set<Finding>(), new Set<Finding>()]
+  const kept = new Set<Finding>()
+  const covered = new Set<Finding>()
   const cover = (finding: Finding): void => {
     if (covered.has(finding)) return
     covered.add(finding)

@@ -28,7 +28,8 @@ export const quotaOf = ({ metrics, status }: EtcdState): number | undefined => {
 }
 
 /** Shares of a limit from which it is a note, and a problem. */
-export const [noteShare, problemShare] = [0.8, 0.9]
+export const noteShare = 0.8
+export const problemShare = 0.9
 
 /** A member publishes its client URLs when it first joins. */
 export const hasNotJoined = ({ id, name, origin }: Pick<ListedMember, "id" | "name" | "origin">): boolean =>

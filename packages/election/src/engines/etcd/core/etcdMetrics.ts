@@ -12,7 +12,8 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
   const id = /^etcd_server_id\{server_id="([\da-f]{1,16})"\}/m.exec(text)?.[1]
   if (id === undefined) return undefined
   const value = (series: string) => gaugeIn(text, series)
-  const [open, limit] = [value("process_open_fds"), value("process_max_fds")]
+  const open = value("process_open_fds")
+  const limit = value("process_max_fds")
   const count = value("etcd_disk_wal_fsync_duration_seconds_count") ?? 0
   const syncsOver = (seconds: string) =>
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)

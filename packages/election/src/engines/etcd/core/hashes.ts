@@ -31,7 +31,8 @@ export const comparableHashes = ({ data, running }: EtcdFacts): ReadonlyArray<Di
 
 /** The members whose keys were not compared. A learner serves no read, so it has no revision to hash at. */
 export const uncompared = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
-  const [current, compared] = [currentOf(facts), namesOf(comparableHashes(facts))]
+  const current = currentOf(facts)
+  const compared = namesOf(comparableHashes(facts))
   const left = current.filter(({ name }) => !compared.includes(name))
   if (left.length === 0) return []
   if (current.length === 1)

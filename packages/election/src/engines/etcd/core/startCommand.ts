@@ -128,7 +128,9 @@ const machineOf = (url: string): string => (isLoopback(partsOf(url).host) ? "" :
  * that we cannot match.
  */
 const moved = (url: string, from: string, to: string): string | undefined => {
-  const [{ host, port, scheme }, old, next] = [partsOf(url), partsOf(from), partsOf(to)]
+  const { host, port, scheme } = partsOf(url)
+  const old = partsOf(from)
+  const next = partsOf(to)
   const isOwn = host !== "" && host === old.host
   if (!isOwn && !isLoopback(host) && !isEverywhere(host)) return undefined
   return listenUrl(`${scheme}://${isOwn ? next.host : host}:${port === old.port ? next.port : port}`)

@@ -38,7 +38,8 @@ export const factsOf = ({ atMillis, later, search, ...survey }: NatsSurvey, name
   const members = membersOf(look, assets)
   const meta = assets[0]?.kind === "group" ? assets[0] : undefined
   const isCore = isCoreNats(look)
-  const [routeGaps, isolation] = [routeGapsOf(look), isolationOf(look, members, meta)]
+  const routeGaps = routeGapsOf(look)
+  const isolation = isolationOf(look, members, meta)
   const unrouted = isolation === undefined ? routeGaps.flatMap((gap) => gap.members) : members.map(({ name }) => name)
   return {
     ...look,

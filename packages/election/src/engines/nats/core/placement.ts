@@ -84,7 +84,8 @@ const whyMisfit = (host: Host, { cluster, staying, stream }: NewReplica): string
 }
 
 const whyFull = (host: Host, { account = "", source, stream }: NewReplica): string | undefined => {
-  const [store, size] = [storeOf(stream), sizeOf(stream)]
+  const store = storeOf(stream)
+  const size = sizeOf(stream)
   if (size > host.room[store])
     return `has room for ${mebibytes(host.room[store])} in its ${store} storage, and the stream needs ${mebibytes(size)}`
   if (assetsOf(stream) > Math.max(0, host.assetsLeft)) return "would exceed its max_ha_assets"

@@ -130,7 +130,8 @@ const withoutLeader = (look: NatsLook, members: ReadonlyArray<EngineMember>): Is
 
 /** Routes whose packets are dropped stay open for a while, and a former meta leader still lists the streams. */
 const outnumbered = (look: NatsLook, meta: Asset | undefined): Isolation | undefined => {
-  const [near, far] = [reported(look), unreported(look)]
+  const near = reported(look)
+  const far = unreported(look)
   const isInTouch =
     meta?.leader !== undefined &&
     (far.includes(meta.leader) || meta.peers.some((peer) => far.includes(peer.name) && isHeard(peer)))

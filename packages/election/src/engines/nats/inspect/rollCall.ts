@@ -9,7 +9,8 @@ import { decoderOf, RollCallReply } from "../reports.ts"
 import type { Inquiry } from "./askJetStream.ts"
 
 /** Fewer servers lose their quorum with any route. The number of replies grows with the square of the servers. */
-const [serversMin, serversMax] = [3, 32]
+const serversMin = 3
+const serversMax = 32
 const replyTimeout = Duration.millis(1500)
 
 const decodeReply = decoderOf(RollCallReply)

@@ -8,7 +8,8 @@ const dayMillis = 86_400_000
  * fifth and tenth count.
  */
 const expiryLevel = ({ fromMillis, toMillis }: Validity, nowMillis: number) => {
-  const [left, lifetime] = [toMillis - nowMillis, toMillis - fromMillis]
+  const left = toMillis - nowMillis
+  const lifetime = toMillis - fromMillis
   if (left < Math.min(7 * dayMillis, lifetime / 10)) return "problem"
   return left < Math.min(30 * dayMillis, lifetime / 5) ? "note" : undefined
 }

@@ -92,7 +92,8 @@ const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<string> => [
  * does.
  */
 export const varyingParts = (facts: RqliteFacts): ReadonlyArray<string> => {
-  const [{ data = [] }, computed] = [facts, computedColumns(facts)]
+  const { data = [] } = facts
+  const computed = computedColumns(facts)
   const areEqual = isComparable(facts, "values") && differingComputed(facts).length === 0
   return areEqual ? computed : [...computed, ...data.flatMap(({ derived = [] }) => derived)]
 }
@@ -112,7 +113,8 @@ export const differingData = (facts: RqliteFacts, part: "rows" | "values", ignor
     new Map([...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(([key]) => !skipped.has(key)))
   const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
   return differingCopies(facts, digests).map(({ members, others }) => {
-    const [few, many] = [partOf(members[0]), partOf(others[0])]
+    const few = partOf(members[0])
+    const many = partOf(others[0])
     return {
       members,
       others,

@@ -9,7 +9,8 @@ const watchMillis = 1000
 
 /** How many more of them have failed than passed since its first response, under the present leader. */
 const surplusOf = ({ first, last }: RqliteRunning, { leader }: RqliteView): number => {
-  const [before, now] = [first.counters?.forwarded, last.counters?.forwarded]
+  const before = first.counters?.forwarded
+  const now = last.counters?.forwarded
   if (before === undefined || now === undefined || leader === undefined) return 0
   const isSteady = first.runId === last.runId && first.leader === leader.id && last.leader === leader.id
   return isSteady ? now.failed - before.failed - (now.passed - before.passed) : 0

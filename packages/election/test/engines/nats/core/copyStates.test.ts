@@ -4,7 +4,8 @@ import { assert, it } from "@effect/vitest"
 import { type Answers, everyCopy, old, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
 import { present } from "../../../support/present.ts"
 
-const [lately, longAgo] = ["2100-01-01T00:00:00Z", "2020-01-01T00:00:00Z"]
+const lately = "2100-01-01T00:00:00Z"
+const longAgo = "2020-01-01T00:00:00Z"
 
 const lag = (peer: object) => Object.assign(peer, { current: false, lag: 13 })
 

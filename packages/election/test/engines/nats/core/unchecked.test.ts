@@ -16,7 +16,8 @@ it("no server may stop while the health checks are denied or late, and only a de
 })
 
 it("an error that no finding explains keeps the other servers running, until it is gone or explained", () => {
-  const [recovering, novel] = ["JetStream is still recovering meta layer", "the words of a later version"]
+  const recovering = "JetStream is still recovering meta layer"
+  const novel = "the words of a later version"
   for (const error of [recovering, novel])
     assert.deepStrictEqual(marksOf(failing(error)), [[`a health check without the error "${error}"`, "n1,n3"]])
   assert.isEmpty(marksOf(failing(novel), healthy))

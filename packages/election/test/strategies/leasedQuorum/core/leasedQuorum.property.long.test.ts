@@ -186,7 +186,8 @@ describe("leased quorum properties, over any messages at all", () => {
       if (before !== state) ended.clear()
       state = after
       const { nowMillis } = event
-      const [old, now] = [before.role, after.role]
+      const old = before.role
+      const now = after.role
       if (now._tag === "Holder") {
         assert.isFalse(ended.has(now.epoch), "an ended epoch is held again")
         assert.isAtMost(

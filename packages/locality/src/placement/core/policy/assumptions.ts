@@ -108,7 +108,8 @@ const parseSubject = (text: string, subject: string, nodes: ReadonlyArray<PlanNo
 const strangeIn = (subject: string, replicas: (name: string) => unknown): string => {
   const hyphen = subject.indexOf("-")
   if (hyphen < 0) return subject
-  const [one, other] = [subject.slice(0, hyphen).trim(), subject.slice(hyphen + 1).trim()]
+  const one = subject.slice(0, hyphen).trim()
+  const other = subject.slice(hyphen + 1).trim()
   if (replicas(one) !== undefined && other !== "") return other
   return replicas(other) !== undefined && one !== "" ? one : subject
 }
@@ -145,7 +146,8 @@ export const suppose = (view: QuorumView, assumption: Assumption): QuorumView =>
     ...view,
     distances: view.distances.map((row, a) =>
       row.map((distance, b) => {
-        const [here = "", there = ""] = [ids[a], ids[b]]
+        const here = ids[a] ?? ""
+        const there = ids[b] ?? ""
         return a !== b && (crosses(here, there) || crosses(there, here)) ? changed(distance, change) : distance
       })
     )

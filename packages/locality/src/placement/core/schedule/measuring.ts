@@ -121,7 +121,8 @@ export const engineMeasured = (
   const places = new Map([...voters, ...nonVoters].map((replica) => [replica.id, placeOf(replica)]))
   let { matrix } = state
   for (const { millis, ...ends } of rtts) {
-    const [from, to] = [places.get(ends.from), places.get(ends.to)]
+    const from = places.get(ends.from)
+    const to = places.get(ends.to)
     if (from === undefined || to === undefined || !(millis >= 0 && millis < millisMax)) continue
     matrix = recordEngineRtt(matrix, { from, to }, { atMillis: nowMillis, millis })
   }

@@ -76,7 +76,8 @@ describe("quorumLatency where nearestPeer fails: groups of AWS regions", () => {
     assert.isAtMost(costUnder(ids, rtts, target), costUnder(ids, rtts, worse))
   })
   it("every three regions from every start: within 1 % of the best leader on average, in at most one transfer", () => {
-    let [found, best] = [0, 0]
+    let found = 0
+    let best = 0
     for (const [a, one] of awsRegions.entries()) {
       for (const [b, other] of awsRegions.slice(0, a).entries()) {
         for (const third of awsRegions.slice(0, b)) {

@@ -46,7 +46,8 @@ export const boundsOf = (probes: ReadonlyArray<number>): Bounds | undefined => {
 const linkBetween = ({ between, fromHere }: Distances, one: string, other: string): Bounds => {
   const measured = [between.get(one)?.get(other), between.get(other)?.get(one)].filter((ms) => ms !== undefined)
   if (measured.length > 0) return { least: Math.min(...measured), most: Math.max(...measured) }
-  const [a, b] = [fromHere.get(one), fromHere.get(other)]
+  const a = fromHere.get(one)
+  const b = fromHere.get(other)
   return a === undefined || b === undefined
     ? { least: 0, most: Infinity }
     : { least: Math.max(0, a.least - b.most, b.least - a.most), most: a.most + b.most }

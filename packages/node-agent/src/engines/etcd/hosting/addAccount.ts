@@ -28,12 +28,11 @@ export const addAccount = (access: Access, url: string): Effect.Effect<ReadonlyA
 
 /** A restored group cannot grow unless the agents have the role `root` in it. Returns warnings. */
 export const gainAccess = Effect.fnUntraced(function* (access: Access, url: string, login?: BackupLogin) {
-  const [{ username }, { key }] = [access.engine, access]
+  const { username } = access.engine
+  const { key } = access
   if (yield* (yield* adminOf(access, url)).isRoot) return []
-  const [cause, remedy] = [
-    "the backup has authentication enabled",
-    "give the password of its user root with --password-file"
-  ]
+  const cause = "the backup has authentication enabled"
+  const remedy = "give the password of its user root with --password-file"
   if (username === undefined)
     return yield* Effect.fail(
       `${cause}, and the agents have no account; set ${key}.username and ${key}.password_file on every machine, run coterie reload, and ${remedy}`

@@ -14,7 +14,8 @@ const meta = { magic: 16, pageBytes: 24, pages: 56, end: 80 }
 /** False for a snapshot, and for a file that lacks pages. */
 export const isCopiedDatabase = (file: string): Effect.Effect<boolean, string> =>
   attempt("read the backup", async () => {
-    const [{ size }, head] = [await stat(file), await buffer(createReadStream(file, { end: 2 ** 17 }))]
+    const { size } = await stat(file)
+    const head = await buffer(createReadStream(file, { end: 2 ** 17 }))
     if (size < meta.end || head.readUInt32LE(meta.magic) !== 0xed0c_daed) return false
     const pageBytes = head.readUInt32LE(meta.pageBytes)
     const fits = (page: number) =>

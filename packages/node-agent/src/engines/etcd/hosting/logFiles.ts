@@ -40,7 +40,8 @@ const bytesAtOnce = 256 * 1024
 
 const readTail = Effect.fnUntraced(function* (path: string) {
   const file = yield* attempt(`read ${path}`, () => readFile(path))
-  let [tail, pauseAt] = [emptyTail, bytesAtOnce]
+  let tail = emptyTail
+  let pauseAt = bytesAtOnce
   for (;;) {
     const next = readRecord(file, tail)
     if (next === "end") return tail

@@ -114,7 +114,8 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
     // rqlite 10 trusts this file before it reads peers.json, and may then skip the recovered writes.
     const marker = join(dataDirectory, "clean_snapshot")
     yield* attempt(`delete ${marker}`, () => rm(marker, { force: true }))
-    const [file, peers] = [join(dataDirectory, "raft/peers.json"), [{ id: name, address: peerAddress }]]
+    const file = join(dataDirectory, "raft/peers.json")
+    const peers = [{ id: name, address: peerAddress }]
     yield* attempt(`write ${file}`, () => replaceFile(file, JSON.stringify(peers)))
   }
   const ready = awaitResponse(access, `${url}/readyz`, () => true)
@@ -153,7 +154,8 @@ const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
   const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
   if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")
   const result = quickCheckIn(checked)
-  const [verdict, said] = [pageVerdict(result), "row" in result ? result.row : result.error]
+  const verdict = pageVerdict(result)
+  const said = "row" in result ? result.row : result.error
   if (verdict === "brokenPages")
     return yield* Effect.fail(
       "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"

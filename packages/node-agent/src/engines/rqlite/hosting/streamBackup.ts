@@ -44,7 +44,8 @@ export const streamBackup = Effect.fnUntraced(function* (access: Access, url: st
     schedule: Schedule.spaced("100 millis"),
     times: 20
   })
-  const [before, needsCopy] = [last.store, wouldStall(last)]
+  const before = last.store
+  const needsCopy = wouldStall(last)
   if (needsCopy && !(hasRoomForCopy && canCopy(last)))
     return yield* Effect.fail(
       "queries keep running, and a backup beside them needs rqlite 8.42 and room for a copy on the replica's disk"
@@ -65,7 +66,8 @@ export const streamBackup = Effect.fnUntraced(function* (access: Access, url: st
 
 /** The file has no checksum, but its header gives its size. */
 async function* verified(chunks: AsyncIterable<Uint8Array>) {
-  let [header, sizeBytes] = [Buffer.of(), 0]
+  let header = Buffer.of()
+  let sizeBytes = 0
   for await (const chunk of chunks) {
     if (sizeBytes < headerBytes) header = Buffer.concat([header, chunk])
     sizeBytes += chunk.length

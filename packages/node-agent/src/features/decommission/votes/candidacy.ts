@@ -42,7 +42,9 @@ export type Candidacy = Effect.Success<ReturnType<typeof serveCandidacy>>
 
 /** Responds until the scope closes. */
 export const serveCandidacy = Effect.fnUntraced(function* (first: Config) {
-  const [{ agents, calls }, { stateDisks }, health] = [yield* PeerNetwork, yield* AgentElection, yield* Health]
+  const { agents, calls } = yield* PeerNetwork
+  const { stateDisks } = yield* AgentElection
+  const health = yield* Health
   let config = first
   yield* onReload((next: Config) => Effect.succeed(Effect.sync(() => void (config = next))))
   const replaceAfterMillis = () => {

@@ -77,7 +77,8 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
   return {
     /** Takes the next step, if there is one, and returns whether there was. */
     step: Effect.gen(function* () {
-      const [replaceAfterMillis, now] = [candidacy.replaceAfterMillis(), yield* monotonicMillis]
+      const replaceAfterMillis = candidacy.replaceAfterMillis()
+      const now = yield* monotonicMillis
       if (replaceAfterMillis === undefined) forget()
       if (replaceAfterMillis === undefined || now < nextPollMillis) return false
       const step = yield* nextStep(replaceAfterMillis)

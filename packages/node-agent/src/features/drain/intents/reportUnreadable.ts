@@ -25,7 +25,8 @@ export const reportUnreadable = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
   if (Result.isFailure(opened)) return
   const { election, intents } = opened.success
-  const [calls, here] = [yield* PeerCalls, () => unreadableIn(intents)]
+  const calls = yield* PeerCalls
+  const here = () => unreadableIn(intents)
   yield* unreadableCall.serve(calls, here)
   const ask = askLeader(unreadableCall, { election, calls, here })
   yield* (yield* Status).reportFindings("intents", {

@@ -58,7 +58,8 @@ export const transferAtEngine = Effect.fnUntraced(
     if (!names.includes(to)) return yield* refused(`the engine has no node ${to}; nodes: ${fewOf(names)}`)
     if (group.leader === undefined) return yield* refused(`${groupName(group)} has no leader; coterie check says why`)
     if (group.leader === to) return yield* refused(`${to} already leads ${groupName(group)}`)
-    const [{ acceptsUnchecked }, { choosesSuccessor }] = [wanted, handOver]
+    const { acceptsUnchecked } = wanted
+    const { choosesSuccessor } = handOver
     const reason = whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked }) ?? (yield* obstacle)
     if (reason !== undefined) return yield* refused(reason)
     const better = preferredTo(group, to)

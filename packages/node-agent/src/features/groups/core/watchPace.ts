@@ -11,7 +11,8 @@ import type { ClusterView } from "./clusterView.ts"
 export const freshMillis = 1000
 
 const restMillisPerGroup = 20
-const [restMillisPerSingleGroup, singleRestMillisMax] = [200, 10_000]
+const restMillisPerSingleGroup = 200
+const singleRestMillisMax = 10_000
 const restMillisPerAgent = 200
 
 /** Maximum number of consecutive early checks. Bounds the cost of an engine that changes all the time. */

@@ -14,7 +14,8 @@ export const keepViews = Effect.fnUntraced(function* (
   read: Effect.Effect<ClusterView>,
   expireOwn: Effect.Effect<void>
 ) {
-  let [groups, expiredAtMillis] = [0, -Infinity]
+  let groups = 0
+  let expiredAtMillis = -Infinity
   const counted = Effect.tap(read, (view) => Effect.sync(() => void (groups = view.groups.length)))
   const { expire, forget, get, noOlderThan } = yield* makeSteadyCache(counted, freshMillis)
   return {

@@ -29,7 +29,8 @@ export const keyFile = (path: string, key: KeyObject): NewFile => ({
 })
 
 export const newCa = Effect.fnUntraced(function* (folder: string, days: number = caDays) {
-  const [key, period] = [newKey(), yield* periodOf(days)]
+  const key = newKey()
+  const period = yield* periodOf(days)
   const text = yield* Effect.promise(() => signCa(key, period))
   const files = [{ path: join(folder, "ca.pem"), text }, keyFile(join(folder, "ca.key"), key)]
   return { certificate: new X509Certificate(text), key, trusted: text, files }
@@ -45,7 +46,8 @@ export const readCertificates = (path: string) => readPem(path, certificatesIn)
 
 /** During a rotation `ca.pem` holds several CAs. The one that belongs to `ca.key` signs. */
 export const readCa = Effect.fnUntraced(function* (folder: string) {
-  const [path, keyPath] = [join(folder, "ca.pem"), join(folder, "ca.key")]
+  const path = join(folder, "ca.pem")
+  const keyPath = join(folder, "ca.key")
   const [all, key] = yield* Effect.mapError(
     Effect.all([readCertificates(path), readPem(keyPath, privateKeyIn)]),
     (why) => usage(`${why}; --folder must be the directory with ca.pem and ca.key`)

@@ -134,7 +134,8 @@ const renewed = Effect.fnUntraced(function* (ca: Ca, path: string, { days, folde
   // A name would let a client pose as a machine.
   const holder = withHosts(holderOf(old), old.subjectAltName === undefined ? [] : added)
   if (!replacesKey) return [{ path, text: yield* certify(ca, holder, old.publicKey, days) }]
-  const [key, keyPath] = [newKey(), path.replace(/(\.\w+)?$/, ".key")]
+  const key = newKey()
+  const keyPath = path.replace(/(\.\w+)?$/, ".key")
   if ((yield* textOf(keyPath)) === (yield* textOf(join(folder, "ca.key"))))
     return yield* usage(`${keyPath} is the key of the CA, which is never overwritten`)
   return [{ path, text: yield* certify(ca, holder, key, days) }, keyFile(keyPath, key)]

@@ -61,7 +61,8 @@ const publicPart = (key: KeyObject) =>
 
 /** Each CA has a name of its own, so that two in one file can be told apart. */
 export const signCa = async (key: KeyObject, period: Period): Promise<string> => {
-  const [name, publicKey] = [`CN=Coterie CA ${randomBytes(4).toString("hex")}`, publicPart(key)]
+  const name = `CN=Coterie CA ${randomBytes(4).toString("hex")}`
+  const publicKey = publicPart(key)
   const certificate = await x509.X509CertificateGenerator.create({
     ...period,
     ...signerOf(key),
@@ -79,7 +80,8 @@ export const signCa = async (key: KeyObject, period: Period): Promise<string> =>
 
 /** An intermediate CA follows the certificate, for clients that know only the root. */
 export const sign = async (ca: Ca, holder: Holder, key: KeyObject, period: Period): Promise<string> => {
-  const [issuer, publicKey] = [new x509.X509Certificate(ca.certificate.raw), publicPart(key)]
+  const issuer = new x509.X509Certificate(ca.certificate.raw)
+  const publicKey = publicPart(key)
   const issuerId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage
   const { digitalSignature, keyEncipherment } = x509.KeyUsageFlags

@@ -21,7 +21,8 @@ const drainKeepsMillis = (engines: ReadonlyArray<NamedReading>): number => {
 
 /** The reading of `check` compares the replicas' data, so many transfers share one. */
 export const makeDataReading = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
-  const [{ drainState }, health] = [yield* Health, yield* EngineHealth]
+  const { drainState } = yield* Health
+  const health = yield* EngineHealth
   const thorough = health.about({ nodes: [(yield* Membership).self], isThorough: true })
   // A node that stops without a handover costs an election, in which any replica may win.
   const inTime: Effect.Effect<ReadonlyArray<NamedReading>> = Effect.timeoutOrElse(thorough, {

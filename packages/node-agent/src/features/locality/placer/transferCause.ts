@@ -14,7 +14,9 @@ import type { Decider } from "./groupsDecidedHere.ts"
  * leader: this node's copy of the overrides is empty after a restart, and does not show whose turn it is.
  */
 export const makeTransferCause = Effect.gen(function* () {
-  const [health, { current, decisions }, turns] = [yield* Health, yield* Overrides, yield* Turns]
+  const health = yield* Health
+  const { current, decisions } = yield* Overrides
+  const turns = yield* Turns
   const cause: Decider["cause"] = Effect.fnUntraced(function* ({ group = "", to }) {
     if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
     const known = yield* current

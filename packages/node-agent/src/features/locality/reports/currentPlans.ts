@@ -27,7 +27,8 @@ export const currentPlans = Effect.fnUntraced(function* (
     const now = byGroup(yield* locality.plan([down], known))
     const then = byGroup(yield* locality.plan([down, ...assumptions], known))
     for (const { group } of same) {
-      const [before, plan] = [now.get(group)?.after, then.get(group)]
+      const before = now.get(group)?.after
+      const plan = then.get(group)
       if (before !== undefined && plan !== undefined) plans.set(group, { ...plan, before })
     }
   }

@@ -46,7 +46,8 @@ const estimatedLinks = (matrix: LatencyMatrix, freshness: Freshness): ReadonlyAr
   const isMeasured = (from: string, to: string) => matrix.rows.get(from)?.has(to) === true
   return distancesBetween(matrix, places, freshness, "coordinates").flatMap((row, a) =>
     row.flatMap(({ hiMillis, loMillis }, b): ReadonlyArray<RttLink> => {
-      const [from = "", to = ""] = [places[a], places[b]]
+      const from = places[a] ?? ""
+      const to = places[b] ?? ""
       if (a >= b || isMeasured(from, to) || isMeasured(to, from) || !Number.isFinite(hiMillis)) return []
       const bounds = { loMs: rounded(loMillis), hiMs: rounded(hiMillis) }
       const p50Ms = rounded((loMillis + hiMillis) / 2)

@@ -20,7 +20,8 @@ export const primariesIn = ({ groups }: EngineReading): ReadonlyArray<ReplicaGro
  * `name`.
  */
 export const watchLeaders = Effect.fnUntraced(function* (name: string, { record, session }: PrimariesHost) {
-  const [health, { members }] = [yield* EngineHealth, yield* Membership]
+  const health = yield* EngineHealth
+  const { members } = yield* Membership
   const known = new Map<string, ReplicaGroup>()
   let currentSince = new Map<string, number>()
   let changedAtMillis = -Infinity
@@ -28,7 +29,8 @@ export const watchLeaders = Effect.fnUntraced(function* (name: string, { record,
   const runOf = (member: string) => `${member} ${latest.members.find((one) => one.name === member)?.runId}`
 
   const learn = Effect.fnUntraced(function* (reading: EngineReading) {
-    const [now, groups] = [yield* monotonicMillis, primariesIn(reading)]
+    const now = yield* monotonicMillis
+    const groups = primariesIn(reading)
     // A reading that waited for a hung member may be older than the last one.
     if (
       groups.some(({ name, term = Infinity }) => term < (known.get(name)?.term ?? 0) && now - changedAtMillis < 30_000)

@@ -63,7 +63,8 @@ export const openBackupIndex = Effect.fnUntraced(function* (file: string, direct
       const files = []
       for (const directory of allDirectories())
         for (const name of await readdir(directory).catch(() => [])) {
-          const [path, parsed] = [join(directory, name), parseName(name)]
+          const path = join(directory, name)
+          const parsed = parseName(name)
           if (parsed === undefined) continue
           const entry = entries.get(path)
           const sizeBytes = entry?.sizeBytes ?? (await sizeOfFile(path))

@@ -140,7 +140,8 @@ const take = Effect.fnUntraced(function* (
     expectedBytes += yield* Effect.promise(() => sizeOfFile(join(home.pathOf("data"), file)))
   const about = { group: replica.group, id: spec.id, takenAt: yield* Clock.currentTimeMillis }
   const name = formatName(about, owner.node)
-  const [draft, path] = [draftIn(keys.directory, owner), resolve(keys.directory, name)]
+  const draft = draftIn(keys.directory, owner)
+  const path = resolve(keys.directory, name)
   const hasRoomForCopy = yield* Effect.isSuccess(
     Effect.tryPromise(() => requireRoom(home.directory, 2 * expectedBytes))
   )
@@ -184,7 +185,9 @@ const prune = Effect.fnUntraced(function* (
         isSuspect: suspect.includes(file.name)
       })
     )
-  const [now, trustedNow, ended] = [yield* Clock.currentTimeMillis, yield* parts.expiryTime, new Set(endedIds)]
+  const now = yield* Clock.currentTimeMillis
+  const trustedNow = yield* parts.expiryTime
+  const ended = new Set(endedIds)
   const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
   for (const { path } of justEnded) index.update(path, { endedAt: now })
   const misdated = own.filter(({ isMisdated, takenAt }) => isMisdated !== true && takenAt > now)

@@ -71,7 +71,9 @@ async function* syncing(
   directory: string,
   onProgress?: (writtenBytes: number) => void
 ) {
-  let [written, unsynced, sync] = [0, 0, Promise.resolve()]
+  let written = 0
+  let unsynced = 0
+  let sync = Promise.resolve()
   for await (const chunk of chunks) {
     yield chunk
     written += chunk.length

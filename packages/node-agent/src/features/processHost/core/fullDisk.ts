@@ -43,7 +43,8 @@ export const neverFull: FullDisk = {
 /** File systems refuse writes a little before their last block is used. Some network file systems report no size. */
 export const isFull = ({ freeBytes, totalBytes }: Space): boolean => totalBytes > 0 && freeBytes < 2 ** 20
 
-const [pauseMillisMin, pauseMillisMax] = [2000, 120_000]
+const pauseMillisMin = 2000
+const pauseMillisMax = 120_000
 
 /** A disk that has had room for this long begins with the shortest pause again. */
 const calmMillis = 600_000

@@ -29,7 +29,9 @@ export const watchSpace = Effect.fnUntraced(function* (
   const reserve = makeReserve(stateFolder, keys.directory)
   const damaged = new Map<string, Damaged>()
   // On the wall clock, like the times of files. Of the time before its start, the agent knows nothing.
-  let [roomAt, timesFull, pollsFull] = [yield* Clock.currentTimeMillis, 0, 0]
+  let roomAt = yield* Clock.currentTimeMillis
+  let timesFull = 0
+  let pollsFull = 0
   const probing = yield* FiberHandle.make()
   let opened: FullDisk["started"]
   const whileFull = Effect.gen(function* () {
@@ -50,7 +52,8 @@ export const watchSpace = Effect.fnUntraced(function* (
   const poll = Effect.gen(function* () {
     // What is at the path of a missing disk says nothing about the replicas.
     if (!disk.wasOpen()) return
-    const [polledAt, owedBytes] = [yield* Clock.currentTimeMillis, yield* reserve.owedBytes]
+    const polledAt = yield* Clock.currentTimeMillis
+    const owedBytes = yield* reserve.owedBytes
     const { freeBytes, totalBytes } = yield* diskOf(keys.directory)
     const space = { totalBytes, freeBytes: freeBytes - owedBytes }
     if (isFull(space)) return yield* whileFull
@@ -73,7 +76,8 @@ export const watchSpace = Effect.fnUntraced(function* (
 const stop = Effect.fnUntraced(
   function* ({ engine, fullDisk }: HostParts, { home, sizeBytes }: Hosted, roomAt: number) {
     const { group, isFounding, name, process } = home.record()
-    const [key, isRunning] = [keyOf({ group, name }), yield* isAlive(process)]
+    const key = keyOf({ group, name })
+    const isRunning = yield* isAlive(process)
     // Only a replay needs more room than the replica has had.
     if (engine.snapshotSince === undefined) return isRunning ? [] : [{ key, neededBytes: 0, damage: undefined }]
     const known = fullDisk.current.waiting.get(key)

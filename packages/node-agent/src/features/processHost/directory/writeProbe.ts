@@ -48,7 +48,9 @@ const untilHung = (directory: string) =>
  * must not write meanwhile.
  */
 export const writeProbe = Effect.fnUntraced(function* (directory: string) {
-  const [turn, hung, scope] = [yield* Semaphore.make(1), yield* Latch.make(), yield* Effect.scope]
+  const turn = yield* Semaphore.make(1)
+  const hung = yield* Latch.make()
+  const scope = yield* Effect.scope
   const failure = Effect.fail(
     new DiskUnavailable({
       message: `the disk of ${directory} has not completed a write for ${hangSeconds} s`

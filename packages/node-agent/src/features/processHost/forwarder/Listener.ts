@@ -22,7 +22,8 @@ const noPorts =
   "the forwarder has run out of local ports; have clients reuse their connections, or set net.ipv4.tcp_tw_reuse=1"
 
 /** A connection that carries nothing for one step is probably between two requests. */
-const [drainSteps, drainStepMillis] = [8, 35]
+const drainSteps = 8
+const drainStepMillis = 35
 
 /** Without a buffer of its own, a socket stops reading as soon as the other one cannot write. */
 const socketOptions = { allowHalfOpen: true, noDelay: true, highWaterMark: 0 }

@@ -81,7 +81,8 @@ const openChannel = (directory: string) =>
   })
 
 const forwarderIn = Effect.fnUntraced(function* (directory: string) {
-  const [record, log] = [join(directory, "process.json"), join(directory, "log")]
+  const record = join(directory, "process.json")
+  const log = join(directory, "log")
   let current = yield* Effect.orElseSucceed(readJson(record, ProcessId), () => undefined)
   let restarts = noFailures
   const kill = Effect.suspend(() => killProcess(current))

@@ -99,5 +99,6 @@ createServer((agent) => {
   agent.on("error", () => {}).on("close", () => agents.delete(agent))
   serveAgent(agent).catch(() => agent.destroy())
 }).listen(controlSocket)
-const [socketPath, socketInode] = [resolve(controlSocket), statSync(controlSocket).ino]
+const socketPath = resolve(controlSocket)
+const socketInode = statSync(controlSocket).ino
 setInterval(poll, 500)

@@ -29,7 +29,9 @@ export const groupPorts = Effect.fnUntraced(function* (
   stateDirectory: string
 ) {
   const forwarder = yield* controlForwarder(join(stateDirectory, "forwarder"))
-  const [turn, scope, clock] = [yield* Semaphore.make(1), yield* Effect.scope, yield* Clock.Clock]
+  const turn = yield* Semaphore.make(1)
+  const scope = yield* Effect.scope
+  const clock = yield* Clock.Clock
   const stopping = new Set<Replica>()
   /** Until it is known, a forwarder keeps the routes of the previous agent. */
   let wanted: ReadonlyArray<GroupPort> | undefined

@@ -18,7 +18,8 @@ import { makeIsReplaced } from "./endpoints.ts"
 
 /** The members that have not left for good, each with its latest report. */
 const makeMachines = Effect.fnUntraced(function* ({ lastOf, reportOf }: LastReports) {
-  const [{ members }, { retiredMembers }] = [yield* Membership, yield* Status]
+  const { members } = yield* Membership
+  const { retiredMembers } = yield* Status
   return Effect.gen(function* () {
     const retired = yield* retiredMembers
     const all = (yield* members).filter(({ id }) => !retired.includes(id))
@@ -40,7 +41,9 @@ const makeMachines = Effect.fnUntraced(function* ({ lastOf, reportOf }: LastRepo
 })
 
 export const makeAddress = Effect.fnUntraced(function* ({ ends }: NodeCalls, reports: LastReports) {
-  const [{ self }, isReplaced, machines] = [yield* Membership, yield* makeIsReplaced, yield* makeMachines(reports)]
+  const { self } = yield* Membership
+  const isReplaced = yield* makeIsReplaced
+  const machines = yield* makeMachines(reports)
   return Effect.fnUntraced(function* (group: string) {
     if (isReplaced())
       return yield* new EngineUnavailable({
@@ -48,7 +51,8 @@ export const makeAddress = Effect.fnUntraced(function* ({ ends }: NodeCalls, rep
       })
     const all = yield* machines
     const replicas = reports.replicasOf(group).filter((one) => endOf(one, ends) !== "deleted")
-    const [port, known] = [recordedPort(replicas, ends), knowledgeOf(replicas, ends)]
+    const port = recordedPort(replicas, ends)
+    const known = knowledgeOf(replicas, ends)
     if (replicas.length === 0)
       return yield* all.every(({ responds }) => responds)
         ? noSuchGroup(group)

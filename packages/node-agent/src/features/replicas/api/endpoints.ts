@@ -30,7 +30,8 @@ export const makeEndpoints = Effect.fnUntraced(function* (
   { ends, marks }: NodeCalls,
   { replicasOf, reportOf }: LastReports
 ) {
-  const [{ members, self }, isReplaced] = [yield* Membership, yield* makeIsReplaced]
+  const { members, self } = yield* Membership
+  const isReplaced = yield* makeIsReplaced
   const currentReport = (member: Member) =>
     isGone(member)
       ? Effect.undefined

@@ -93,8 +93,10 @@ export const serveGroupList = Effect.fnUntraced(function* (
   taker: BackupTaker
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
-  const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
-  const [restores, creating] = [yield* makeRestores(coordinator, nodes), creatingWith(checkPort, nodes.tenants)]
+  const address = yield* makeAddress(nodes, reports)
+  const checkPort = yield* makeCheckPort(reports)
+  const restores = yield* makeRestores(coordinator, nodes)
+  const creating = creatingWith(checkPort, nodes.tenants)
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>

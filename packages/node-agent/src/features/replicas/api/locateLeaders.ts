@@ -23,7 +23,8 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
   settings: Settings
 ) {
   const { members, self } = yield* Membership
-  const [replicaAt, isReplaced] = [makeReplicaFinder(reports, settings), yield* makeIsReplaced]
+  const replicaAt = makeReplicaFinder(reports, settings)
+  const isReplaced = yield* makeIsReplaced
   const serves = (replica: ReportedReplica) =>
     !isReplaced() &&
     isAdvertised(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends), nodes.marks.current())

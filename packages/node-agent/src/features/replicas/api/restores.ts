@@ -24,7 +24,8 @@ export const withBackup = <A, E>(http: HttpServerRequest, use: (backup: Backup) 
   withUpload(http, (bytes) => Effect.flatMap(backupLogin(http), (login) => use({ _tag: "backup", bytes, login })))
 
 export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinator, nodes: NodeCalls) {
-  const [{ self }, scope] = [yield* Membership, yield* Effect.scope]
+  const { self } = yield* Membership
+  const scope = yield* Effect.scope
   const create = Effect.fnUntraced(function* (request: Parameters<Coordinator["create"]>[0], backup: Backup) {
     const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
     if (order === undefined) return change
@@ -48,7 +49,8 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
     return { ...change, sentences: [...change.sentences, ...warnings] }
   }, Effect.scoped)
   const fromListed = Effect.fnUntraced(function* (request: Wanted, name: string, http: HttpServerRequest) {
-    const [{ group }, login] = [request, yield* backupLogin(http)]
+    const { group } = request
+    const login = yield* backupLogin(http)
     const file = (yield* nodes.backupsOf(group)).backups.find((one) => one.name === name)
     if (file === undefined)
       return yield* refuse(

@@ -60,7 +60,8 @@ const outdatedOn = Effect.fnUntraced(function* (host: CheckedHost) {
 
 /** Serves until the scope closes. */
 export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
-  const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
   const outdated = toSentence(outdatedOn(host))
   const restart = (names: ReadonlyArray<string>) => Effect.provideContext(restartHere(host, self, names), services)

@@ -23,7 +23,8 @@ export function* backupGauges(
   cluster: ClusterState
 ): Iterable<readonly [Metric.Gauge<number>, number]> {
   for (const status of groups) {
-    const [{ group }, state] = [status, backupStateOf(status, cluster)]
+    const { group } = status
+    const state = backupStateOf(status, cluster)
     if (state?.ageMs !== undefined) yield [Metric.withAttributes(age, { group }), state.ageMs / 1000]
     if (state?.isOverdue === true) yield [Metric.withAttributes(overdue, { group }), 1]
   }

@@ -63,7 +63,8 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   { takeHere, voters }: BackupTaker,
   { nextPoll, reportBackups }: NodeCalls
 ) {
-  const [scheduled, failures] = [new Map<string, Scheduled>(), new Map<string, Failures>()]
+  const scheduled = new Map<string, Scheduled>()
+  const failures = new Map<string, Failures>()
   let files: ReadonlyArray<HostedBackup> = []
   const poll = Effect.gen(function* () {
     const { copyProblem, schedules } = yield* backups.status
@@ -72,12 +73,14 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     const problem = Result.isFailure(listing) ? listing.failure.message : undefined
     const replicas = schedules.length === 0 ? [] : yield* voters
     const now = yield* Clock.currentTimeMillis
-    const [latest, before] = [latestById(files, now), new Map(scheduled)]
+    const latest = latestById(files, now)
+    const before = new Map(scheduled)
     scheduled.clear()
     for (const replica of replicas) {
       const { id = "", profile } = replica.spec ?? {}
       const everyMs = schedules.find((one) => one.profile === profile)?.everyMs
-      const [since, takenAt] = [before.get(id)?.since ?? now, latest.get(id)?.takenAt]
+      const since = before.get(id)?.since ?? now
+      const takenAt = latest.get(id)?.takenAt
       const health = healthOf(replica, node.marks.current())
       if (everyMs !== undefined) scheduled.set(id, { replica, health, everyMs, since, takenAt })
     }
@@ -95,7 +98,8 @@ export const scheduleBackups = Effect.fnUntraced(function* (
     const result = yield* Effect.result(takeHere(replica))
     if (result._tag === "Success") failures.delete(id)
     else {
-      const [problem, pause] = [result.failure.message, Math.min(2000 * 2 ** count, 60_000)]
+      const problem = result.failure.message
+      const pause = Math.min(2000 * 2 ** count, 60_000)
       failures.set(id, { count: count + 1, problem, retryAt: (yield* monotonicMillis) + pause })
       yield* Effect.logWarning("a backup failed", {
         group: replica.group,

@@ -26,7 +26,8 @@ export const serveBackupTaker = Effect.fnUntraced(function* (
   calls: NodeCalls,
   { reportOf }: LastReports
 ) {
-  const [{ self }, { required }] = [yield* Membership, yield* Overrides]
+  const { self } = yield* Membership
+  const { required } = yield* Overrides
   const run = yield* FiberSet.makeRuntimePromise()
   const turn = yield* Semaphore.make(1)
   const voters = Effect.map(

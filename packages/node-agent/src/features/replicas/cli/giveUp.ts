@@ -93,7 +93,8 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   const { again, backup, from, group, votersGone } = flags
   if ((backup === undefined) === (from === undefined))
     return yield* usageError(`give either a file with --from, or a name that coterie group backups ${group} lists`)
-  const [params, { sentences, withBackup }] = [{ group }, yield* prepareUpload(from, group, flags)]
+  const params = { group }
+  const { sentences, withBackup } = yield* prepareUpload(from, group, flags)
   const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
     const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
     return backup === undefined

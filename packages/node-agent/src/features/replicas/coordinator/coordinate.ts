@@ -125,7 +125,9 @@ const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const forget = (group: string) => Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
     stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
-  const [plan, placer, setGauges] = [makePlanner(), makePlacer(), yield* makeGauges]
+  const plan = makePlanner()
+  const placer = makePlacer()
+  const setGauges = yield* makeGauges
   const rebuild = yield* makeRebuilder(memory.refusedRebuilds)
   const reclaim = makeReclaimer(options.reclaimAt, memory.busy, wake)
   const sources = { reports, roundTrips, stored, wanted }
@@ -157,7 +159,8 @@ const deletedIn = ({ entries }: Registry): EndedIds => ({
 /** The first half of a round. Fails with what the coordinator must learn before it may act. */
 const planRound = Effect.fnUntraced(function* (term: Term) {
   const { memory, plan, reports, roundTrips, settings } = term
-  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
+  const { members, self } = yield* Membership
+  const { agents } = yield* PeerNetwork
   memory.hasAskedAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
   if (!memory.hasAskedAll) return yield* Effect.fail("the nodes' reports")
   const wanted = term.wanted()
@@ -165,7 +168,8 @@ const planRound = Effect.fnUntraced(function* (term: Term) {
   const decisions = yield* Effect.mapError(readDecisions, ({ message }) => `the drains and pauses (${message})`)
   const retired = yield* (yield* Status).retiredMembers
   const readCluster = clusterStateOf(term, wanted.groups, decisions, retired)
-  const [now, state] = [yield* monotonicMillis, yield* readCluster]
+  const now = yield* monotonicMillis
+  const state = yield* readCluster
   // A copy, so that a move stays visible between the end of its first step and the next round.
   const beginning = new Map(memory.beginning)
   const cluster = { ...state, groups: groupStatuses(state), beginning, roundTrips: yield* roundTrips }

@@ -9,7 +9,8 @@ import type { CoordinatedGroup } from "../state/core/groupStatus.ts"
 
 /** Returns the function to call after each round. It keeps the last refusal of each group in `refusals`. */
 export const makeRebuilder = Effect.fnUntraced(function* (refusals: Map<string, string>) {
-  const [running, turn] = [yield* FiberMap.make<string>(), yield* Semaphore.make(4)]
+  const running = yield* FiberMap.make<string>()
+  const turn = yield* Semaphore.make(4)
   const rebuild = (status: CoordinatedGroup, name: string, round: ActiveRound) =>
     discardReplica(
       {

@@ -32,7 +32,8 @@ export const makeInspector = Effect.fnUntraced(function* (
   { observed }: NodeCalls,
   reports: LastReports
 ) {
-  const [{ engine, marks }, { members }] = [node, yield* Membership]
+  const { engine, marks } = node
+  const { members } = yield* Membership
   const mark = yield* makeMarker(node)
   const read = (group: string) =>
     Effect.mapError(

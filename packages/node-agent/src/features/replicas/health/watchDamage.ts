@@ -12,7 +12,8 @@ import type { InspectingNode } from "./Inspector.ts"
  * A comparison needs all voters and a pause between two writes, so it is repeated, at growing intervals. These attempts
  * take about an hour.
  */
-const [attemptsMax, pauseMillisMax] = [28, 300_000]
+const attemptsMax = 28
+const pauseMillisMax = 300_000
 
 /** The host keeps reporting its evidence after an operator has cleared the mark, so each piece counts once. */
 export const markReported = Effect.fnUntraced(function* (
@@ -27,7 +28,8 @@ export const markReported = Effect.fnUntraced(function* (
 export const watchDamage = Effect.fnUntraced(function* (node: InspectingNode, { observed, symptoms }: NodeCalls) {
   const { host, inspector, marks, settings } = node
   if (!host.canFound || node.engine.session().inspect === undefined) return () => Effect.void
-  const [cases, turn] = [yield* FiberMap.make<string>(), yield* Semaphore.make(2)]
+  const cases = yield* FiberMap.make<string>()
+  const turn = yield* Semaphore.make(2)
   const own = () => observed().filter(({ spec }) => spec !== undefined)
   const hasFinding = (one: Named) =>
     !markOf(marks.current(), one) &&

@@ -21,7 +21,8 @@ export type EndedGroups = Effect.Success<ReturnType<typeof openEndedGroups>>
 export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
   const empty: typeof Content.Type = { schema: "ended-groups/v1", deleted: [], abandoned: [] }
   const ends = new Map<string, keyof EndedIds>()
-  const [lock, news] = [yield* Semaphore.make(1), yield* Queue.sliding<void>(1)]
+  const lock = yield* Semaphore.make(1)
+  const news = yield* Queue.sliding<void>(1)
   const stored = yield* readState(path, Content, empty, "to rely on the other agents' copies")
   let latest: typeof Content.Type = { ...Struct.omit(stored, ["voided"]), ...empty }
   const add = (ids: EndedIds, age: "recent" | "unknown") => {

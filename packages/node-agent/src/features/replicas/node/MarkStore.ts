@@ -49,7 +49,9 @@ export type MarkStore = Effect.Success<ReturnType<typeof openMarkStore>>
 
 /** Serves the other agents until the scope closes. */
 export const openMarkStore = Effect.fnUntraced(function* (path: string) {
-  const [{ members, self }, calls, { required }] = [yield* Membership, yield* PeerCalls, yield* Overrides]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
+  const { required } = yield* Overrides
   const { current, learn, nextChange, save } = yield* openMarkFile(path)
   yield* listCall.serve(calls, () => Effect.sync(() => [...current().values()]))
   // Without keys anyone could send marks, so they are refused wherever a drain is.
@@ -87,7 +89,8 @@ export const openMarkStore = Effect.fnUntraced(function* (path: string) {
 const openMarkFile = Effect.fnUntraced(function* (path: string) {
   const empty = { schema: "replica-marks/v1", marks: [] } as const
   const stored = yield* readState(path, Content, empty, "to rely on the other agents' copies")
-  const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]
+  const lock = yield* Semaphore.make(1)
+  const write = stateWriter(path)
   let marks = mergeMarks(new Map(), stored.marks)
   let saved = marks
   const news = yield* Queue.sliding<void>(1)

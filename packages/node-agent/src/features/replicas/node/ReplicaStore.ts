@@ -48,7 +48,8 @@ export interface ReplicaStore {
  */
 export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
   let content = yield* readState(path, Content, empty, "to cancel the moves to this node")
-  const [lock, write] = [yield* Semaphore.make(1), stateWriter(path)]
+  const lock = yield* Semaphore.make(1)
+  const write = stateWriter(path)
   const admit = Effect.fnUntraced(function* (token: number, change?: StoreChange) {
     if (token < content.token)
       return yield* new Refused({

@@ -22,7 +22,8 @@ export type Backup = Extract<FoundingSource, { readonly _tag: "backup" }>
 type Building = Fiber.Fiber<ReadonlyArray<string>, ReplicaFailure>
 
 export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
-  const [scope, lock] = [yield* Effect.scope, yield* Semaphore.make(1)]
+  const scope = yield* Effect.scope
+  const lock = yield* Semaphore.make(1)
   /** By the replica's name. It outlasts the work, so that a doubled command cannot found the group twice. */
   const commands = new Map<string, { readonly group: string; readonly fiber: Building }>()
   const copies = () => node.store.records().copies ?? []
@@ -84,7 +85,8 @@ const createFirst = Effect.fnUntraced(function* (
   node: LocalNode,
   local: LocalReplicas
 ) {
-  const [{ group, name, spec, token }, { host, store }] = [command, node]
+  const { group, name, spec, token } = command
+  const { host, store } = node
   yield* store.admit(token)
   const replica = yield* host.prepare(group, name, spec)
   // The record comes first, so that no coordinator takes the replica for a rival, or gives it another id.
@@ -105,7 +107,8 @@ const buildCopy = Effect.fnUntraced(function* (
   node: LocalNode,
   local: LocalReplicas
 ) {
-  const [{ group, name, spec, survivor, token, voids = [] }, { host, store }] = [command, node]
+  const { group, name, spec, survivor, token, voids = [] } = command
+  const { host, store } = node
   const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
   const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
   if (source === undefined) return yield* new Failed({ message: `list() omits ${survivor} of group ${group}` })
@@ -139,7 +142,8 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
 
 /** The survivor may need the room that the copy takes. A copy that cannot be removed stays as a quarantined replica. */
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
-  const [{ group, id, survivor }, replica] = [copy, (yield* local.list).find(isSame(copy))]
+  const { group, id, survivor } = copy
+  const replica = (yield* local.list).find(isSame(copy))
   // Its source has all of its data, so the host need not keep that on a disk that is short.
   if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local, true))
   if (survivor !== undefined) yield* resumeReplica({ group, name: survivor }, id, node, local)

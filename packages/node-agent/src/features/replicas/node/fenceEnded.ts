@@ -51,7 +51,9 @@ const isRetryDue = (rounds: number): boolean => rounds <= 2 || rounds === 4 || r
 /** Runs until the scope closes. Returns an effect that asks all living agents again. */
 export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const { ended, host, marks, store } = node
-  const [{ members, self }, calls, { agents }] = [yield* Membership, yield* PeerCalls, yield* PeerNetwork]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
+  const { agents } = yield* PeerNetwork
   yield* endedCall.serve(calls, () => Effect.sync(ended.latest))
   // The marks come along, so that a damaged replica gets no clients after a boot either.
   const ask = (peer: string) =>

@@ -12,7 +12,8 @@ const pollsPerCheck = 4
 
 /** Returns a function that gives the result of the last check. */
 export const followPermissions = Effect.fnUntraced(function* ({ engine }: LocalNode, local: LocalReplicas) {
-  const [hosting, [only]] = [(yield* Engines)[engine.kind]?.hosting, enginesOf(yield* CurrentConfig)]
+  const hosting = (yield* Engines)[engine.kind]?.hosting
+  const [only] = enginesOf(yield* CurrentConfig)
   let denied: ReportReply["denied"]
   let polls = 0
   const isDenied = Effect.fnUntraced(function* ({ group }: { readonly group: string }) {

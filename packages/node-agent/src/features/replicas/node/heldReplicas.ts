@@ -27,7 +27,8 @@ export const releaseReplicas = Effect.fnUntraced(function* (
   local: LocalReplicas
 ) {
   const { held = [] } = node.store.records()
-  const [own, others] = [held.filter((one) => one.id === id), held.filter((one) => one.id !== id)]
+  const own = held.filter((one) => one.id === id)
+  const others = held.filter((one) => one.id !== id)
   if (own.length === 0) return
   if (!isCommitted) for (const replica of own) yield* resumeReplica(replica, id, node, local)
   yield* node.store.update(() => ({ held: others }))

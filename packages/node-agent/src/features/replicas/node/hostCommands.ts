@@ -87,7 +87,8 @@ const obey = Effect.fnUntraced(function* (
     record: (change) => store.admit(token, change)
   }
   yield* job.record()
-  const [key, stage] = [`${group} ${order.name}`, localStageOf(own, store.records())]
+  const key = `${group} ${order.name}`
+  const stage = localStageOf(own, store.records())
   if (moving.includes(stage)) forgetOldest(hadMove.add(key))
   else if (order._tag === "Prepare" && hadMove.has(key)) return
   // The next report tells the coordinator what holds.

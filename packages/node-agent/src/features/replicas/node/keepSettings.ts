@@ -34,7 +34,8 @@ export const keepSettings = ({ engine, host, store }: Parts) => {
       isRunning: boolean
     ) {
       if (host.suppliesSettings) return { command: launch?.command ?? command, hide: undefined }
-      const [own, last] = [{ group, name }, attempts.get(keyOf({ group, name }))]
+      const own = { group, name }
+      const last = attempts.get(keyOf({ group, name }))
       // An order can arrive twice. If the replica is still running, its last start has not ended.
       const exits = last?.role === role && launch?.hasRun !== true ? last.count - Number(isRunning) : 0
       const record = recordFor(recordOf(own) ?? { ...own, refused: [], listeners: [] }, launch, {

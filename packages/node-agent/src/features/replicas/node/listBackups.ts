@@ -54,7 +54,8 @@ const newestFirst = (one: ListedBackup, other: ListedBackup): number =>
 
 /** Serves until the scope closes. Returns a function that lists a group's backups, newest first. */
 export const serveBackupList = Effect.fnUntraced(function* (node: LocalNode) {
-  const [{ members, self }, { retiredMembers }] = [yield* Membership, yield* Status]
+  const { members, self } = yield* Membership
+  const { retiredMembers } = yield* Status
   const listAt = yield* delegate(
     listBackupsCall,
     Effect.fnUntraced(function* ({ group }) {

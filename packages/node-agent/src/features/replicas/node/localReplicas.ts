@@ -65,7 +65,8 @@ const refreshTimeout = "3 seconds"
  */
 export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
   const { host, store, settings } = node
-  const [listing, views] = [makeListing(node), makeViews(node)]
+  const listing = makeListing(node)
+  const views = makeViews(node)
   const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
   const { follow, hangs, kept, observed, startedAt, symptoms } = yield* makeObservations(node, listing.last, views)
   let cpu: Result.Result<number | undefined, ReplicaFailure> = Result.succeed(undefined)
@@ -122,7 +123,8 @@ const makeObservations = Effect.fnUntraced(function* (
   listed: () => Listed,
   views: ReturnType<typeof makeViews>
 ) {
-  const [kept, symptoms] = [keepSettings(node), yield* watchSymptoms(node, listed)]
+  const kept = keepSettings(node)
+  const symptoms = yield* watchSymptoms(node, listed)
   const hangs = watchHangs(node, listed, (replica) => views.of(replica) !== undefined)
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
@@ -151,7 +153,8 @@ const makeObservations = Effect.fnUntraced(function* (
 
 /** Returns a function that counts the changes of the report. */
 const makeVersions = Effect.map(Random.nextInt, (run) => {
-  let [sequence, lastText] = [0, ""]
+  let sequence = 0
+  let lastText = ""
   return (report: NodeReport) => {
     const text = JSON.stringify(report)
     if (text !== lastText) sequence += 1
@@ -183,8 +186,10 @@ const problemOf = (result: Result.Result<unknown, ReplicaFailure>) => failureOf(
 
 /** The host's latest list. Calls overlap, so a result counts only if no later call has returned. */
 const makeListing = ({ engine, host, store }: LocalNode) => {
-  let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
-  let [asked, answered] = [0, 0]
+  let last: Listed = []
+  let problem: string | undefined = "list() has not returned yet"
+  let asked = 0
+  let answered = 0
   let disk: NodeReport["disk"]
   let diskFailure: HostFailure | undefined
   let stopFailure: string | undefined

@@ -29,7 +29,8 @@ export type MeasureAt = (
 
 /** Serves until the scope closes. Returns the function that has any node measure. */
 export const serveRoundTrips = Effect.gen(function* () {
-  const [{ self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { self } = yield* Membership
+  const calls = yield* PeerCalls
   const ping = (peer: string) =>
     pingCall.call(calls, peer).pipe(
       // An agent of an earlier release refuses the call, which takes a round trip too.

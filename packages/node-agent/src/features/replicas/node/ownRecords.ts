@@ -41,7 +41,8 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({ keepsRecords, store
     }),
     isQuarantinedNow: Effect.fnUntraced(function* (replica: Named) {
       yield* views.read(replica.group)
-      const [record, view] = [store.records().records?.find((one) => keyOf(one) === keyOf(replica)), views.of(replica)]
+      const record = store.records().records?.find((one) => keyOf(one) === keyOf(replica))
+      const view = views.of(replica)
       return isQuarantined(record && view ? afterView(record, view) : record)
     })
   }
@@ -57,7 +58,8 @@ const withViews =
     keepsRecords: boolean
   ): RecordsChange =>
   (before) => {
-    const [records, known] = [byKey(before.records), new Set(before.knownNodes)]
+    const records = byKey(before.records)
+    const known = new Set(before.knownNodes)
     for (const { group, name, view } of replicas) {
       if (view === undefined) continue
       const key = keyOf({ group, name })
@@ -77,7 +79,8 @@ const withViews =
 const withAssignments =
   (assignments: ReadonlyArray<Assignment>, listed: ReadonlyArray<Named>): RecordsChange =>
   (before) => {
-    const [records, present] = [byKey(before.records), new Set(listed.map(keyOf))]
+    const records = byKey(before.records)
+    const present = new Set(listed.map(keyOf))
     for (const assignment of assignments) {
       const { group, hasEnded = false, name } = assignment
       const key = keyOf(assignment)

@@ -17,10 +17,12 @@ interface Upload {
 }
 
 export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNode, build: Build) {
-  const [scope, uploads] = [yield* Effect.scope, new Map<string, Upload>()]
+  const scope = yield* Effect.scope
+  const uploads = new Map<string, Upload>()
   /** `source` has a line for each way to recognize the backup: its name, its hash, and the hash of its unpacked content. */
   const buildAndIdentify = Effect.fnUntraced(function* (command: BootstrapCommand, backup: Backup, name?: string) {
-    const [hash, lines] = [createHash("sha256"), name === undefined ? [] : [name]]
+    const hash = createHash("sha256")
+    const lines = name === undefined ? [] : [name]
     const addHash = (sha256: string) => void lines.push(`sha256:${sha256.slice(0, 16)}`)
     const warnings = yield* build(command, {
       ...backup,
@@ -39,7 +41,8 @@ export const makeRestoreSources = Effect.fnUntraced(function* ({ host }: LocalNo
   return {
     /** Until the scope closes, the coordinator can name the file by `key`. `built` waits for the copy, if one has begun. */
     offer: Effect.fnUntraced(function* (backup: Backup) {
-      const [key, upload]: [string, Upload] = [randomUUID(), { backup }]
+      const key: string = randomUUID()
+      const upload: Upload = { backup }
       uploads.set(key, upload)
       yield* Effect.addFinalizer(() => Effect.sync(() => uploads.delete(key)))
       return {

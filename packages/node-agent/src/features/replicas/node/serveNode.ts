@@ -46,7 +46,8 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
   const mayAct = Effect.asVoid((yield* Overrides).required)
-  const [isTrusted, config] = [yield* Effect.isSuccess(mayAct), yield* CurrentConfig]
+  const isTrusted = yield* Effect.isSuccess(mayAct)
+  const config = yield* CurrentConfig
   const { agents } = yield* PeerNetwork
   const local = yield* watchLocalReplicas(node, isTrusted)
   if (!isTrusted) node.host.allowStarts(() => true)

@@ -18,7 +18,8 @@ export const watchHangs = (
   let seen = new Map<string, Liveness>()
   let polledAt = 0
   const hangOf = (replica: Listed[number]): Liveness | undefined => {
-    const [{ process }, liveness] = [replica, seen.get(keyOf(replica))]
+    const { process } = replica
+    const liveness = seen.get(keyOf(replica))
     if (process === undefined || liveness === undefined || responds(replica)) return undefined
     const { giveUpAfter, replaceAfter } = settings()
     const limits = {

@@ -29,7 +29,8 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   const probes = yield* FiberMap.make<string>()
   const disk = yield* followDisk(host)
   const probe = Effect.fnUntraced(function* (replica: Named, known: Leaderless) {
-    const [said, now] = [yield* askForLeader(engine, replica), yield* monotonicMillis]
+    const said = yield* askForLeader(engine, replica)
+    const now = yield* monotonicMillis
     if (said === "none") known.said = { first: known.said?.first ?? now, last: now }
     if (now > (known.hungUntil ?? now)) known.hungUntil = undefined
     const isOver =
@@ -38,7 +39,8 @@ export const watchSymptoms = Effect.fnUntraced(function* (
     return isOver
   })
   const watch = Effect.fnUntraced(function* (replica: Named, more?: { readonly hungUntil: number }) {
-    const [key, known] = [keyOf(replica), leaderless.get(keyOf(replica))]
+    const key = keyOf(replica)
+    const known = leaderless.get(keyOf(replica))
     const state = Object.assign(known ?? {}, more)
     leaderless.set(key, state)
     const probing = Effect.repeat(probe(replica, state), {

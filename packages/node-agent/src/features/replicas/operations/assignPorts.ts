@@ -26,12 +26,11 @@ export const makePortClaims = (entries: Registry["entries"], { forwarder }: Chec
   }
   const claimPort: RegistryKeeper["claimPort"] = Effect.fnUntraced(function* ({ dryRun, group, port }, cluster) {
     if (forwarder === undefined) return undefined
-    const [freed, now] = [
-      yield* Effect.orElseSucceed(forwarder.freed, (): ReadonlyArray<number> => []),
-      yield* monotonicMillis
-    ]
+    const freed = yield* Effect.orElseSucceed(forwarder.freed, (): ReadonlyArray<number> => [])
+    const now = yield* monotonicMillis
     for (const [one, { atMillis }] of claims) if (now - atMillis > claimMillis) claims.delete(one)
-    const [holders, range] = [portHolders(group, claimed(), cluster), commonRange(cluster)]
+    const holders = portHolders(group, claimed(), cluster)
+    const range = commonRange(cluster)
     if (port !== undefined && holders.has(port))
       return yield* refuse(`port ${port} belongs to ${holders.get(port)}; choose another port`)
     const chosen = port ?? (range && defaultPort(range, holders, freed))

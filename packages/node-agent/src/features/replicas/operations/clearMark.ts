@@ -18,7 +18,8 @@ const consequenceOf = ({ kind, name, reason = "its disk was full" }: Mark): stri
     : `${name} counts as right, and new replicas may be copied from it, although ${reason}`
 
 export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { tools }: ActiveRound) {
-  const [{ by, dryRun, group, node }, { marks }] = [request, tools.nodes]
+  const { by, dryRun, group, node } = request
+  const { marks } = tools.nodes
   const { cluster, status } = yield* snapshotOf(group, tools)
   if (status.wanted === undefined) return yield* noSuchGroup(group)
   const open = (status.identity?.members ?? [])

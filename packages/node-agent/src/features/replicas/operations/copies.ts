@@ -55,7 +55,8 @@ export interface Copy {
 const changedMeanwhile = (group: string) => refuse(`group ${group} has been deleted or recovered meanwhile`)
 
 export const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
-  const [{ group }, phase] = [status, groupPhase(status, cluster)]
+  const { group } = status
+  const phase = groupPhase(status, cluster)
   const isAbandoned =
     cluster.bootstraps?.get(group)?.isRunning !== true && pendingCopies(cluster).some((one) => one.group === group)
   // A copy that its node cannot remove must not block the next attempt.
@@ -77,7 +78,8 @@ export const planCopy = Effect.fnUntraced(function* (wanted: Omit<Copy, "command
   const latest = yield* snapshotOf(group, tools)
   yield* checkPhase(latest)
   if (latest.status.registered?.id !== registered?.id) return yield* changedMeanwhile(group)
-  const [identity, voids] = [{ ...first.identity, isRecovered: true }, withId(spec, first.spec.id, []).voided]
+  const identity = { ...first.identity, isRecovered: true }
+  const voids = withId(spec, first.spec.id, []).voided
   return {
     ...wanted,
     command: { ...first, identity, ...asRecorded({ ...spec, tenancy: resumed(spec.tenancy) }), voids }

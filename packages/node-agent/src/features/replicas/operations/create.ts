@@ -130,7 +130,8 @@ const checkFree = Effect.fnUntraced(function* (name: string, entry: RegistryEntr
 /** Whether the group exists as the request wants it. Fails if the name is taken in any other way. */
 const isRepeated = Effect.fnUntraced(function* (request: CreateRequest, entry: RegistryEntry, snapshot: GroupSnapshot) {
   const { backupAt, group: name, profile, replicas } = request
-  const [{ group }, { status, cluster }] = [entry, snapshot]
+  const { group } = entry
+  const { status, cluster } = snapshot
   const remove = deleteLine(name)
   if (group === undefined) return yield* Effect.as(checkFree(name, entry, snapshot), false)
   if (group.founding !== undefined && groupPhase(status, cluster) === "Stalled") {

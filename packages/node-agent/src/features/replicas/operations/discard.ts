@@ -76,7 +76,8 @@ const replicaOn = Effect.fnUntraced(function* (request: ReplicaRequest, { status
   const members = (identity?.members ?? []).map((name) => ({ name, node: nodeOfMember(name, cluster.nodes) }))
   const all = [...replicas, ...members].filter(({ node }) => node !== undefined)
   const names = union(all.filter(isMeant(request, status)).map(({ name }) => name))
-  const [[name, ...more], { node: wanted, replica }] = [names, request]
+  const [name, ...more] = names
+  const { node: wanted, replica } = request
   if (name === undefined)
     return yield* refuse(
       `no replica ${replica === undefined ? "" : `${replica} `}of group ${group} is known on ${wanted}`

@@ -25,7 +25,8 @@ interface KeeperOptions extends Pick<RegistryKeeper, "claimPort" | "forget"> {
 /** Work that is under way ends with the scope. */
 export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOptions) {
   const { bootstraps, claimPort, forget, stored, wake } = options
-  const [scope, updates] = [yield* Effect.scope, yield* FiberMap.make<string>()]
+  const scope = yield* Effect.scope
+  const updates = yield* FiberMap.make<string>()
   const inBackground = <A, E, R>(name: string, work: Effect.Effect<A, E, R>) =>
     FiberMap.run(updates, name, Effect.ignore(work), { onlyIfMissing: true })
   const keeper: RegistryKeeper = {
@@ -60,7 +61,8 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
     for (const name of groupsWithoutPort(cluster))
       yield* inBackground(`port ${name}`, assignMissingPort(name, keeper, tools))
     for (const name of new Set([...stored.entries.keys(), ...cluster.groups.keys()])) {
-      const [entry = {}, status = groupStatusOf(name, cluster)] = [stored.entries.get(name), cluster.groups.get(name)]
+      const entry = stored.entries.get(name) ?? {}
+      const status = cluster.groups.get(name) ?? groupStatusOf(name, cluster)
       if (entry.group === undefined && busy.has(name)) continue
       const next = followEntry(entry, { cluster, status })
       if (next !== entry) yield* inBackground(name, follow(name, keeper, tools, next.group?.id !== entry.group?.id))
@@ -78,7 +80,8 @@ const dueCreation = (status: CoordinatedGroup, { cluster, now }: Round, bootstra
   const { group, registered, replicas } = status
   if (registered?.founding === undefined) return []
   const { founding, id } = registered
-  const [phase, known] = [groupPhase(status, cluster), bootstraps.get(group)]
+  const phase = groupPhase(status, cluster)
+  const known = bootstraps.get(group)
   if (phase === "Growing") bootstraps.delete(group)
   if (phase !== "Stalled") return []
   const { failure, stalledSince = now } = known?.id === id ? known : {}

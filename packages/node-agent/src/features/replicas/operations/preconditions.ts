@@ -56,7 +56,8 @@ export const enoughNodes = Effect.fnUntraced(function* (replicas: number, profil
  */
 export const checkId = ({ dryRun, group, id }: DeleteRequest, ids: ReadonlyArray<string | undefined>) => {
   if (id === undefined ? dryRun === true || ids[0] === undefined : ids.includes(id)) return Effect.void
-  const [has, given] = [ids[0] === undefined ? "no id" : `the id ${ids[0]}`, id === undefined ? "none" : `the id ${id}`]
+  const has = ids[0] === undefined ? "no id" : `the id ${ids[0]}`
+  const given = id === undefined ? "none" : `the id ${id}`
   return Effect.fail(
     refuse(`group ${group} has ${has}, and the request has ${given}; a dry run returns the current one`)
   )

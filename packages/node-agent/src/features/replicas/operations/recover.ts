@@ -39,7 +39,9 @@ export const recoverGroup = Effect.fnUntraced(function* (
   request: ReplicaRequest,
   round: ActiveRound
 ): Effect.fn.Return<GroupChange, GroupChangeRefused | LeaderUnavailable | NotThere, EventLog | Membership> {
-  const [{ group }, { tools }, { registry }] = [request, round, round.tools]
+  const { group } = request
+  const { tools } = round
+  const { registry } = round.tools
   const current = registry?.entries.get(group)?.group
   if (current !== undefined && hasLedTo(request, current))
     return {
@@ -63,10 +65,13 @@ const recoverFromCopy = Effect.fnUntraced(function* (
   registry: RegistryKeeper,
   round: ActiveRound
 ) {
-  const [{ by, group }, { cluster, status }, { tools }] = [request, snapshot, round]
+  const { by, group } = request
+  const { cluster, status } = snapshot
+  const { tools } = round
   yield* checkPhase(snapshot)
   const survivor = yield* survivorOn(request, snapshot)
-  const [{ name, node }, spec] = [survivor, specOf(survivor, status)]
+  const { name, node } = survivor
+  const spec = specOf(survivor, status)
   const change = { group, id: idOf(status), replica: name }
   const hadQuorum = yield* hasQuorum(group, tools)
   if (hadQuorum && status.identity?.members.includes(name) === true && !status.conflicts.has(name))
@@ -83,7 +88,8 @@ const recoverFromCopy = Effect.fnUntraced(function* (
   if (request.dryRun === true) return { ...change, isDone: false, sentences }
 
   const copy = yield* planCopy({ node, snapshot, spec }, token, tools)
-  const [command, { id }] = [{ ...copy.command, survivor: name }, copy.command.spec]
+  const command = { ...copy.command, survivor: name }
+  const { id } = copy.command.spec
   const recovery = buildAndCommit({ ...copy, command }, hadQuorum, registry, tools).pipe(
     Effect.tap(announce(`${group}: ${by} recovered it from ${node}`)),
     Effect.tapError(({ message }) => announce(`${group}: ${message}`))
@@ -136,7 +142,8 @@ const buildAndCommit = Effect.fnUntraced(function* (
   tools: GroupTools
 ) {
   const { command, node, snapshot } = copy
-  const [{ group, survivor: source }, { id }] = [command, command.spec]
+  const { group, survivor: source } = command
+  const { id } = command.spec
   const settle = Effect.isSuccess(settleCopy({ group, id, node }, registry, tools))
   const isPending = awaitsCommit(snapshot.cluster.nodes.get(node))
   const checkStillLost = Effect.gen(function* () {

@@ -15,7 +15,8 @@ import { checkCount, enoughNodes, registryFor } from "./preconditions.ts"
 
 export const resizeGroup = Effect.fnUntraced(function* (request: SetRequest, round: ActiveRound) {
   const { by, clientCa, group, maxBytes, port, replicas } = request
-  const [registry, { tools }] = [yield* registryFor(group, round), round]
+  const registry = yield* registryFor(group, round)
+  const { tools } = round
   if (replicas !== undefined) yield* checkCount(replicas)
   if (typeof maxBytes === "number") yield* checkLimit(group, maxBytes, round)
   const change = Effect.fnUntraced(function* (entry: RegistryEntry) {

@@ -21,8 +21,10 @@ import { replicasToStop, whyStillServing } from "./core/oldVoters.ts"
 import { checkId, registryFor, tokenToAct } from "./preconditions.ts"
 
 export const restoreGroup = Effect.fnUntraced(function* (request: RestoreRequest, round: ActiveRound) {
-  const [{ by, from, group, node }, { tools }] = [request, round]
-  const [registry, token] = [yield* registryFor(group, round), yield* tokenToAct(round)]
+  const { by, from, group, node } = request
+  const { tools } = round
+  const registry = yield* registryFor(group, round)
+  const token = yield* tokenToAct(round)
   yield* refreshNodes(group, tools)
   const snapshot = yield* snapshotOf(group, tools)
   const spec = yield* checkRequest(request, snapshot)
@@ -51,7 +53,9 @@ export const restoreGroup = Effect.fnUntraced(function* (request: RestoreRequest
 })
 
 const checkRequest = Effect.fnUntraced(function* (request: RestoreRequest, snapshot: GroupSnapshot) {
-  const [{ from, group, id, node }, { nodes }, spec] = [request, snapshot.cluster, snapshot.status.registered]
+  const { from, group, id, node } = request
+  const { nodes } = snapshot.cluster
+  const spec = snapshot.status.registered
   if (spec === undefined)
     return yield* refuse(
       `the registry has no group ${group}; coterie group create ${group} --from FILE creates it from a backup`
@@ -97,7 +101,8 @@ const buildAndCommit = Effect.fnUntraced(function* (
   tools: GroupTools
 ) {
   const { command, node, spec } = copy
-  const [{ group, token }, { id }] = [command, command.spec]
+  const { group, token } = command
+  const { id } = command.spec
   let involved: ReadonlyArray<string> = [node]
   /** Returns the nodes that have stored the outcome. The rounds go on telling the others. */
   const settle = Effect.suspend(() =>

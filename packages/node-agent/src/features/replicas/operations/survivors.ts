@@ -28,7 +28,8 @@ const candidatesIn = ({ status, cluster }: GroupSnapshot): ReadonlyArray<Reporte
 
 export const survivorOn = Effect.fnUntraced(function* (request: ReplicaRequest, snapshot: GroupSnapshot) {
   const { registered, group, identity } = snapshot.status
-  const [named, from] = [candidatesIn(snapshot).filter(isMeant(request, snapshot.status)), request.node]
+  const named = candidatesIn(snapshot).filter(isMeant(request, snapshot.status))
+  const from = request.node
   const current = preferring(named, (replica) => !isOutsider(replica, registered))
   const [survivor, ...more] = preferring(current, ({ name }) => identity?.members.includes(name) === true)
   if (survivor === undefined) return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
@@ -43,7 +44,8 @@ export const survivorOn = Effect.fnUntraced(function* (request: ReplicaRequest, 
  */
 const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes }: GroupTools, like?: string) {
   const { conflicts, registered, group } = snapshot.status
-  const [all, ids] = [candidatesIn(snapshot), [...(registered?.earlier?.ids ?? []), registered?.id]]
+  const all = candidatesIn(snapshot)
+  const ids = [...(registered?.earlier?.ids ?? []), registered?.id]
   const rankOf = ({ name, spec }: ReportedReplica) => (name === like ? ids.length : ids.indexOf(spec?.id))
   const [first] = all.toSorted((one, other) => rankOf(other) - rankOf(one))
   const current = all.filter(({ spec }) => spec?.id === first?.spec?.id)
@@ -69,7 +71,8 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
 ) {
   const { group } = snapshot.status
   const logs = yield* byRecency(snapshot, tools, survivor)
-  const [best, own] = [logs[0], logs.find(({ name }) => name === survivor)]
+  const best = logs[0]
+  const own = logs.find(({ name }) => name === survivor)
   const isBehind = best && own && (best.term > own.term || best.index > own.index)
   return [
     `group ${group} continues from a copy of ${survivor}, under a new id`,

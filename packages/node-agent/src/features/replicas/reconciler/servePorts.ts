@@ -90,13 +90,15 @@ export const servePorts = Effect.fnUntraced(function* (
   if (forwarder === undefined) return undefined
   const closures: Closures = { leavingUntil: new Map(), busyUntil: new Map() }
   const ownReport = ownReportOf((yield* Membership).self, node, reports)
-  const [isDue, readyAmong] = [makeIsDue(node, calls, isReplaced), makeReadyAmong(calls)]
+  const isDue = makeIsDue(node, calls, isReplaced)
+  const readyAmong = makeReadyAmong(calls)
 
   /** Sets all ports, and opens those of `ready`. Returns the replicas whose ports may be open. */
   const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<Named>) {
     const serving = servingReplicas(yield* ownReport, node.ended.ends, reports.replicasOf)
     if (serving === undefined) return []
-    const [now, observed] = [yield* monotonicMillis, new Map(calls.observed().map((one) => [keyOf(one), one]))]
+    const now = yield* monotonicMillis
+    const observed = new Map(calls.observed().map((one) => [keyOf(one), one]))
     const state = { observed, marks: calls.marks.current(), ready, now }
     const ports = wantedPorts(isReplaced() ? [] : serving, closures, state)
     yield* forwarder.forward(ports)

@@ -22,12 +22,14 @@ export const serveReclaims = Effect.fnUntraced(function* (
   watched: WatchedStorage,
   withPortClosed: WithPortClosed | undefined
 ) {
-  const [{ required }, scope] = [yield* Overrides, yield* Effect.scope]
+  const { required } = yield* Overrides
+  const scope = yield* Effect.scope
   const reclaim = Effect.fnUntraced(function* (order: StorageOrder) {
     const { action, group } = order
     const driver = yield* fromSentence(node.engine.members)
     if (driver?.storage === undefined) return false
-    const [storage, deadline] = [driver.storage, node.settings().giveUpAfter]
+    const storage = driver.storage
+    const deadline = node.settings().giveUpAfter
     if (action === "clearAlarm") return yield* accepted(storage.clearAlarm(group))
     if (!(yield* stepAside(order, driver, node))) return false
     const work = accepted(storage.defragment(group, deadline))

@@ -132,7 +132,8 @@ const rechecked = (reply: StepReply, delegate: string, { status, cluster }: Grou
   )
   const reading = { ...reply.reading, members }
   if (reply.host === undefined || reply.host.order._tag === "Stop") return { ...reply, reading }
-  const [node, order] = [reply.host.node, reply.host.order]
+  const node = reply.host.node
+  const order = reply.host.order
   const evidence = { states: status.states, findsDamage: findsDamage(cluster.nodes.get(delegate)) }
   const { _tag: kind, summary } = guarded({ _tag: "Host", node, order, summary: reply.summary }, evidence)
   return kind === "Host" ? { ...reply, reading } : { reading, kind, summary }

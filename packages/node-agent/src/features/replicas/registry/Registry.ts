@@ -20,7 +20,8 @@ const pageOf = (name: string): number =>
   (Buffer.from(name).reduce((hash, byte) => Math.imul(hash ^ byte, 16_777_619), 2_166_136_261) >>> 16) % pageCount
 
 /** A note holds 32 KiB. A new group leaves the rest of it to the deletions and recoveries of the others. */
-const [pageBytesMax, fullBytes] = [32_768, 24_576]
+const pageBytesMax = 32_768
+const fullBytes = 24_576
 
 /** A later version may only add fields, and they must be optional. */
 const Page = Schema.Struct({

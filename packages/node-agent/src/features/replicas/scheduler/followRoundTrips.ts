@@ -46,7 +46,8 @@ export const followRoundTrips = Effect.fnUntraced(function* (
     }
   })
   const pass = Effect.gen(function* () {
-    const [nodes, now] = [responding(), yield* monotonicMillis]
+    const nodes = responding()
+    const now = yield* monotonicMillis
     const due = dueLinks(nodes, links, now)
     yield* Effect.forEach(due, ([node, peers]) => ask(node, peers, now), { concurrency: 32, discard: true })
     for (const node of nodes) measured.add(node)

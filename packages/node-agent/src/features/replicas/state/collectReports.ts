@@ -101,7 +101,8 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
 })
 
 const listsOf = (options: CollectOptions) => {
-  const [deleted, ports] = [options.deleted?.(), options.ports?.()]
+  const deleted = options.deleted?.()
+  const ports = options.ports?.()
   return { deleted, ...(ports && { ports }) }
 }
 
@@ -114,6 +115,7 @@ const heard = (node: string, before: Contact | undefined, { report, version, ...
   if (report === undefined || isOlder)
     return { ...before, state: "responds", cpu: undefined, storage: undefined, ...now }
   const facts = Struct.omit(report, ["admitted", "intents", "records", "replicas", "retired"])
-  const [groupReports, keepsRecords] = [groupReportsOf(node, report), report.records !== undefined]
+  const groupReports = groupReportsOf(node, report)
+  const keepsRecords = report.records !== undefined
   return { state: "responds", ...now, ...facts, version, groupReports, keepsRecords }
 }

@@ -57,7 +57,8 @@ const inspectEach = Effect.fnUntraced(function* <E>(
 ) {
   const own = yield* list
   const results = yield* staggered(own.map((group) => inspect(group)))
-  const [parts, [failure]] = [Arr.getSuccesses(results), Arr.getFailures(results)]
+  const parts = Arr.getSuccesses(results)
+  const [failure] = Arr.getFailures(results)
   if (failure === undefined) return parts
   const present = yield* list
   const readable = parts.flatMap(({ groups }) => groups.map(driverIdOf)).find((group) => present.includes(group))

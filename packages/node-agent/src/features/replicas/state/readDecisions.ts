@@ -27,7 +27,8 @@ export interface Decisions {
 
 /** Fails until the leader has read them. A local copy will not do: after a restart it is empty. */
 export const readDecisions = Effect.gen(function* () {
-  const [{ current, decisions }, { agents }] = [yield* Overrides, yield* PeerNetwork]
+  const { current, decisions } = yield* Overrides
+  const { agents } = yield* PeerNetwork
   const { drained, paused } = yield* decisions?.read ?? current
   const { operations, restart, unreadable } = yield* readIntents
   // A restart's drains may begin before `Turns` shows the turn.

@@ -57,7 +57,8 @@ export const readPlatform = Effect.fnUntraced(function* (
   health: ReadingHooks
 ) {
   if (engine.session().inspect === undefined) return
-  const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
   const { retiredMembers } = yield* Status
   const inspect = (groups: ReadonlyArray<string>, readsData: boolean) =>
     Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) => withGroupNamed(reading, groups))

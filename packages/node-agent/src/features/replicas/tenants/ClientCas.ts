@@ -38,8 +38,11 @@ export type ClientCas = Effect.Success<ReturnType<typeof openClientCas>>
 
 /** Serves the other agents until the scope closes. */
 export const openClientCas = Effect.fnUntraced(function* (directory: string) {
-  const [{ members, self }, calls, { required }] = [yield* Membership, yield* PeerCalls, yield* Overrides]
-  const [pathOf, turn] = [(hash: string) => join(directory, `${hash}.pem`), yield* Semaphore.make(1)]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
+  const { required } = yield* Overrides
+  const pathOf = (hash: string) => join(directory, `${hash}.pem`)
+  const turn = yield* Semaphore.make(1)
   const read = (hash: string) =>
     Effect.filterOrFail(
       tryTo(`read ${pathOf(hash)}`, () => readFile(pathOf(hash), "utf8")),

@@ -33,7 +33,9 @@ export type Tenants = Effect.Success<ReturnType<typeof serveTenants>>
 
 /** Serves the other agents until the scope closes. */
 export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNode) {
-  const [{ members, self }, calls, health] = [yield* Membership, yield* PeerCalls, yield* EngineHealth]
+  const { members, self } = yield* Membership
+  const calls = yield* PeerCalls
+  const health = yield* EngineHealth
   const here = ({ group, profile }: Record<"group" | "profile", string>) =>
     isGroupName(group)
       ? Effect.map(toSentence(host.describeTenant(group, profile)), (facts) => facts ?? null)

@@ -52,7 +52,8 @@ export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAc
       return (yield* stepDown({ node: move.group.leader ?? "", dryRun: true })).unchecked ?? []
     }),
     handOver: (move) => {
-      const [title, run] = [groupName(move.group), askHandOver(move, idOf(move))]
+      const title = groupName(move.group)
+      const run = askHandOver(move, idOf(move))
       return chooserOf(move.group) === "engine"
         ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
         : run

@@ -58,7 +58,8 @@ export const dueReplicas = (
   areNamed: boolean
 ): ReadonlyArray<RestartNode> => {
   const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
-  const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
+  const inTurn = stopped?.inTurn ?? []
+  const left = stopped?.left ?? []
   return replicas.filter(
     ({ name }) =>
       areNamed || outdated.some((one) => one.name === name) || (left.includes(name) && inTurn.includes(name))

@@ -168,7 +168,8 @@ const save = Effect.fnUntraced(function* <R>(run: Run<R>, change: Partial<Restar
 
 /** Returns why the group has not moved, if that may pass. */
 const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
-  const [title, name] = [titleOf(move.group), groupName(move.group)]
+  const title = titleOf(move.group)
+  const name = groupName(move.group)
   const result = yield* Effect.result(
     run.access.handOver({
       ...move,
@@ -216,7 +217,8 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
   const { done, left } = run.request
   const others = members.filter((name) => !nodes.includes(name))
   const along = others.length === 0 ? "" : `, which may stop ${fewOf(others)} too`
-  const [past, coming] = [countTurns(run.request, run.view, done), countTurns(run.request, run.view, left)]
+  const past = countTurns(run.request, run.view, done)
+  const coming = countTurns(run.request, run.view, left)
   yield* note(printable(`[${past + 1}/${past + coming}] ${fewOf(nodes)}${along}`))
   run.request = { ...run.request, turn: { members, nodes } }
   const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>

@@ -84,7 +84,8 @@ const inOldDirectory = (name: string): string =>
   `the data may still be in the directory that ${name} used before, so check its configuration and its volumes`
 
 const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): ReadonlyArray<DataCheck> => {
-  const [before, after] = [was.position, now.position]
+  const before = was.position
+  const after = now.position
   // An agent of an earlier release reports no position.
   if (before?.value === undefined || after === undefined) return []
   // A client may create a lost group again, so a new one is the user's doing only if other copies stayed up.

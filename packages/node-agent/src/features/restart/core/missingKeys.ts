@@ -35,7 +35,8 @@ export const missingKeys = (
   samples: ReadonlyArray<KeySample>
 ): { readonly before: number; readonly after: number } | undefined => {
   const old = samples.flatMap(({ atMillis, isNew, keys }) => (isNew || !keys ? [] : [{ atMillis, ...keys }]))
-  const [last, now] = [old.at(-1), samples.findLast(({ isNew }) => isNew)?.keys]
+  const last = old.at(-1)
+  const now = samples.findLast(({ isNew }) => isNew)?.keys
   const stopped = samples.find(({ atMillis }) => atMillis > (last?.atMillis ?? Infinity))
   if (last === undefined || now === undefined || stopped === undefined) return undefined
   const before = last.withoutExpiry

@@ -41,14 +41,17 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
       key: "rebalancer.enabled",
       detail: "cannot be combined with a backend of kind valkey: an agent balances either your shards or the slots"
     })
-  const [membership, overrides] = [yield* Membership, yield* Overrides]
+  const membership = yield* Membership
+  const overrides = yield* Overrides
   const options = yield* valkeyOptions(engine, config.rebalancer)
   const parts = yield* Effect.mapError(
     Layer.build(layerValkey(options)),
     ({ message }) => new AgentFailed({ key: `${engine.path.join(".")}.kind`, detail: message })
   )
-  const [cluster, mover] = [Context.get(parts, ValkeyCluster), Context.get(parts, SlotMover)]
-  const [failover, turns] = [Context.get(parts, ValkeyFailover), yield* Turns]
+  const cluster = Context.get(parts, ValkeyCluster)
+  const mover = Context.get(parts, SlotMover)
+  const failover = Context.get(parts, ValkeyFailover)
+  const turns = yield* Turns
   yield* turns.register(Effect.map(failover.isMoving, (is) => (is ? [{ what: "slots are moving" }] : [])))
   const settings = yield* followReloads(engine, cluster, config)
   const placement = yield* orderedPlacement(Context.get(parts, Placement), cluster)

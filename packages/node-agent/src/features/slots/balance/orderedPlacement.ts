@@ -37,7 +37,9 @@ export const orderedPlacement = Effect.fnUntraced(function* (
   placement: Placement["Service"],
   cluster: ValkeyCluster["Service"]
 ) {
-  const [membership, overrides, turns] = [yield* Membership, yield* Overrides, yield* Turns]
+  const membership = yield* Membership
+  const overrides = yield* Overrides
+  const turns = yield* Turns
   const present = Effect.gen(function* () {
     const shards = yield* cluster.shards
     const decided = yield* overrides.latest(leaderTimeout)

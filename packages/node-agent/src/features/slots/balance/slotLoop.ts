@@ -32,7 +32,8 @@ interface LoopParts {
 /** Runs whenever this agent leads, until the scope closes. */
 export const startSlotLoop = Effect.fnUntraced(function* (parts: LoopParts) {
   const { mover, plan, problems, settings } = parts
-  const [agents, overrides] = [yield* AgentElection, yield* Overrides]
+  const agents = yield* AgentElection
+  const overrides = yield* Overrides
   const advise = plan.pipe(
     Effect.tapError(({ message }) => Effect.sync(() => problems.notePlanning(message))),
     Effect.map(() => problems.notePlanning(undefined))

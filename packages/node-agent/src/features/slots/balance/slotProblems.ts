@@ -49,7 +49,8 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   mover: SlotMover["Service"],
   settings: SubscriptionRef.SubscriptionRef<SlotsConfig["rebalancer"]>
 ) {
-  const [{ election }, overrides] = [yield* AgentElection, yield* Overrides]
+  const { election } = yield* AgentElection
+  const overrides = yield* Overrides
   const mode = Effect.map(SubscriptionRef.get(settings), (now) => now.mode)
   const retried = yield* PubSub.sliding<void>(1)
   const found: Partial<Record<"planning" | "openSlots" | "unmetOrder", string | undefined>> = {}

@@ -42,7 +42,8 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
   { readiness }: SlotMover["Service"],
   cluster: ValkeyCluster["Service"]
 ) {
-  const [membership, overrides] = [yield* Membership, yield* Overrides]
+  const membership = yield* Membership
+  const overrides = yield* Overrides
   const fresh = Effect.gen(function* () {
     if (readiness === undefined) return []
     const topology = { shards: yield* cluster.shards, members: yield* membership.members }

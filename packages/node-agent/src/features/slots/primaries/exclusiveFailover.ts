@@ -16,7 +16,8 @@ const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean }
 
 /** Answers the other agents until the scope closes. */
 export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: ValkeyFailover["Service"]) {
-  const [{ members, self }, { calls }] = [yield* Membership, yield* PeerNetwork]
+  const { members, self } = yield* Membership
+  const { calls } = yield* PeerNetwork
   /** Set before the others are asked: of two agents that begin at the same moment, at least one learns of the other. */
   let isFailingOver = false
   yield* movingCall.serve(calls, () => Effect.map(engine.isMoving, (isMoving) => isMoving || isFailingOver))

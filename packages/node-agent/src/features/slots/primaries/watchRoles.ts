@@ -29,7 +29,8 @@ export const watchRoles = Effect.fnUntraced(function* (
   let last: { readonly survey?: Inspection; readonly shards: ReadonlyArray<ShardRoles> } = { shards: [] }
 
   const learn = Effect.fnUntraced(function* (survey: Inspection) {
-    const [agents, now] = [yield* members, yield* monotonicMillis]
+    const agents = yield* members
+    const now = yield* monotonicMillis
     for (const [name, at] of passedOverAt) if (now - at > passOverMillis) passedOverAt.delete(name)
     const table = clusterTable(survey, yield* marksOf(survey.shards))
     const shards = shardRoles(

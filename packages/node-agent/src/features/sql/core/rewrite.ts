@@ -39,7 +39,8 @@ export const rewrite = (original: string, checkLevel: CheckLevel): Rewritten | S
     done = end
   }
   const originalPosition = (position: number): number => {
-    let [passed, left] = [0, position]
+    let passed = 0
+    let left = position
     for (const { added, kept, removed } of edits) {
       if (left <= kept + added) return passed + Math.min(left, kept + 1)
       passed += kept + removed

@@ -13,7 +13,8 @@ export interface Piece {
  */
 export const cutScript = ({ line, text }: Piece): { readonly complete: ReadonlyArray<Piece>; readonly rest: Piece } => {
   const complete: Array<Piece> = []
-  let [at, atLine] = [0, line]
+  let at = 0
+  let atLine = line
   const pieceOf = (start: number, end: number): Piece => {
     atLine += text.slice(at, start).split("\n").length - 1
     at = start

@@ -123,7 +123,8 @@ const mountConsole = (postgres: Postgres, tables: ReadonlyArray<string>) => {
 }
 
 /** PGC_BACKEND and PGC_S_CLIENT, with which PostgreSQL applies the startup message of a user without privileges. */
-const [backendContext, clientSource] = [4, 9]
+const backendContext = 4
+const clientSource = 9
 
 /** PGlite ignores the settings of a startup message, and no SQL sets the value that RESET returns to. */
 const setDefault = (postgres: Postgres, setting: Buffer): void => {

@@ -123,7 +123,8 @@ export const isUnsafeEdit = ({ configured: before, list }: KeptList, configured:
  */
 export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
   const { configured: before, list } = kept
-  const [added, removed] = [onlyIn(configured, before), onlyIn(before, configured)]
+  const added = onlyIn(configured, before)
+  const removed = onlyIn(before, configured)
   const votersStay = haveSameVoters(before, configured)
   if (votersStay && added.length + removed.length === 0) return kept
   const edited = {

@@ -108,7 +108,8 @@ const judge = (
     reading.members
       .filter((member) => !members.includes(member.name) && names.some((name) => isCalled(member, name)))
       .map(({ name }) => name)
-  const [restarting, drained] = [othersAmong(inTurn), othersAmong(mayBeInTurn)]
+  const restarting = othersAmong(inTurn)
+  const drained = othersAmong(mayBeInTurn)
   const judged = waiveIgnored(acceptsUnchecked ? waiveUnread(reading) : reading, ignored)
   const { isOk, notes, reasons } = okToStop(judged, [...members, ...restarting, ...drained])
   const turns = restarting.map(

@@ -7,7 +7,8 @@ import type { GroupsSeen } from "./chooseReadings.ts"
 export type Observed = ReadonlyMap<string, { readonly text: string; readonly sinceMillis: number }>
 
 /** An inspection takes about a dozen requests for each group, so the pause grows with the node's groups. */
-const [restMillisPerGroup, restMillisMax] = [2500, 200_000]
+const restMillisPerGroup = 2500
+const restMillisMax = 200_000
 
 /**
  * A group has changed if it has another leader, other members or other alarms, or if a member has stopped or begun to
@@ -18,7 +19,8 @@ export const withObserved = (before: Observed, seen: ReadonlyArray<GroupsSeen>, 
     seen.flatMap(({ alarms, reading }) =>
       reading.groups.map((group) => {
         const id = driverIdOf(group)
-        const [known, text] = [before.get(id), JSON.stringify([group, alarms?.get(id)])]
+        const known = before.get(id)
+        const text = JSON.stringify([group, alarms?.get(id)])
         return [id, known?.text === text ? known : { text, sinceMillis: nowMillis }] as const
       })
     )

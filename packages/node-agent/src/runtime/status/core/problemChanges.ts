@@ -52,8 +52,12 @@ export const applyCheck = (
   { findings, isHidden = () => false }: Checked
 ): readonly [ProblemMemory, ProblemChanges] => {
   const problems = findings.filter(({ level }) => level !== "note")
-  const [lasting, known, seenKeys] = [keysOf(problems), keysOf(open), keysOf(seen)]
-  const [shown, announced, seenTexts] = [textsOf(problems), textsOf(open), textsOf(seen)]
+  const lasting = keysOf(problems)
+  const known = keysOf(open)
+  const seenKeys = keysOf(seen)
+  const shown = textsOf(problems)
+  const announced = textsOf(open)
+  const seenTexts = textsOf(seen)
   const fresh = problems.filter((one) => !announced.has(textOf(one)))
   const began = fresh.filter((one) =>
     known.has(findingKey(one)) ? seenTexts.has(textOf(one)) : seenKeys.has(findingKey(one))

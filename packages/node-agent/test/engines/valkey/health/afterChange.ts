@@ -10,7 +10,8 @@ export type Change = (cluster: Recorded, isLater: boolean) => void
 
 /** Two surveys in a row, with the same change. */
 export const readingAfter = (change: Change, make?: "redis-7.0.15") => {
-  const [earlier, later] = [recorded(make), recorded(make)]
+  const earlier = recorded(make)
+  const later = recorded(make)
   change(earlier, false)
   change(later, true)
   return clusterReading({ ...later.survey, earlier: earlier.survey })

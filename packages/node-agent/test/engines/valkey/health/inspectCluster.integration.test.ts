@@ -111,7 +111,8 @@ for (const make of makes)
         Effect.gen(function* () {
           const { cluster, finds, isWell, mends, read, run } = yield* open(make)
           const { command, primaries, replicas } = cluster
-          const [[a, b, c], [ofA, ofB, ofC]] = [primaries, replicas]
+          const [a, b, c] = primaries
+          const [ofA, ofB, ofC] = replicas
           if (!a || !b || !c || !ofA || !ofB || !ofC) return assert.fail("three shards")
           const set = (server: EngineNode, ...words: Array<string>) => command(server, "CONFIG", "SET", ...words)
           const idOf = (server: EngineNode) => Effect.map(command(server, "CLUSTER", "MYID"), String)

@@ -23,7 +23,8 @@ const agent = (metadata) =>
 it.effect("a handover that failed is known to the other agents until the primary changes", () =>
   Effect.gen(function* () {
     const metadata = {}
-    const [first, other] = [yield* agent(metadata), yield* agent(metadata)]
+    const first = yield* agent(metadata)
+    const other = yield* agent(metadata)
     assert.isFalse(yield* other.hasFailed(group))
     yield* Effect.flip(first.run({ group, to: "b:1", acceptsUnchecked: true }))
     assert.isTrue(yield* other.hasFailed(group))

@@ -58,7 +58,9 @@ const echoes = (socket) =>
   })
 
 it("keeps its connections without an agent, closes the port of a replica that is gone, and exits after the last one", async () => {
-  const [node, one, other] = [newNode(), await startReplica(), await startReplica()]
+  const node = newNode()
+  const one = await startReplica()
+  const other = await startReplica()
   const first = await node.startAgent()
   await first.set(one.route, other.route)
   const client = one.open()
@@ -80,7 +82,8 @@ it("keeps its connections without an agent, closes the port of a replica that is
 })
 
 it("opens a port only when told to, and ends its connections only in a drain or with its route", async () => {
-  const [{ set }, { isOpen, open, route }] = [await newNode().startAgent(), await startReplica()]
+  const { set } = await newNode().startAgent()
+  const { isOpen, open, route } = await startReplica()
   await set({ ...route, action: "keep" })
   assert.isFalse(await isOpen())
   const squatter = createServer().listen(route.listen)
@@ -102,7 +105,9 @@ it("opens a port only when told to, and ends its connections only in a drain or 
 })
 
 it("reopens a drained port at its deadline without an agent, unless a later route has closed it", async () => {
-  const [{ set, stop }, one, other] = [await newNode().startAgent(), await startReplica(), await startReplica()]
+  const { set, stop } = await newNode().startAgent()
+  const one = await startReplica()
+  const other = await startReplica()
   const drain = { action: "drain", reopenAfterMillis: 500 }
   await set(other.route, one.route)
   await set({ ...other.route, ...drain }, { ...one.route, ...drain })
@@ -114,7 +119,8 @@ it("reopens a drained port at its deadline without an agent, unless a later rout
 })
 
 it("is replaced when it dies, hangs, or has lost its directory", { timeout: 90_000 }, async () => {
-  const [node, { open, route }] = [newNode(), await startReplica()]
+  const node = newNode()
+  const { open, route } = await startReplica()
   const agent = await node.startAgent()
   await agent.set(route)
   for (const signal of ["SIGKILL", "SIGSTOP"]) {
@@ -135,9 +141,11 @@ it("reads no faster than the client does", async () => {
   let sent = 0
   const megabyte = Buffer.alloc(2 ** 20)
   const flood = (socket) => socket.write(megabyte, (error) => !error && ++sent < 500 && flood(socket))
-  const [flooding, other] = [await startReplica(flood), await startReplica()]
+  const flooding = await startReplica(flood)
+  const other = await startReplica()
   await (await newNode().startAgent()).set(flooding.route, other.route)
-  const [stalled, client] = [flooding.open(), other.open()]
+  const stalled = flooding.open()
+  const client = other.open()
   for (let turn = 0; turn < 1000; turn++) await once((client.write("?"), client), "data")
   assert.isBelow(sent, 50)
   stalled.resume()
@@ -149,7 +157,9 @@ it("reads no faster than the client does", async () => {
 })
 
 it("leaves connections for the other groups", async () => {
-  const [budget, greedy, modest] = [{ free: 20 }, await startReplica(), await startReplica()]
+  const budget = { free: 20 }
+  const greedy = await startReplica()
+  const modest = await startReplica()
   const listeners = [greedy, modest].map(({ route }) => new Listener(route, budget))
   for (const listener of listeners) await listener.apply("open")
   const served = await Promise.all(Array.from({ length: 30 }, () => echoes(greedy.open())))

@@ -12,9 +12,11 @@ import { forwarderOf, storeOf } from "../memoryServices.ts"
 const soon = (holds) => until(Effect.sync(holds), Boolean)
 
 const platform = Effect.gen(function* () {
-  const [fleet, clock] = [yield* makeFleet("learner"), yield* Clock.Clock]
+  const fleet = yield* makeFleet("learner")
+  const clock = yield* Clock.Clock
   const each = (make) => Object.fromEntries(three.map((node) => [node, make(node, fleet, clock)]))
-  const [backups, forwarders] = [each(storeOf), each(forwarderOf)]
+  const backups = each(storeOf)
+  const forwarders = each(forwarderOf)
   Object.assign(fleet.state, { profiles: {}, damaged: [], backups, forwarders })
   yield* fleet.start(...three)
   yield* fleet.says("status", /on 3 nodes/)

@@ -57,7 +57,8 @@ it.effect("ignores orders that do not fit the stage of the move", () =>
   Effect.gen(function* () {
     const { boot, steps } = yield* makeNode
     const order = yield* boot
-    const [learner, voter] = [order("Start", { role: "learner" }), order("Start", { role: "voter" })]
+    const learner = order("Start", { role: "learner" })
+    const voter = order("Start", { role: "voter" })
     const tombstone = [order("Retire"), order("Destroy")]
     yield* Effect.all([order("Destroy", { name: "n4" }), learner, order("Prepare"), voter, ...tombstone])
     yield* Effect.all([learner, order("StopLearner"), learner, ...tombstone, voter, order("StopLearner")])

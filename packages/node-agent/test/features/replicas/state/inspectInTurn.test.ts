@@ -11,7 +11,9 @@ const names = Array.from({ length: 20 }, (_, index) => `t${10 + index}`)
  * groups that are `down`.
  */
 const inspectTwice = Effect.fnUntraced(function* ({ down = [], gone, millis = 100 } = {}) {
-  let [running, most, listed] = [0, 0, names]
+  let running = 0
+  let most = 0
+  let listed = names
   const inspect = Effect.fnUntraced(function* ({ groups }: { groups?: Array<string> }) {
     if (groups?.includes(gone) === true) {
       listed = names.filter((name) => name !== gone)

@@ -33,7 +33,8 @@ const stepAfter = ([first, ...views], ignored = []) => {
 const lasting = (view) => [view, view, view]
 
 it("waits for a new problem to pass, and stops if it lasts", () => {
-  const [well, full] = [viewOf(), viewOf([problem("n3")])]
+  const well = viewOf()
+  const full = viewOf([problem("n3")])
   assert.deepStrictEqual(
     [[full], [full, full, well], [full, well, full, full], lasting(full)].map((views) => stepAfter([well, ...views])),
     ["Wait", "Begin", "Wait", "Abort"]

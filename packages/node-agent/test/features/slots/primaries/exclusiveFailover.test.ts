@@ -14,7 +14,8 @@ it.effect("two agents that are asked at the same moment don't both start a failo
   Effect.gen(function* () {
     const handlers = new Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>()
     const bothAsk = yield* Latch.make()
-    let [questions, promotions] = [0, 0]
+    let questions = 0
+    let promotions = 0
     const agent = (self: string) => {
       const calls: PeerCalls["Service"] = {
         addressOf: Effect.succeed,

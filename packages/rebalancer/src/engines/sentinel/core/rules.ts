@@ -57,7 +57,8 @@ const tooFew = rule({
   explainsAll: ["group.noQuorum"],
   detect: (facts: SentinelFacts) =>
     inWatched(facts, (group) => {
-      const [needed, count] = [votesNeeded(group), group.sentinels.length]
+      const needed = votesNeeded(group)
+      const count = group.sentinels.length
       const level = needed > count ? ("problem" as const) : ("note" as const)
       return needed < count ? [] : [{ members: [], needed, count, level }]
     }),

@@ -26,7 +26,9 @@ export const readRefusals = (reply: unknown, isSentinel = false): ReadonlyArray<
 
 const refusalIn = (fields: ReadonlyMap<string, unknown>, isSentinel: boolean): Refusal | undefined => {
   const read = (name: string) => textOf(fields.get(name))
-  const [reason, object, client] = [read("reason"), read("object"), read("client-info")]
+  const reason = read("reason")
+  const object = read("object")
+  const client = read("client-info")
   if (reason !== "command" && reason !== "channel") return undefined
   const [command, permission] = reason === "command" ? [object, `+${object}`] : [valueIn(client, "cmd"), `&${object}`]
   const isMember = sentinelClient.test(client) || valueIn(client, "flags").includes("S")

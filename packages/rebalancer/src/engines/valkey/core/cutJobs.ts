@@ -72,10 +72,12 @@ export const cutJobs = (moves: ReadonlyArray<SlotMove>, limits: JobLimits): Read
 
 /** The first slots, as many as fit; at least one. */
 const fill = (from: string, to: string, slots: ReadonlyArray<number>, limits: JobLimits): Job => {
-  const [keysMax, bytesMax] = [limits.keysMax(from), limits.bytesMax(from, to)]
+  const keysMax = limits.keysMax(from)
+  const bytesMax = limits.bytesMax(from, to)
   const job = { from, to, slots: new Array<number>(), keys: 0, bytes: 0 }
   for (const slot of slots.slice(0, slotsMax)) {
-    const [keys, bytes] = [job.keys + limits.keysOf(slot), job.bytes + limits.bytesOf(slot)]
+    const keys = job.keys + limits.keysOf(slot)
+    const bytes = job.bytes + limits.bytesOf(slot)
     if (job.slots.length > 0 && (keys > keysMax || bytes > bytesMax)) break
     job.slots.push(slot)
     Object.assign(job, { keys, bytes })

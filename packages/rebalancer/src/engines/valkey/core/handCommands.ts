@@ -29,7 +29,8 @@ export const handCommands = (
 ): ReadonlyArray<string> => {
   const leaders = new Map(primaries.map((node) => [node.shard, node]))
   const lines = [...Map.groupBy(moves, routeOf).values()].map((group) => {
-    const [source, target] = [leaders.get(group[0]?.from ?? ""), leaders.get(group[0]?.to ?? "")]
+    const source = leaders.get(group[0]?.from ?? "")
+    const target = leaders.get(group[0]?.to ?? "")
     if (source === undefined || target === undefined)
       return "echo 'a primary of this plan did not answer; make a new plan' >&2; exit 1"
     const slots = group.map(({ slot }) => slot).toSorted((left, right) => left - right)

@@ -40,12 +40,14 @@ export const jobLimits = (inspection: Inspection, experience: Experience, rules:
   const keysMax = (from: string): number => experience.keys.get(from) ?? firstJobKeys(rules.pauseMaxMillis)
   const bytesOf = (slot: number): number => reading.slots[slot]?.memory ?? 0
   const allowed = (from: string, to: string) => {
-    const [source, target] = [primaries.get(from)?.usage, primaries.get(to)?.usage]
+    const source = primaries.get(from)?.usage
+    const target = primaries.get(to)?.usage
     if (source === undefined || target === undefined) return { job: 0, slot: 0 }
     return allowedBytes({ source, target }, experience.trust.get(from) ?? firstTrust, rules)
   }
   const holdOf = (move: SlotMove): Hold | undefined => {
-    const [backoff, target] = [experience.backoffs.get(routeOf(move)), primaries.get(move.to)]
+    const backoff = experience.backoffs.get(routeOf(move))
+    const target = primaries.get(move.to)
     if (backoff !== undefined && backoff.retryAtMillis > reading.atMillis)
       return { kind: isGivenUp(backoff) ? "givenUp" : "backoff", reason: backoff.problem }
     if (target === undefined) return undefined

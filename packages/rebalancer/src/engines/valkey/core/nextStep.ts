@@ -52,7 +52,8 @@ export const nextStep = (
   const free = routes.flatMap(({ hold, route }) => (hold === undefined ? route : []))
   const leaders = new Map(view.primaries.map((node) => [node.shard, node]))
   const jobs = cutJobs(free, limits).flatMap((job) => {
-    const [source, target] = [leaders.get(job.from), leaders.get(job.to)]
+    const source = leaders.get(job.from)
+    const target = leaders.get(job.to)
     return source === undefined || target === undefined ? [] : [{ ...job, source, target }]
   })
   const holds = jobs.length > 0 ? [] : routes.flatMap(({ hold }) => hold ?? [])

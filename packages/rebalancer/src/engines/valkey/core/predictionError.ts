@@ -9,7 +9,8 @@ export type LoadShares = ReadonlyArray<number>
  */
 export const sharesOf = (load: Float64Array, dimensions: number, slots: ReadonlyArray<number>): LoadShares =>
   Array.from({ length: dimensions }, (_, dimension) => {
-    let [all, some] = [0, 0]
+    let all = 0
+    let some = 0
     for (let index = dimension; index < load.length; index += dimensions) all += load[index] ?? 0
     for (const slot of slots) some += load[slot * dimensions + dimension] ?? 0
     return all === 0 ? 0 : some / all

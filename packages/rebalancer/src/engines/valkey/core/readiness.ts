@@ -101,7 +101,8 @@ const checkFunctions: Check = (target, source) => {
 
 const missingLibraries = (target: Candidate, source: Candidate): string | undefined => {
   if (source.code === undefined || target.code === undefined) {
-    const [own, needed] = [target.equipment, source.equipment]
+    const own = target.equipment
+    const needed = source.equipment
     return own.libraries < needed.libraries || own.functions < needed.functions
       ? `some of the function libraries there (it has ${own.functions} of ${needed.functions} functions)`
       : undefined

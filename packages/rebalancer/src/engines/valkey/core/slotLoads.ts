@@ -89,7 +89,8 @@ export const loadsBetween = (before: Reading, after: Reading): SlotLoads => {
   const load = new Float64Array(slotCount * loadDimensions.length)
   const unknown: Array<number> = []
   for (let slot = 0; slot < slotCount; slot++) {
-    const [old, now] = [before.slots[slot], after.slots[slot]]
+    const old = before.slots[slot]
+    const now = after.slots[slot]
     if (old === undefined || now === undefined || !isContinued(old, now)) unknown.push(slot)
     else {
       const rates = [(now.cpu - old.cpu) / seconds, (now.bytes - old.bytes) / seconds]
@@ -120,7 +121,8 @@ export const withoutNegligibleLoads = (
   const width = loadDimensions.length
   const sums = loadDimensions.map(() => new Map<string | undefined, number>())
   for (const [index, amount] of load.entries()) {
-    const [sum, owner] = [sums[index % width], owners[Math.floor(index / width)]]
+    const sum = sums[index % width]
+    const owner = owners[Math.floor(index / width)]
     sum?.set(owner, (sum.get(owner) ?? 0) + amount)
   }
   const counts = sums.map(

@@ -82,7 +82,8 @@ export const withWaits = (snapshot: ClusterSnapshot, waits: ReadonlyArray<SlotWa
 const waitsFor = (source: string): string => `cannot serve ${source}`
 
 const memoryByNode = (load: Float64Array, replicas: Int32Array, nodes: number): Float64Array => {
-  const [width, column] = [loadDimensions.length, loadDimensions.indexOf("memory")]
+  const width = loadDimensions.length
+  const column = loadDimensions.indexOf("memory")
   const memory = new Float64Array(nodes)
   for (const [slot, node] of replicas.entries())
     if (node >= 0) memory[node] = (memory[node] ?? 0) + (load[slot * width + column] ?? 0)

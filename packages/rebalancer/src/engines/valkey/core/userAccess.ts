@@ -58,7 +58,8 @@ export const lackOf = (
   const { passwords } = own
   if (passwords !== undefined && (wanted.passwords?.some((one) => !passwords.includes(one)) ?? true)) return "password"
   const compared = ({ rules = [] }: UserAccess) => rules.filter((rule) => comparesCommands || !/^[-+(]/.test(rule))
-  const [has, needs] = [compared(own), compared(wanted)]
+  const has = compared(own)
+  const needs = compared(wanted)
   const isCovered = (rule: string) =>
     // A selector is hidden whole, so it may grant anything.
     rule.startsWith("(")

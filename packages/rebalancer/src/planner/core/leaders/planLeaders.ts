@@ -118,7 +118,8 @@ const writePlan = ({ groups, nodes }: LeaderReading, { home, leaders, place, pla
   return {
     wanted: new Map(led.map(([group, { id }]) => [id, nodes[place[group]!]!.id])),
     handOvers: led.flatMap(([group, { id }]): ReadonlyArray<LeaderHandOver> => {
-      const [from, to] = [home[group]!, place[group]!]
+      const from = home[group]!
+      const to = place[group]!
       return from === to ? [] : [{ group: id, from: nodes[from]!.id, to: nodes[to]!.id, cause: causeOf(group) }]
     }),
     stranded: led.flatMap(([group, { id }]) =>

@@ -38,14 +38,16 @@ export const logChange = (log: ChangeLog, shard: number): void => {
 export const tellChanges = (log: ChangeLog, since: number, take: (shard: number) => boolean): number => {
   if (since >= log.version) return log.version
   for (let at = firstAfter(log, since); at < log.length; at++) {
-    const [shard = 0, version = 0] = [log.shards[at], log.versions[at]]
+    const shard = log.shards[at] ?? 0
+    const version = log.versions[at] ?? 0
     if (log.changedAt[shard] === version && !take(shard)) return version - 1
   }
   return log.version
 }
 
 const firstAfter = ({ length, versions }: ChangeLog, since: number): number => {
-  let [low, high] = [0, length]
+  let low = 0
+  let high = length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((versions[middle] ?? 0) <= since) low = middle + 1
@@ -58,7 +60,8 @@ const firstAfter = ({ length, versions }: ChangeLog, since: number): number => {
 const compact = (log: ChangeLog): void => {
   let kept = 0
   for (let at = 0; at < log.length; at++) {
-    const [shard = 0, version = 0] = [log.shards[at], log.versions[at]]
+    const shard = log.shards[at] ?? 0
+    const version = log.versions[at] ?? 0
     if (log.changedAt[shard] !== version) continue
     log.shards[kept] = shard
     log.versions[kept] = version

@@ -78,7 +78,8 @@ export const redirectMoves = (
   if (space.rollout === undefined) return planned
   const needed = planned.filter(({ cause }) => cause !== "balance")
   const takers = takersOf(turn, space, needed)
-  const [young, old] = [takers.filter((one) => one.isNew), takers.filter((one) => !one.isNew)]
+  const young = takers.filter((one) => one.isNew)
+  const old = takers.filter((one) => !one.isNew)
   if (young.length === 0 || old.length === 0) return planned
 
   const moves: Array<ShardMove> = []

@@ -37,7 +37,8 @@ export const takeLoads = (loads: SpaceLoads, shards: number, { amounts, dimensio
 export const loadsForPlan = ({ amounts, dimensions }: SpaceLoads): Float64Array => {
   const width = dimensions.length
   const means = dimensions.map((_, d) => {
-    let [sum, count] = [0, 0]
+    let sum = 0
+    let count = 0
     for (let at = d; at < amounts.length; at += width) {
       if (Number.isNaN(amounts[at]!)) continue
       sum += amounts[at]!

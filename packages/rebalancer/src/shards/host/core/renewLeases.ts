@@ -67,7 +67,8 @@ const failingMax = 100
 
 const writeWork = ({ shards }: HostState): HostWork => {
   const failing: Array<number> = []
-  let [starting, running] = [0, 0]
+  let starting = 0
+  let running = 0
   for (const [shard, { phase, work }] of shards) {
     if (phase !== "running") continue
     if (work === undefined) starting++

@@ -119,7 +119,8 @@ export const levelAt = (cpu: number, backpressureCpu: number): HostUsage["level"
   cpu >= Math.min(0.5, backpressureCpu) ? "busy" : cpu >= 0.1 ? "working" : "idle"
 
 /** A report names so many shards, and the hot keys of the first few: it must fit into a renewal. */
-const [shardsMax, hotKeysMax] = [32, 8]
+const shardsMax = 32
+const hotKeysMax = 8
 
 /** The sums and the busiest shards, for the coordinator. */
 export const summarize = ({ dimensions, shards }: Measured): Pick<HostUsage, "dimensions" | "totals" | "shards"> => {

@@ -48,7 +48,8 @@ const noCopies = ({ settings }: Space, nowMillis: number): SpaceCopies => ({
 
 /** How many standbys each shard should have, and how long a copy may take to get warm. */
 export const copySettings = ({ hosts }: Space): Pick<HostCopies, "standbys" | "warmUpMillis"> => {
-  let [standbys, warmUpMillis] = [0, 0]
+  let standbys = 0
+  let warmUpMillis = 0
   for (const { copies } of hosts.values()) {
     standbys = Math.max(standbys, copies?.standbys ?? 0)
     warmUpMillis = Math.max(warmUpMillis, copies?.warmUpMillis ?? 0)

@@ -116,7 +116,8 @@ describe("the bytes of jobs", () => {
   it("never take a target past maxmemory, though keys turn out up to 30 times as large as estimated", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 89 }), fc.double({ min: 0.01, max: 30, noNaN: true }), (start, ratio) => {
-        let [used, trust] = [start, firstTrust]
+        let used = start
+        let trust = firstTrust
         for (let round = 0; round < 200; round++) {
           const { job } = allowedBytes({ source: usage(500), target: usage(used) }, trust, rules)
           if (job <= 0) break

@@ -4,7 +4,8 @@ import type { ServerAnswer } from "../../../../src/engines/valkey/ClusterSurvey.
 import { readClusterNodes } from "../../../../src/engines/valkey/core/clusterNodes.ts"
 import { secondAddressesIn, withSecondAnswer } from "../../../../src/engines/valkey/core/secondAddress.ts"
 
-const [old, now] = ["10.0.0.1:6379", "10.0.0.9:6379"]
+const old = "10.0.0.1:6379"
+const now = "10.0.0.9:6379"
 const answerOf = (id: string, lines: string, run = id) =>
   ({ id, nodes: readClusterNodes(lines), fields: { run_id: run } }) as unknown as ServerAnswer
 const ownLine = `a ${old}@16379 myself,master - 0 0 1 connected`

@@ -44,7 +44,8 @@ describe("readSlotStats", () => {
 describe("spreadNodeStats", () => {
   it("spreads the load of a server without statistics by slot evenly", () => {
     const counters = spreadNodeStats(redis7.info, [3, 5])
-    const [one, other] = [counters.get(3), counters.get(5)]
+    const one = counters.get(3)
+    const other = counters.get(5)
     assert.deepStrictEqual(one, other)
     assert.strictEqual(one?.keys, 50)
     assert.isAbove(one?.cpu ?? 0, 0)

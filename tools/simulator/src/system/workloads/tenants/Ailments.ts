@@ -58,7 +58,8 @@ export class Ailments {
     const { hosts, random, seed } = this.#world
     await this.#untilPortsOpen(groups)
     // A draw this late would change with every change of the product, and a test's seed would lose its ailment.
-    const [kind = "cut", group] = [kinds[seed % kinds.length], random.pick(groups)]
+    const kind = kinds[seed % kinds.length] ?? "cut"
+    const group = random.pick(groups)
     const victim = random.pick(group.rightful.voters)
     const { voters } = group.rightful
     this.#world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)

@@ -50,7 +50,8 @@ export class Breakdowns {
   async strike(groups: ReadonlyArray<Group>): Promise<void> {
     const world = this.#world
     const { random } = world
-    const [kind, victim] = [random.pick(kinds), random.pick(random.pick(groups).rightful.voters)]
+    const kind = random.pick(kinds)
+    const victim = random.pick(random.pick(groups).rightful.voters)
     world.log("accident", `${kind}: ${victim.name} of ${victim.group}`)
     this.#current = { kind, victim }
     if (kind === "hang" || kind === "lastingHang") victim.opensAtMillis = Number.MAX_VALUE

@@ -80,7 +80,8 @@ export class Owner {
     const { random, timeline } = this.#world
     for (;;) {
       await timeline.sleep(random.between(100, 1500))
-      const [name, { agents }] = [random.pick(names), this.#tenants.platform]
+      const name = random.pick(names)
+      const { agents } = this.#tenants.platform
       if (agents.length === 0) continue
       const [process, agent] = random.pick(agents)
       const check = this.#tenants.checkEndpoints(process, name)
@@ -109,7 +110,8 @@ export class Owner {
    * reach the other agents.
    */
   async #bringBackOld(name: string): Promise<void> {
-    const [world, { platform }] = [this.#world, this.#tenants]
+    const world = this.#world
+    const { platform } = this.#tenants
     const [survivor, old] = platform.groups.get(name)?.rightful.voters ?? []
     if (survivor === undefined || old === undefined) return
     const { host } = old

@@ -58,7 +58,8 @@ export class StatusWatch {
   #read(name: string, wanted: number): GroupFacts | undefined {
     const group = this.#platform.groups.get(name)
     if (group === undefined) return undefined
-    const [{ replicas, rightful }, { now }] = [group, this.#world.timeline]
+    const { replicas, rightful } = group
+    const { now } = this.#world.timeline
     return {
       name,
       wanted,

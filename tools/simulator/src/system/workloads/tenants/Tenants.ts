@@ -53,7 +53,8 @@ export class Tenants {
   /** A whole group whose list is lost. Returns its replicas, each with the record that its node has. */
   inherit(name: string, id: string, founders: ReadonlyArray<Founder>) {
     const { replicas } = this.platform.create(name, founders)
-    const [voters, addresses] = [replicas.map((one) => one.name), replicas.map((one) => one.peerAddress)]
+    const voters = replicas.map((one) => one.name)
+    const addresses = replicas.map((one) => one.peerAddress)
     const joined = { id, epoch: 1 }
     const identity = {
       ...joined,
@@ -148,7 +149,8 @@ export class Tenants {
   }
 
   #hostOf(process: Process): ReplicaHost["Service"] {
-    const [{ platform }, { host }] = [this, process]
+    const { platform } = this
+    const { host } = process
     const plain = localHost(platform, process)
     const find = ({ group, name }: Named) => platform.groups.get(group)?.find(host, name)
     const specOf = (named: Named) => {
@@ -168,7 +170,8 @@ export class Tenants {
       prepare: async (group, name, spec) => {
         this.#noteUse(spec?.id ?? "", platform.groups.get(group) ?? platform.create(group, []))
         const prepared = await plain.prepare(group, name)
-        const [replica, ids = []] = [find(prepared), this.#ids.get(group)]
+        const replica = find(prepared)
+        const ids = this.#ids.get(group) ?? []
         if (replica === undefined || spec === undefined) throw new Error("a listed replica needs a spec")
         this.#specs.set(replica, spec)
         if (this.deleting.has(group)) this.#givenUp.add(spec.id)
@@ -180,7 +183,8 @@ export class Tenants {
         if (replica !== undefined) this.#release(Object.assign(replica, { isRunning: false, joining: undefined }))
       },
       destroy: async (named) => {
-        const [replica, id = ""] = [find(named), specOf(named)?.id]
+        const replica = find(named)
+        const id = specOf(named)?.id ?? ""
         if (replica === undefined) return
         const isDispensable = this.#givenUp.has(id) || !(this.#served.has(id) || this.#recovered.has(id))
         if (!isDispensable) return plain.destroy(named)
@@ -195,7 +199,8 @@ export class Tenants {
           for (const replica of platform.replicasOn(host)) if (mayStart(specOf(replica))) this.#release(replica)
         },
         found: async (named, source) => {
-          const [group, replica] = [platform.groups.get(named.group), find(named)]
+          const group = platform.groups.get(named.group)
+          const replica = find(named)
           if (group === undefined || replica === undefined) throw new Error("it is not prepared")
           await this.#found(process, group, replica, source)
         }

@@ -65,7 +65,8 @@ const withRouteTls =
   (oddOf: (server: Server) => RouteCertificate | "none" | undefined): Arrange =>
   ({ servers }, folder) => {
     const issue = (name: string, ...more: ReadonlyArray<string>) => {
-      const [cert_file, key_file] = [join(folder, `${name}.crt`), join(folder, `${name}.key`)]
+      const cert_file = join(folder, `${name}.crt`)
+      const key_file = join(folder, `${name}.key`)
       const words = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=${name}`
       execFileSync("openssl", [...words.split(" "), "-out", cert_file, "-keyout", key_file, ...more], {
         stdio: "ignore"

@@ -138,7 +138,8 @@ export const scriptOf = (seed: number): Script => {
 
 const setupOf = (draw: Draw): Setup => {
   const order = shuffled(draw, fills)
-  const [lateReplica, newHost] = [shardCount + draw.below(shardCount), draw.below(shardCount)]
+  const lateReplica = shardCount + draw.below(shardCount)
+  const newHost = draw.below(shardCount)
   const ring = ringOf(shardCount)
   const zones = draw.pick([
     ["a", "b", "c", "d"],

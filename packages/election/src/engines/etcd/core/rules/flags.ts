@@ -47,7 +47,8 @@ const removed = rule({
   code: "etcd.removed",
   level: "note",
   detect: (facts: EtcdFacts) => {
-    const [{ length }, names] = [facts.members, namesOf(outsiders(facts, facts.data?.flags))]
+    const { length } = facts.members
+    const names = namesOf(outsiders(facts, facts.data?.flags))
     const hasShrunk = withFlags(facts, facts.data?.flags).some(
       ({ flags }) => (flags["initial-cluster"]?.split(",").length ?? 0) > length
     )

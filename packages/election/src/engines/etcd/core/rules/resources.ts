@@ -85,7 +85,9 @@ const slowSyncs = ({
   name
 }: EtcdRunning): ReadonlyArray<Detection & { readonly fault: string }> => {
   if (metrics === undefined) return []
-  const [members, { count, slow }, recent] = [[name], metrics.syncs, recentSyncs(metrics)]
+  const members = [name]
+  const { count, slow } = metrics.syncs
+  const recent = recentSyncs(metrics)
   const isOftenSlow = hasStallingDisk(metrics) || (slow >= slowSyncsMin && slow > count / 100)
   // Its metrics need no disk, but its status does. After months of quick syncs, the slow ones are a tiny share.
   const isHung = status === undefined && hasStalled(metrics) && !metrics.isDefragmenting

@@ -168,7 +168,8 @@ const unreportedConsumers = (facts: NatsFacts): ReadonlyArray<Unanswered> => {
   const listed = new Map(streams.found.map((stream) => [stream.config.name, stream]))
   return perStream(facts, (asset) => {
     const absent = holdersOf(asset).filter((name) => gone.includes(name))
-    const [stream, reports] = [listed.get(asset.name), asset.copies?.map(({ held }) => held)]
+    const stream = listed.get(asset.name)
+    const reports = asset.copies?.map(({ held }) => held)
     return (
       stream !== undefined &&
       reports !== undefined &&

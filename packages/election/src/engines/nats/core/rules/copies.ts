@@ -38,7 +38,8 @@ const isAlike = (one: State, other: State): boolean =>
 /** A difference is only `possible` if it may lie between the moments of the two answers. */
 const differenceOf = (asset: StreamAsset, copy: Held<Stream>, { later }: NatsFacts) => {
   const { stream } = asset
-  const [{ config, state }, own] = [stream, copy.held.state]
+  const { config, state } = stream
+  const own = copy.held.state
   const isQuiet = isIdle(asset)
   const keepsMessages = !mayBeRemoving(stream, asset)
   const again = later?.ledStreams.get(asset.name)

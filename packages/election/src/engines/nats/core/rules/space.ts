@@ -25,7 +25,8 @@ const fillOf = (used: number, reserved: number, max: number, next: number) => {
 const serverStores = ({ system }: NatsFacts) =>
   (system?.jetStream ?? []).flatMap(({ data, server: { name } }) =>
     stores.map(({ type, ...keys }) => {
-      const [reserved, max] = [data[keys.reserved] ?? 0, data.config?.[keys.max] ?? 0]
+      const reserved = data[keys.reserved] ?? 0
+      const max = data.config?.[keys.max] ?? 0
       const fill = fillOf(data[keys.used] ?? 0, reserved, max, 1)
       return { members: [name], subject: `${type} storage`, owner: name, type, fill, reserved, max }
     })
@@ -50,7 +51,8 @@ export const tiersOf = ({
 const accountStores = (facts: NatsFacts) =>
   tiersOf(facts).flatMap(({ copies, owner, usage }) =>
     stores.map(({ type, ...keys }) => {
-      const [reserved, max] = [usage[keys.reserved] ?? 0, usage.limits?.[keys.max] ?? 0]
+      const reserved = usage[keys.reserved] ?? 0
+      const max = usage.limits?.[keys.max] ?? 0
       const fill =
         max > 0 ? fillOf(usage[keys.used] ?? 0, reserved * copies, max * copies, nextSize(facts, type)) : undefined
       return { members: [], subject: `${type} storage of ${owner}`, owner, type, fill, reserved, max }

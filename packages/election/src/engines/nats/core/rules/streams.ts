@@ -118,7 +118,8 @@ const rewoundSource = ({ name, stream }: StreamAsset, { ledStreams }: NatsFacts)
   const rewound = all.find(({ external, name: from, seq }) => {
     const origin = ledStreams.get(name.slice(0, -config.name.length) + from)
     if (external !== undefined || origin === undefined) return false
-    const [remade, copiedAt] = [millisOf(origin.stream.created), millisOf(state.last_ts)]
+    const remade = millisOf(origin.stream.created)
+    const copiedAt = millisOf(state.last_ts)
     // The two answered at different moments, so one of them must have stood still.
     if (!isIdle(origin) && !(copiedAt < remade)) return false
     // A stream that has copied from the new origin too has more messages than that, and misses none.

@@ -27,7 +27,8 @@ const failures: Readonly<Record<string, string>> = {
 
 const foundElsewhere = (view: View): ReadonlyArray<WrongAddress> =>
   view.running.flatMap((member) => {
-    const [address, cause] = [announcedBy(view, member.id), member.announcedSilence?.cause]
+    const address = announcedBy(view, member.id)
+    const cause = member.announcedSilence?.cause
     if (cause === undefined || address === undefined || isHiddenFromClients(view, member)) return []
     return {
       members: [member.name],

@@ -96,10 +96,8 @@ const bySize = (facts: RqliteFacts): ReadonlyArray<Divergence> => {
     resting.length > 1 ? [resting, oddSizes(resting)] : [currentOf(facts), oddSizesUnderWrites(currentOf(facts))]
   const members = namesOf(odd)
   const others = namesOf(compared).filter((name) => !members.includes(name))
-  const [sign, hint] = [
-    "the same log has led to databases of different sizes",
-    "compare them by queries with level=none; "
-  ]
+  const sign = "the same log has led to databases of different sizes"
+  const hint = "compare them by queries with level=none; "
   return members.length === 0 ? [] : [{ members, others, sign, hint }]
 }
 

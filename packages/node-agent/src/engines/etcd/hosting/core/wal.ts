@@ -83,7 +83,8 @@ const varint = (value: number): ReadonlyArray<number> =>
 /** The integer fields of a message by their numbers, and its last field of bytes. */
 const decode = (message: Uint8Array) => {
   const numbers: Array<number | undefined> = []
-  let [at, bytes] = [0, message.subarray(0, 0)]
+  let at = 0
+  let bytes = message.subarray(0, 0)
   const readVarint = () => {
     let value = 0
     for (let scale = 1, byte = 128; byte >= 128; scale *= 128) {
@@ -93,7 +94,8 @@ const decode = (message: Uint8Array) => {
     return value
   }
   while (at < message.length) {
-    const [key, value] = [readVarint(), readVarint()]
+    const key = readVarint()
+    const value = readVarint()
     if (key % 8 === 2) bytes = message.subarray(at, (at += value))
     else if (key < 64) numbers[key >> 3] = value
   }

@@ -22,7 +22,8 @@ interface Step {
 }
 
 /** Steps that a plan has at most, and steps that are tried with a failover after them. */
-const [stepsMax, lookaheadMax] = [12, 100]
+const stepsMax = 12
+const lookaheadMax = 100
 
 /** Gives commands only while every copy is current: each of them costs a shard a copy or its primary for a moment. */
 export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {

@@ -15,7 +15,9 @@ export interface BackupState {
 /** Undefined if the group has neither a backup nor a schedule. */
 export const backupStateOf = ({ registered }: CoordinatedGroup, { nodes }: ClusterState): BackupState | undefined => {
   if (registered === undefined) return undefined
-  let [age, waited, every] = [Infinity, 0, Infinity]
+  let age = Infinity
+  let waited = 0
+  let every = Infinity
   for (const { backups, clock } of nodes.values()) {
     if (backups === undefined || clock === undefined) continue
     const { everyMs = Infinity, since = clock } = backups.scheduled[registered.id] ?? {}

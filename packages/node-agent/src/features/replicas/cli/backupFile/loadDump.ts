@@ -23,7 +23,8 @@ const shellPreamble = /^\.dbconfig defensive off\b/
 
 async function* statementsIn(bytes: AsyncIterable<Uint8Array>): AsyncIterable<ReadonlyArray<Statement>> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
-  let [text, splitAt] = ["", 0]
+  let text = ""
+  let splitAt = 0
   for await (const chunk of bytes) {
     decoder ??= new TextDecoder(wideEncoding(chunk), { fatal: true })
     text += decoder.decode(chunk, { stream: true })

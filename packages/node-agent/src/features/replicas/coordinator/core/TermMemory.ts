@@ -89,7 +89,8 @@ export const rememberStep = (
   result: StepResult,
   usual: ProgressLimits
 ): ReadonlyArray<{ readonly node: string; readonly problem: string }> => {
-  const [before, factor] = [progressByGroup.get(group), patience.get(group) ?? 1]
+  const before = progressByGroup.get(group)
+  const factor = patience.get(group) ?? 1
   const giveUpMillis = factor * usual.giveUpMillis
   const progress = afterStep(before, result, { ...usual, giveUpMillis }, silences.get(group))
   const next = patienceAfter(factor, before, progress)

@@ -29,7 +29,8 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
     return group.registered?.founding === undefined
       ? (explainRefusal(group, round) ?? explainOutage(group, round))
       : [`${name} is being created`, foundingProblem(group, round) ?? "its first replica is starting"]
-  const [alone, working] = [keptReplicas(group), workingVoters(group)]
+  const alone = keptReplicas(group)
+  const working = workingVoters(group)
   const where = listed(voters.map(({ name, node }) => node ?? name))
   return [
     voters.length === 0 ? `the members of ${name} are not known` : `${name} has its voters on ${where}`,
@@ -108,7 +109,8 @@ const explainSilence = (
   group: CoordinatedGroup,
   round: Round
 ): string => {
-  const [{ identity, progress }, { now, cluster }] = [group, round]
+  const { identity, progress } = group
+  const { now, cluster } = round
   if (identity?.discarded.includes(name) === true)
     return `${name} is discarded, and leaves once its successor has a place`
   const silence = `${name} has been unreachable for ${shortDuration(now - (progress?.silentSince.get(name) ?? now))}`
@@ -129,7 +131,8 @@ const explainSilence = (
 const explainMoves = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> => {
   const { cluster, plan, policy } = round
   const running = runningMoves(round).find((move) => move.group === group.group)
-  const [planned, drop] = [running ? undefined : plan.moves.get(group.group), plan.drops.get(group.group)]
+  const planned = running ? undefined : plan.moves.get(group.group)
+  const drop = plan.drops.get(group.group)
   const isWaiting = planned !== undefined || drop !== undefined
   const sentences = [
     running &&

@@ -49,7 +49,8 @@ export const stoppedVoter = (
 ): string | undefined =>
   group.progress?.reading &&
   group.voters.find(({ isDead, isUp, name, node = "" }) => {
-    const [host, replica] = [cluster.nodes.get(node), group.replicas.find((one) => one.name === name)]
+    const host = cluster.nodes.get(node)
+    const replica = group.replicas.find((one) => one.name === name)
     const staysOnNode = host?.state === "up" && !host.isDrained && !host.hasTurn
     const isMoving = group.intents.some((intent) => intent.name === name)
     return (

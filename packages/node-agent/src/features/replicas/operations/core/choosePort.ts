@@ -16,7 +16,8 @@ export const whyNoPorts = (
 ): string | undefined => {
   const byAddress = Map.groupBy(nodes, ({ forwarder }) => forwarder?.address)
   const names = (some: typeof nodes) => listed(some.map(({ id }) => id).toSorted())
-  const [lacking, sharing] = [byAddress.get(undefined), [...byAddress.values()].find(({ length }) => length > 1)]
+  const lacking = byAddress.get(undefined)
+  const sharing = [...byAddress.values()].find(({ length }) => length > 1)
   if (lacking !== undefined)
     return `a group's port needs an agent of this release with replicas.host on ${names(lacking)}`
   return sharing && `${names(sharing)} have the same address, so they cannot listen at the same port`
@@ -28,7 +29,8 @@ export const portHolders = (
   claimed: ReadonlyArray<readonly [string, number]>,
   cluster: ClusterState
 ): ReadonlyMap<number, string> => {
-  const [{ nodes }, holders] = [cluster, new Map(portsOfDeleted(cluster))]
+  const { nodes } = cluster
+  const holders = new Map(portsOfDeleted(cluster))
   for (const { forwarder, id } of nodes.values())
     for (const port of forwarder?.agentPorts ?? []) holders.set(port, `the agent on ${id}`)
   const reports = [...nodes.values()].flatMap(({ groupReports }) => Array.from(groupReports.values()))

@@ -34,7 +34,8 @@ const holdOf = (name: string, status: CoordinatedGroup, { cluster, policy }: Rou
 /** Its own node will do. */
 const hasPlace = (name: string, group: CoordinatedGroup, cluster: Round["cluster"]): boolean => {
   const replicas = group.voters.flatMap((one) => (one.name === name ? [] : (one.node ?? [])))
-  const [filter, wanted] = [makeTargetFilter(cluster), group.wanted ?? 0]
+  const filter = makeTargetFilter(cluster)
+  const wanted = group.wanted ?? 0
   const fits = (to: string) =>
     penaltyOf(filter({ group, wanted, replicas, from: undefined, to, isRepair: true, arrivingBytes: () => 0 })) <
     Infinity

@@ -82,7 +82,8 @@ export const wantedPorts = (
 ): ReadonlyArray<GroupPort> => {
   for (const [key, until] of leavingUntil) if (now >= until) leavingUntil.delete(key)
   return serving.map(({ voters, ...port }) => {
-    const [key, replica] = [keyOf(port), observed.get(keyOf(port))]
+    const key = keyOf(port)
+    const replica = observed.get(keyOf(port))
     return Object.assign(
       port,
       portAction({

@@ -54,7 +54,8 @@ export const groupToShed = (
   groups: ReadonlyArray<CoordinatedGroup>,
   mayGo: (group: CoordinatedGroup) => boolean
 ): CoordinatedGroup | undefined => {
-  const [{ id, state }, excess] = [node, excessOf(node)]
+  const { id, state } = node
+  const excess = excessOf(node)
   if (excess <= 0 || state !== "up") return undefined
   if (groups.some(({ states, strays }) => strays.some((one) => one.node === id && !isKept(states.get(one.name)))))
     return undefined

@@ -18,7 +18,9 @@ const nodeAt = (id: string): string => id.replace(/ exit$/, "")
 
 /** By group, the nearly full node that it must leave. That holds until its move is done. */
 const sheddingOf = (cluster: ClusterStatus): ReadonlyMap<string, string> => {
-  const [groups, nodes, moves] = [[...cluster.groups.values()], [...cluster.nodes.values()], openMoves(cluster)]
+  const groups = [...cluster.groups.values()]
+  const nodes = [...cluster.nodes.values()]
+  const moves = openMoves(cluster)
   const room = roomOf(cluster.nodes, moves)
   const takers = nodes.filter(takesReplicas).map(({ id }) => id)
   const shed = new Map<string, string>()

@@ -46,7 +46,8 @@ export const selectTasks = (
     const isDue = progress === undefined ? !isSettled : now >= progress.dueAt
     if (!mayAct || isRestarting(candidate, cluster) || (!isDue && progress?.hadPlan === true))
       return isDue ? { group, wanted, mayAct } : undefined
-    const [planned, drop] = [admit(plan.moves.get(group)), plan.drops.get(group)]
+    const planned = admit(plan.moves.get(group))
+    const drop = plan.drops.get(group)
     return isDue || (planned ?? drop) !== undefined ? { group, wanted, mayAct, planned, drop } : undefined
   }
   const tasks: Array<Task> = []

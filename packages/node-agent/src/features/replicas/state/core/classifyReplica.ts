@@ -60,7 +60,8 @@ interface Evidence extends Identified, Pick<GroupReport, "intents"> {
 
 export const classifyReplica = (replica: ReportedReplica, evidence: Evidence, cluster: ClusterState): ReplicaState => {
   const { conflicts, identity, intents, strays } = evidence
-  const [conflict, isStray] = [conflicts.get(replica.name), strays.includes(replica)]
+  const conflict = conflicts.get(replica.name)
+  const isStray = strays.includes(replica)
   if (identity?.discarded.includes(replica.name) === true) return { _tag: "Discarded" }
   if (conflict !== undefined) return { _tag: "Quarantined", reason: conflict, isStray }
   if (intents.some(({ name }) => name === replica.name)) return { _tag: "Joining" }

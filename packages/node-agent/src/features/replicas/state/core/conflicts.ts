@@ -57,7 +57,8 @@ export const hasOtherId = ({ record }: ReportedReplica, { id }: GroupIdentity): 
 
 export const contradictionOf = (replica: ReportedReplica, identity: GroupIdentity): Reason | undefined => {
   const { isRetired, record } = replica
-  const [known, theirs] = [votersKnownTo(replica), identity.voters]
+  const known = votersKnownTo(replica)
+  const theirs = identity.voters
   if (hasOtherId(replica, identity)) return { _tag: "earlierChain", own: known, theirs }
   if (known === undefined || agree(known, identity.voters)) return undefined
   // A replica that was merely away has an old list, which its record vouches for.

@@ -87,7 +87,8 @@ const combine = (group: string, groupReports: ReadonlyArray<GroupReport>, cluste
   const intents = groupReports.flatMap((groupReport) => groupReport.intents)
   const admitted = groupReports.flatMap((groupReport) => groupReport.admitted)
   const records = groupReports.flatMap((groupReport) => groupReport.records)
-  const [wanted, progress] = [cluster.wanted.get(group), cluster.progressByGroup.get(group)]
+  const wanted = cluster.wanted.get(group)
+  const progress = cluster.progressByGroup.get(group)
   const identified = identify(group, { replicas, records }, cluster)
   const { conflicts, identity } = identified
   const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !conflicts.has(name))
@@ -112,7 +113,8 @@ const combine = (group: string, groupReports: ReadonlyArray<GroupReport>, cluste
   const outside = strays.filter(({ name }) => identity?.members.includes(name) !== true)
   const evidence = { ...identified, intents, strays: outside, term: termOf(view) }
   const states = new Map(replicas.map((one) => [one.name, classifyReplica(one, evidence, cluster)]))
-  const [leader, outage] = [progress?.reading?.leader ?? view?.leader, outageOf(group, heard, nodes)]
+  const leader = progress?.reading?.leader ?? view?.leader
+  const outage = outageOf(group, heard, nodes)
   const stored = { replicas, intents, admitted, records, registered: cluster.entries?.get(group)?.group }
   // A failed disk may stay for weeks, and the group must not wait for the deletion of what is on it.
   const isOutOfReach = ({ name, node, spec }: ReportedReplica) =>

@@ -10,7 +10,8 @@ export const withoutDeleted = (
   deleting: ReadonlyArray<readonly [group: string, deletions: ReadonlyArray<Tombstone>]>
 ): NodeStatus => {
   const affected = deleting.flatMap(([group, deletions]) => {
-    const [groupReport, ids] = [node.groupReports.get(group), deletedIdsOf(deletions)]
+    const groupReport = node.groupReports.get(group)
+    const ids = deletedIdsOf(deletions)
     const names = (groupReport?.replicas ?? []).filter((one) => isDeleted(one, ids)).map(({ name }) => name)
     return groupReport === undefined || names.length === 0 ? [] : [[group, withoutNames(names, groupReport)] as const]
   })

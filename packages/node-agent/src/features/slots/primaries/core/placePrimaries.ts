@@ -131,7 +131,8 @@ const promotions = (
   preferredZone: string | undefined,
   mayLead: (replica: Replica) => boolean
 ): ReadonlyArray<Promotion> => {
-  const [goals, counts] = [goalsFor(shards, preferredZone), countsOf(shards)]
+  const goals = goalsFor(shards, preferredZone)
+  const counts = countsOf(shards)
   const moves = shards
     .flatMap((shard) =>
       shard.replicas
@@ -175,7 +176,8 @@ const shortestChain = (goals: ReadonlyArray<Goal>, first: Counts, moves: Readonl
 
 /** Judges single failovers in this cluster. */
 export const judgeFailovers = (shards: ReadonlyArray<ShardRoles>, preferredZone: string | undefined) => {
-  const [goals, counts] = [goalsFor(shards, preferredZone), countsOf(shards)]
+  const goals = goalsFor(shards, preferredZone)
+  const counts = countsOf(shards)
   return {
     /** Such as "host x holds 2 of 3 primaries", for the server's host and zone. */
     loadAt: (server: Role): ReadonlyArray<string> =>

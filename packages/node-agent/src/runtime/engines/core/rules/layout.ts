@@ -93,7 +93,8 @@ const describeLoss = (
   if (within.length === members.length)
     return `${members.length === 1 ? "the only known member is" : "all members are"} ${kind === "host" ? "on" : "in"} ${kind} ${name}, so its loss stops everything`
   const isLost = new Set(lost)
-  const [gone, halted] = [exposed.filter((group) => isLost.has(group)), exposed.filter((group) => !isLost.has(group))]
+  const gone = exposed.filter((group) => isLost.has(group))
+  const halted = exposed.filter((group) => !isLost.has(group))
   const effects = [
     ...(gone.length === 0 ? [] : [`lose every copy of ${groupNames(gone)}`]),
     ...(halted.length === 0 ? [] : [`stop ${groupNames(halted)}`])

@@ -5,7 +5,8 @@ import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
 import { type Change, readingAfter } from "../afterChange.ts"
 import type { Recorded } from "../recorded.ts"
 
-const [usual, bare] = [["app", "default"], ["default"]]
+const usual = ["app", "default"]
+const bare = ["default"]
 
 it.each([
   ["all have the same", {}, []],

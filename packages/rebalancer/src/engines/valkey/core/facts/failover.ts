@@ -22,7 +22,8 @@ export const failoverOf = (facts: ClusterFacts, shard: ClusterShard): Failover |
   const successor = successorIn(shard)
   if (successor === undefined) return undefined
   const silentMillis = Math.max(0, ...shard.primary.opinions.map(({ waitedMillis }) => waitedMillis))
-  const [obstacle, staleness] = [obstacleTo(facts, shard, successor), stalenessOf(successor, silentMillis)]
+  const obstacle = obstacleTo(facts, shard, successor)
+  const staleness = stalenessOf(successor, silentMillis)
   // After the node timeout, the news takes half as long again to spread, and the election about a second.
   const timeout = Number(successor.answer.settings?.["cluster-node-timeout"] ?? 15_000)
   const longestMillis = 1.5 * timeout + 2000

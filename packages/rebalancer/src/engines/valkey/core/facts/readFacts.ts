@@ -34,7 +34,8 @@ export const readFacts = (survey: Inspection): ClusterFacts => {
 }
 
 const serversIn = (survey: Inspection): ReadonlyArray<ClusterServer> => {
-  const [now, earlier] = [answersIn(survey), survey.earlier && answersIn(survey.earlier)]
+  const now = answersIn(survey)
+  const earlier = survey.earlier && answersIn(survey.earlier)
   const lines = Map.groupBy([...now.values()].flatMap(opinionsOf), ({ node }) => node.id)
   return survey.servers.flatMap((surveyed): ReadonlyArray<ClusterServer> => {
     const { id } = surveyed
@@ -67,7 +68,8 @@ const serversIn = (survey: Inspection): ReadonlyArray<ClusterServer> => {
 /** Where the server was found, or why it was not. */
 const addressesOf = (surveyed: SurveyedServer, survey: Inspection) => {
   const { address, answer, id, wrongAddress } = surveyed
-  const [name, failure] = [nameOf(surveyed, survey), failureOf(surveyed, survey)]
+  const name = nameOf(surveyed, survey)
+  const failure = failureOf(surveyed, survey)
   const entry = survey.entry?.answer.id === id ? survey.entry : undefined
   return {
     name,

@@ -34,7 +34,8 @@ export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["sta
 
 /** A replica that waits for its copy to begin is connected, but only its primary says so. */
 export const isLoadingCopy = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
-  const [own, ofPrimary] = [replica[when], primary[when]]
+  const own = replica[when]
+  const ofPrimary = primary[when]
   if (own === undefined || isLinked(own)) return false
   if (own.summary.isSyncing || ofPrimary === undefined) return own.summary.isSyncing
   return (

@@ -30,7 +30,8 @@ const movesOf = ({ answering, ownerOf }: ClusterFacts, open: ReadonlyArray<Prima
   return open
     .flatMap(({ node }) => node.moves ?? [])
     .flatMap(({ slot, to }) => {
-      const [source, target] = [byId.get(ownerOf(slot) ?? ""), byId.get(byId.get(to)?.primaryId ?? to)]
+      const source = byId.get(ownerOf(slot) ?? "")
+      const target = byId.get(byId.get(to)?.primaryId ?? to)
       return source === undefined || target === undefined || source === target ? [] : [{ slot, source, target }]
     })
 }

@@ -99,7 +99,8 @@ const isRefusingLogins = (primary: Server): boolean =>
  */
 const overrunsBuffer = (primary: Answering): boolean => {
   const counter = "client_output_buffer_limit_disconnections"
-  const [dropped, copies] = [countOf(primary.answer, counter), countOf(primary.answer, "sync_full")]
+  const dropped = countOf(primary.answer, counter)
+  const copies = countOf(primary.answer, "sync_full")
   return (riseOf(primary, counter) > 0 && copies > 1) || (Math.min(dropped, copies) >= 3 && 2 * dropped >= copies)
 }
 

@@ -14,8 +14,11 @@ const isComplete = (outline: string): boolean =>
 
 /** The complete statements at the beginning of the text, and what follows them. */
 export const splitStatements = (text: string): { statements: Array<Statement>; rest: string } => {
-  const [marks, statements] = [/[;'"`[]|--|\/\*/g, new Array<Statement>()]
-  let [start, at, outline] = [0, 0, ""]
+  const marks = /[;'"`[]|--|\/\*/g
+  const statements = new Array<Statement>()
+  let start = 0
+  let at = 0
+  let outline = ""
   for (let found = marks.exec(text); found !== null; found = marks.exec(text)) {
     const [mark] = found
     const closer = mark === ";" ? "" : (closers[mark] ?? mark)
