@@ -13,7 +13,7 @@ import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semap
 import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
 import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
 import { Planner } from "./Planner.ts"
-import type { DecidedPlan } from "./planner/core/explain.ts"
+import type { DecidedPlan } from "./planner/core/explain/explain.ts"
 import { PlannerOptions } from "./planner/PlannerOptions.ts"
 import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
 import { type DispatchState, makeDispatches } from "./sweep/dispatchMoves.ts"

@@ -9,7 +9,7 @@ export type {
 export { makeLeaderPlanner } from "./planner/core/leaders/leaderPlanner.ts"
 export { type Liveness, shouldKick } from "./sweep/core/liveness.ts"
 export { compareIds } from "./compat/nodedb/core/order.ts"
-export { diffPlans, type PlanDifference } from "./planner/core/diffPlans.ts"
+export { diffPlans, type PlanDifference } from "./planner/core/explain/diffPlans.ts"
 export { emptyFirst } from "./planner/core/emptyFirst.ts"
 export {
   type Alternative,
@@ -18,7 +18,7 @@ export {
   explainShard,
   type NodeExplanation,
   type ShardExplanation
-} from "./planner/core/explain.ts"
+} from "./planner/core/explain/explain.ts"
 export type {
   DimensionBalance,
   ExplainedPlan,
@@ -30,10 +30,10 @@ export type {
   ShardDrop,
   ShardMove,
   StayReason
-} from "./planner/core/plan.ts"
-export type { ConsideredMove } from "./planner/core/penalty.ts"
-export { sayDrop, sayHotNode, sayMove } from "./planner/core/sentences.ts"
-export type { PlannerSettings } from "./planner/core/settings.ts"
+} from "./planner/core/model/plan.ts"
+export type { ConsideredMove } from "./planner/core/model/penalty.ts"
+export { sayDrop, sayHotNode, sayMove } from "./planner/core/explain/sentences.ts"
+export type { PlannerSettings } from "./planner/core/model/settings.ts"
 export { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
 export {
   type ClusterSnapshot,
@@ -47,9 +47,9 @@ export {
   type SnapshotNode,
   type SnapshotShard,
   type Tenant
-} from "./planner/core/snapshot.ts"
+} from "./planner/core/model/snapshot.ts"
 export { type LoadChange, makeWarmPlanner, type WarmPlanner } from "./planner/core/warmPlanner.ts"
-export { type ClusterEdit, whatIf } from "./planner/core/whatIf.ts"
+export { type ClusterEdit, whatIf } from "./planner/core/model/whatIf.ts"
 export { countRequest, openRateWindow, type RateWindow, requestsPerSecond } from "./compat/nodedb/core/rateWindow.ts"
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"

@@ -1,11 +1,11 @@
 /** What earlier releases exported as `core/planner/writePlan`. */
-import { describePlan, describeRest, type Findings as Described } from "../planner/core/describePlan.ts"
-import { draftOf } from "../planner/core/draft.ts"
-import { place, standingOf } from "../planner/core/layout.ts"
-import type { ExplainedPlan, ShardDrop } from "../planner/core/plan.ts"
-import type { Mended } from "../planner/core/repair.ts"
-import { findStranded } from "../planner/core/unmet.ts"
-import { findUnsettled } from "../planner/core/unsettled.ts"
+import { describePlan, describeRest, type Findings as Described } from "../planner/core/explain/describePlan.ts"
+import { place, standingOf } from "../planner/core/model/layout.ts"
+import type { ExplainedPlan, ShardDrop } from "../planner/core/model/plan.ts"
+import { findStranded } from "../planner/core/model/unmet.ts"
+import { findUnsettled } from "../planner/core/model/unsettled.ts"
+import type { Mended } from "../planner/core/repair/repair.ts"
+import { draftOf } from "../planner/core/schedule/draft.ts"
 
 /** A search that has ended. */
 export interface Findings extends Described {

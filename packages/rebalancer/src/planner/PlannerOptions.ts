@@ -2,7 +2,7 @@
 import { withDefault, wrongOption } from "@coterie/membership/options"
 import { Schema } from "effect"
 
-import { defaultSettings } from "./core/settings.ts"
+import { defaultSettings } from "./core/model/settings.ts"
 
 const between = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }))
 const countBetween = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }))

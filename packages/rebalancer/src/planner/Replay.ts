@@ -2,7 +2,7 @@
 import { Effect, Schema } from "effect"
 
 import { SnapshotInvalid } from "../Planner.ts"
-import { type ClusterSnapshot, findSnapshotFault } from "./core/snapshot.ts"
+import { type ClusterSnapshot, findSnapshotFault } from "./core/model/snapshot.ts"
 
 /** JSON has only finite numbers, so an unreadable load and an absent limit are written as `null`. */
 const Numbers = Schema.Array(Schema.NullOr(Schema.Finite))

@@ -4,7 +4,7 @@
  */
 import { Context, type Effect, Schema } from "effect"
 
-import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+import type { ClusterSnapshot } from "../planner/core/model/snapshot.ts"
 
 /** The owners of the shards cannot be read. The next sweep tries again. */
 export class PlacementUnavailable extends Schema.TaggedError<PlacementUnavailable>()("PlacementUnavailable", {

@@ -2,8 +2,8 @@
 import { type LoopMetrics, makeLoopMetrics } from "@coterie/membership"
 import { Duration, Effect, Metric } from "effect"
 
-import type { DecidedPlan } from "../planner/core/explain.ts"
-import { mustBeEmptied } from "../planner/core/snapshot.ts"
+import type { DecidedPlan } from "../planner/core/explain/explain.ts"
+import { mustBeEmptied } from "../planner/core/model/snapshot.ts"
 import type { PlannedMove, ReplicaChange } from "./MigrationDispatcher.ts"
 import type { SkipReason } from "./SweepDecision.ts"
 

@@ -4,7 +4,7 @@ import { Effect, Option } from "effect"
 
 import { nothingDecided } from "../overrides/core/decided.ts"
 import { type Decided, Decisions } from "../overrides/Decisions.ts"
-import { withDrains } from "../planner/core/backlog.ts"
+import { withDrains } from "../planner/core/model/backlog.ts"
 import { onlyEmptying, targetOf } from "./core/steps.ts"
 import type { RebalancerOptions } from "./RebalancerOptions.ts"
 import { countFailure, dispatching, skip, type SweepOutcome, truncateDetail } from "./sweepSteps.ts"

@@ -3,9 +3,9 @@ import { fewOf } from "@coterie/election/rules"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
-import { listUndone } from "../planner/core/backlog.ts"
-import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
-import { sayUnreadable } from "../planner/core/unmet.ts"
+import { listUndone } from "../planner/core/model/backlog.ts"
+import type { ClusterSnapshot } from "../planner/core/model/snapshot.ts"
+import { sayUnreadable } from "../planner/core/model/unmet.ts"
 import { sayBackoff } from "./core/failures.ts"
 
 /** Logs a warning for each obstacle, and returns a clause for each. */

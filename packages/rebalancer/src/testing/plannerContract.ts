@@ -3,7 +3,7 @@ import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
 import { Planner } from "../Planner.ts"
-import { makeSnapshot, type NodeCondition } from "../planner/core/snapshot.ts"
+import { makeSnapshot, type NodeCondition } from "../planner/core/model/snapshot.ts"
 
 /** Twelve shards on a, b and c, four each; `c` is in the given condition, and `d` is active and empty. */
 const clusterWith = (condition: NodeCondition) =>

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 
+import { defaultSettings } from "../../src/planner/core/model/settings.ts"
 import { planShards } from "../../src/planner/core/planShards.ts"
-import { defaultSettings } from "../../src/planner/core/settings.ts"
 import { makePlannerThread } from "../../src/planner/PlannerThread.ts"
 import { clusterOf, times } from "../support/plans.ts"
 

@@ -1,10 +1,10 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
-import type { ExplainedPlan } from "../../src/planner/core/plan.ts"
+import type { ExplainedPlan } from "../../src/planner/core/model/plan.ts"
+import { randomBelow } from "../../src/planner/core/model/search.ts"
+import type { ClusterSnapshot } from "../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../src/planner/core/planShards.ts"
-import { randomBelow } from "../../src/planner/core/search.ts"
-import type { ClusterSnapshot } from "../../src/planner/core/snapshot.ts"
 import { makeSteadyPlanner } from "../../src/planner/core/steadyPlanner.ts"
 
 const count = 4096

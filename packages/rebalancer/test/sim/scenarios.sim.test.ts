@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import type { ClusterSnapshot } from "../../src/planner/core/snapshot.ts"
+import type { ClusterSnapshot } from "../../src/planner/core/model/snapshot.ts"
 import { loadsOf } from "../support/plans.ts"
 import { type Expectation, scenarios } from "./scenarios.ts"
 import { type Round, simulateRounds } from "./simulateRounds.ts"

@@ -1,5 +1,5 @@
 /** The scenario pack: clusters on which balancers are known to fail, and what must hold in each. */
-import type { SnapshotNode } from "../../src/planner/core/snapshot.ts"
+import type { SnapshotNode } from "../../src/planner/core/model/snapshot.ts"
 import type { Scenario, WorldShard } from "./simulateRounds.ts"
 
 /** What must be true of a scenario; rounds count from 0. */

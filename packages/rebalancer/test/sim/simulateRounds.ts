@@ -2,9 +2,14 @@
  * A cluster that lives on while the planner plans: loads change, nodes come and go, readings tremble and arrive late,
  * moves take time and may fail. The planner sees readings only; what is asserted is the truth.
  */
-import type { ExplainedPlan, ShardMove } from "../../src/planner/core/plan.ts"
-import type { PlannerSettings } from "../../src/planner/core/settings.ts"
-import { type ClusterSnapshot, makeSnapshot, type Pin, type SnapshotNode } from "../../src/planner/core/snapshot.ts"
+import type { ExplainedPlan, ShardMove } from "../../src/planner/core/model/plan.ts"
+import type { PlannerSettings } from "../../src/planner/core/model/settings.ts"
+import {
+  type ClusterSnapshot,
+  makeSnapshot,
+  type Pin,
+  type SnapshotNode
+} from "../../src/planner/core/model/snapshot.ts"
 import { makeSteadyPlanner } from "../../src/planner/core/steadyPlanner.ts"
 import { seededNoise, seededRandom } from "../support/seededNoise.ts"
 

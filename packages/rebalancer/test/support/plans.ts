@@ -1,8 +1,8 @@
 /** Small clusters for the planner, and what a plan makes of them. */
-import type { ExplainedPlan } from "../../src/planner/core/plan.ts"
+import type { ExplainedPlan } from "../../src/planner/core/model/plan.ts"
+import type { PlannerSettings } from "../../src/planner/core/model/settings.ts"
+import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../src/planner/core/planShards.ts"
-import type { PlannerSettings } from "../../src/planner/core/settings.ts"
-import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../src/planner/core/snapshot.ts"
 
 /** Shards of these loads by node, in one dimension: `{ a: [900, 10], b: [100] }`. */
 export const clusterOf = (

@@ -1,7 +1,7 @@
 /** Hosts and their coordinator without a network: every message is answered at once, and as JSON, as on the wire. */
-import type { Plan } from "../../src/planner/core/plan.ts"
+import type { Plan } from "../../src/planner/core/model/plan.ts"
+import type { ClusterSnapshot } from "../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../src/planner/core/planShards.ts"
-import type { ClusterSnapshot } from "../../src/planner/core/snapshot.ts"
 import { startCoordinator, stepCoordinator } from "../../src/shards/coordinator/core/coordinator.ts"
 import type { CoordinatorEvent, ShardDecisions } from "../../src/shards/coordinator/core/coordinatorState.ts"
 import type { Answer, SpaceSettings } from "../../src/shards/core/messages.ts"

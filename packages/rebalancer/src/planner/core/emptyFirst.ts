@@ -1,13 +1,13 @@
 /** Every planner empties dead, removed and draining nodes before it moves anything else, and gives those nodes nothing. */
-import { avoidedIn } from "./backoff.ts"
-import { dropCopy, handLead, type Layout, makeLayout, place } from "./layout.ts"
-import { netMoves } from "./netMoves.ts"
-import type { Plan, ShardMove } from "./plan.ts"
-import { rehome } from "./repair.ts"
-import { findRoomy, type Search } from "./search.ts"
-import { defaultSettings } from "./settings.ts"
-import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from "./snapshot.ts"
-import { findUnsettled } from "./unsettled.ts"
+import { avoidedIn } from "./model/backoff.ts"
+import { dropCopy, handLead, type Layout, makeLayout, place } from "./model/layout.ts"
+import type { Plan, ShardMove } from "./model/plan.ts"
+import { findRoomy, type Search } from "./model/search.ts"
+import { defaultSettings } from "./model/settings.ts"
+import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from "./model/snapshot.ts"
+import { findUnsettled } from "./model/unsettled.ts"
+import { rehome } from "./repair/repair.ts"
+import { netMoves } from "./schedule/netMoves.ts"
 
 /**
  * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns.

@@ -2,18 +2,18 @@
  * This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently
  * moved shards alone.
  */
-import { findMoved, type Owners, renumberOwners } from "./arrivals.ts"
-import { beginHistory, believeLoads, catchingUpIn, type LoadHistories, renumberHistory } from "./believedLoads.ts"
-import { lowerBounds } from "./bounds.ts"
-import { newNodes } from "./growByRuns.ts"
-import { findHotNodes } from "./hotNodes.ts"
-import { type Layout, makeLayout } from "./layout.ts"
-import type { ExplainedPlan, HotNode } from "./plan.ts"
+import { unease } from "./balance/trigger.ts"
+import { findHotNodes } from "./explain/hotNodes.ts"
+import { findMoved, type Owners, renumberOwners } from "./loads/arrivals.ts"
+import { beginHistory, believeLoads, catchingUpIn, type LoadHistories, renumberHistory } from "./loads/believedLoads.ts"
+import { hasSameObstacles, isMuchWorse, type Stuck, stuckIn } from "./loads/stuck.ts"
+import { lowerBounds } from "./model/bounds.ts"
+import { type Layout, makeLayout } from "./model/layout.ts"
+import type { ExplainedPlan, HotNode } from "./model/plan.ts"
+import { type PlannerSettings, withDefaults } from "./model/settings.ts"
+import type { ClusterSnapshot } from "./model/snapshot.ts"
 import { planLayout } from "./planShards.ts"
-import { type PlannerSettings, withDefaults } from "./settings.ts"
-import type { ClusterSnapshot } from "./snapshot.ts"
-import { hasSameObstacles, isMuchWorse, type Stuck, stuckIn } from "./stuck.ts"
-import { unease } from "./trigger.ts"
+import { newNodes } from "./runs/growByRuns.ts"
 
 /**
  * A balance may rest on few readings, and these flatter it: shards that read too high were the first to move. For so

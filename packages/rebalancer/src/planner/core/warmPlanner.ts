@@ -2,13 +2,13 @@
  * This planner is incremental. It keeps its sums and indexes between plans, so the cost of a plan depends on what has
  * changed. It needs one check per node to prove that nothing has to move.
  */
-import { lowerBounds } from "./bounds.ts"
-import { changeLoad, makeLayout, scaleFairShares } from "./layout.ts"
-import type { ExplainedPlan } from "./plan.ts"
+import { lowerBounds } from "./model/bounds.ts"
+import { changeLoad, makeLayout, scaleFairShares } from "./model/layout.ts"
+import type { ExplainedPlan } from "./model/plan.ts"
+import { type PlannerSettings, withDefaults } from "./model/settings.ts"
+import type { ClusterSnapshot } from "./model/snapshot.ts"
+import { sayUnmet } from "./model/unmet.ts"
 import { planLayout } from "./planShards.ts"
-import { type PlannerSettings, withDefaults } from "./settings.ts"
-import type { ClusterSnapshot } from "./snapshot.ts"
-import { sayUnmet } from "./unmet.ts"
 
 /** New loads of one shard, by dimension. */
 export interface LoadChange {

@@ -10,7 +10,7 @@ import { driveCore, leaseClock } from "@coterie/election/driveCore"
 import type { NodeId } from "@coterie/membership"
 import { Clock, Deferred, Effect, Exit, Random, type Scope } from "effect"
 
-import type { Plan } from "../../planner/core/plan.ts"
+import type { Plan } from "../../planner/core/model/plan.ts"
 import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { countDropped } from "../shardMessages.ts"
 import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator } from "./core/coordinator.ts"

@@ -3,9 +3,9 @@ import { reportDefect } from "@coterie/membership/keepRunning"
 import { Effect, Option, Scope } from "effect"
 
 import { makePlanner, Planner } from "../../Planner.ts"
-import type { Plan } from "../../planner/core/plan.ts"
+import type { Plan } from "../../planner/core/model/plan.ts"
+import type { ClusterSnapshot } from "../../planner/core/model/snapshot.ts"
 import { planShards } from "../../planner/core/planShards.ts"
-import type { ClusterSnapshot } from "../../planner/core/snapshot.ts"
 
 /**
  * The coordinator limits how many shards move at once, and a shard moves within milliseconds: plans are whole, and no

@@ -14,7 +14,7 @@
  */
 import { fewOf } from "@coterie/election/rules"
 
-import { accepts, type ClusterSnapshot, mustBeEmptied } from "../../planner/core/snapshot.ts"
+import { accepts, type ClusterSnapshot, mustBeEmptied } from "../../planner/core/model/snapshot.ts"
 import { renumber, type Step, targetOf } from "./steps.ts"
 
 /** Failures since the last success. */

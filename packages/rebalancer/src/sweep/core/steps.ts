@@ -1,7 +1,7 @@
 /** Turns a plan into the steps that may start now, and tells the next plan about the steps in progress. */
-import { waitingShards } from "../../planner/core/backoff.ts"
-import type { Plan } from "../../planner/core/plan.ts"
-import { type ClusterSnapshot, mustBeEmptied, nameOf, type PendingMove } from "../../planner/core/snapshot.ts"
+import { waitingShards } from "../../planner/core/model/backoff.ts"
+import type { Plan } from "../../planner/core/model/plan.ts"
+import { type ClusterSnapshot, mustBeEmptied, nameOf, type PendingMove } from "../../planner/core/model/snapshot.ts"
 import type { PlannedMove } from "./plannedMove.ts"
 import { waitsForDrops } from "./waitsForDrops.ts"
 

@@ -1,6 +1,6 @@
 /** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
-import { makeLayout } from "../../planner/core/layout.ts"
-import { capacitiesIn, type ClusterSnapshot, type SnapshotNode } from "../../planner/core/snapshot.ts"
+import { makeLayout } from "../../planner/core/model/layout.ts"
+import { capacitiesIn, type ClusterSnapshot, type SnapshotNode } from "../../planner/core/model/snapshot.ts"
 import type { PlannedMove } from "./plannedMove.ts"
 
 /** The CPU that the node reports itself, unless it is missing or unreadable. */

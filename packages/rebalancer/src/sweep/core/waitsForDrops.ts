@@ -9,9 +9,9 @@
  * tenant may be losing a copy on its target, or if a node would exceed a limit while the dropped copies are still
  * there.
  */
-import { makeLayout } from "../../planner/core/layout.ts"
-import { copiesOf } from "../../planner/core/pending.ts"
-import type { ClusterSnapshot, PendingMove } from "../../planner/core/snapshot.ts"
+import { makeLayout } from "../../planner/core/model/layout.ts"
+import { copiesOf } from "../../planner/core/model/pending.ts"
+import type { ClusterSnapshot, PendingMove } from "../../planner/core/model/snapshot.ts"
 
 /**
  * Returns whether a move must wait for the shards in `dropping`. It counts the moves that it has let through as

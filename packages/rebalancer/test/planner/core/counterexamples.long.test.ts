@@ -1,7 +1,7 @@
 /** Clusters on which simple planners go wrong: each states what is achievable, and that is what the planner must reach. */
 import { assert, describe, it } from "@effect/vitest"
 
-import { makeSnapshot } from "../../../src/planner/core/snapshot.ts"
+import { makeSnapshot } from "../../../src/planner/core/model/snapshot.ts"
 import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
 import { afterPlan, clusterOf, loadsOf, planUnlimited, settle, times } from "../../support/plans.ts"
 import { seededNoise, seededRandom } from "../../support/seededNoise.ts"

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { diffPlans } from "../../../src/planner/core/diffPlans.ts"
-import { explainNode, explainShard } from "../../../src/planner/core/explain.ts"
-import { sayHotNode } from "../../../src/planner/core/sentences.ts"
-import { whatIf } from "../../../src/planner/core/whatIf.ts"
+import { diffPlans } from "../../../src/planner/core/explain/diffPlans.ts"
+import { explainNode, explainShard } from "../../../src/planner/core/explain/explain.ts"
+import { sayHotNode } from "../../../src/planner/core/explain/sentences.ts"
+import { whatIf } from "../../../src/planner/core/model/whatIf.ts"
 import { afterPlan, clusterOf, loadsOf, planUnlimited, times } from "../../support/plans.ts"
 
 const giant = clusterOf({ n1: times(10, 10), n2: times(10, 10), n3: [500] })

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { fullness, makeLayout } from "../../../src/planner/core/layout.ts"
-import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../../src/planner/core/snapshot.ts"
+import { fullness, makeLayout } from "../../../src/planner/core/model/layout.ts"
+import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../../src/planner/core/model/snapshot.ts"
 import { settle } from "../../support/plans.ts"
 import { seededRandom } from "../../support/seededNoise.ts"
 

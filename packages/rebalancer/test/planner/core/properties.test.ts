@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { type ClusterSnapshot, makeSnapshot } from "../../../src/planner/core/snapshot.ts"
+import { type ClusterSnapshot, makeSnapshot } from "../../../src/planner/core/model/snapshot.ts"
 import { followPlans } from "../../support/followPlans.ts"
 import { afterPlan, loadsOf, planUnlimited } from "../../support/plans.ts"
 import { seededRandom } from "../../support/seededNoise.ts"

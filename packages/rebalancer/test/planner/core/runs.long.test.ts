@@ -1,9 +1,9 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
-import type { ExplainedPlan } from "../../../src/planner/core/plan.ts"
+import type { ExplainedPlan } from "../../../src/planner/core/model/plan.ts"
+import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../../src/planner/core/planShards.ts"
-import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../../src/planner/core/snapshot.ts"
 import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
 
 const whole = { maxMoves: 16_384, movesPerNode: 16_384 }

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { makeSnapshot } from "../../../src/planner/core/snapshot.ts"
+import { makeSnapshot } from "../../../src/planner/core/model/snapshot.ts"
 import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
 import { seededNoise } from "../../support/seededNoise.ts"
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { type ClusterSnapshot, findSnapshotFault, type Tenant } from "../../../src/planner/core/snapshot.ts"
+import { type ClusterSnapshot, findSnapshotFault, type Tenant } from "../../../src/planner/core/model/snapshot.ts"
 import { afterPlan, clusterOf, loadsOf, planUnlimited, times } from "../../support/plans.ts"
 import { seededRandom } from "../../support/seededNoise.ts"
 

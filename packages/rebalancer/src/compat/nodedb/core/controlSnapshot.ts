@@ -1,12 +1,12 @@
 /** The control state as a planner sees it, and a planner's moves as the control state needs them. */
-import type { ShardMove } from "../../../planner/core/plan.ts"
+import type { ShardMove } from "../../../planner/core/model/plan.ts"
 import {
   accepts,
   type ClusterSnapshot,
   makeSnapshot,
   type NodeCondition,
   type SnapshotNode
-} from "../../../planner/core/snapshot.ts"
+} from "../../../planner/core/model/snapshot.ts"
 import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
 import type { ControlState } from "./controlState.ts"
 import { compareIds } from "./order.ts"

@@ -1,6 +1,6 @@
 /** The load planner of the `nodedbCompat` policy for any snapshot: each shard is a group of its own. */
-import type { Plan } from "../../../planner/core/plan.ts"
-import { accepts, type ClusterSnapshot } from "../../../planner/core/snapshot.ts"
+import type { Plan } from "../../../planner/core/model/plan.ts"
+import { accepts, type ClusterSnapshot } from "../../../planner/core/model/snapshot.ts"
 import { type LoadPlanOptions, type NodeScore, planByScore } from "./loadPlan.ts"
 import type { Group, RoutingTable } from "./routing.ts"
 import { activeTopology } from "./topology.ts"

@@ -1,5 +1,5 @@
 /** A cluster as the planner sees it. */
-import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/snapshot.ts"
+import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/model/snapshot.ts"
 import type { ClusterView } from "./clusterView.ts"
 import type { JobRules } from "./jobLimits.ts"
 import { firstJobKeys, slotKeysMax } from "./pause.ts"

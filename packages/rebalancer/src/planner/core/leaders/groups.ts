@@ -1,5 +1,5 @@
 /** These types describe the input and the goals of the planner that spreads the leaders of consensus groups. */
-import type { SnapshotNode } from "../snapshot.ts"
+import type { SnapshotNode } from "../model/snapshot.ts"
 
 /** A group with one leader among its voters, such as a NATS stream. */
 export interface LeaderGroup {

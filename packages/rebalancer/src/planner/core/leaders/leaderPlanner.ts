@@ -2,8 +2,8 @@
  * This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved
  * leaders alone.
  */
-import { makeLayout } from "../layout.ts"
-import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "../steadiness.ts"
+import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "../loads/steadiness.ts"
+import { makeLayout } from "../model/layout.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
 import { planLeaders } from "./planLeaders.ts"
 

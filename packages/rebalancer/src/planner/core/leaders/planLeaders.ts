@@ -3,7 +3,7 @@
  * A leader goes only to a voter that is active and where a write costs at most `maxDetour` more than at the group's
  * best place.
  */
-import { mustBeEmptied } from "../snapshot.ts"
+import { mustBeEmptied } from "../model/snapshot.ts"
 import { evenLeaders } from "./evenLeaders.ts"
 import { evenWrites, evenWritesFreely } from "./evenWrites.ts"
 import type { LeaderHandOver, LeaderHandOverCause, LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"

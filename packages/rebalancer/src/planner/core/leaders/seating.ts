@@ -2,7 +2,7 @@
  * The seating is the working copy in which the planner tries out placements of leaders. It identifies groups and nodes
  * by index.
  */
-import { mustBeEmptied } from "../snapshot.ts"
+import { mustBeEmptied } from "../model/snapshot.ts"
 import type { LeaderGroup, LeaderReading, LeaderSettings } from "./groups.ts"
 
 /** Who leads what, now and in the plan; `place`, `leaders` and `writes` change. */

@@ -2,8 +2,8 @@
  * State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the
  * cluster.
  */
-import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
-import type { ClusterSnapshot } from "../../../planner/core/snapshot.ts"
+import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
+import type { ClusterSnapshot } from "../../../planner/core/model/snapshot.ts"
 import type { Answer, Ask, Renewal } from "../../core/messages.ts"
 import type { Space } from "./space.ts"
 

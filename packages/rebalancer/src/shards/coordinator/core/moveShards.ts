@@ -5,7 +5,7 @@
  * A shard is granted in the response to a renewal of its next owner, and never earlier, so there is no unused grant
  * that would have to expire.
  */
-import type { MoveCause, ShardMove } from "../../../planner/core/plan.ts"
+import type { MoveCause, ShardMove } from "../../../planner/core/model/plan.ts"
 import { nextToken } from "../../core/fencingToken.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"

@@ -1,6 +1,6 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
-import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
-import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/snapshot.ts"
+import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
+import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/model/snapshot.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"

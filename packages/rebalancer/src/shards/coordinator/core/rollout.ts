@@ -6,7 +6,7 @@
  * A rollout begins when a host stops while a much younger one runs. Once hosts have ceased to come and go, the planner
  * evens out what is left.
  */
-import type { ShardMove } from "../../../planner/core/plan.ts"
+import type { ShardMove } from "../../../planner/core/model/plan.ts"
 import type { Renewal } from "../../core/messages.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"

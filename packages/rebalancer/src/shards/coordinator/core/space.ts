@@ -2,7 +2,7 @@
  * What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of
  * each shard.
  */
-import type { MoveCause, ShardMove } from "../../../planner/core/plan.ts"
+import type { MoveCause, ShardMove } from "../../../planner/core/model/plan.ts"
 import type { HostCopies } from "../../core/copyMessages.ts"
 import type { HostReport, HostWork, Renewal, SpaceSettings } from "../../core/messages.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"

@@ -2,7 +2,7 @@
  * When the planner runs: after hosts have joined, left or changed, until nothing is left to move, and periodically if
  * loads are measured.
  */
-import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
+import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf, mayTake } from "./hostCondition.ts"

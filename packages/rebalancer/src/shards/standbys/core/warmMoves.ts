@@ -2,7 +2,7 @@
  * Moves a shard with state: its target loads it as a learner while the owner keeps working. `reconcileCopies.ts` has an
  * example.
  */
-import type { ShardMove } from "../../../planner/core/plan.ts"
+import type { ShardMove } from "../../../planner/core/model/plan.ts"
 import { want } from "../../coordinator/core/askToRenew.ts"
 import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
 import { conditionOf, mayTake } from "../../coordinator/core/hostCondition.ts"

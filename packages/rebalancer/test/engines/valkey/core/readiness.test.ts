@@ -3,8 +3,8 @@ import { assert, describe, it } from "vitest"
 import { readEquipment } from "../../../../src/engines/valkey/core/equipment.ts"
 import { type Candidate, readinessOf } from "../../../../src/engines/valkey/core/readiness.ts"
 import { withWaits } from "../../../../src/engines/valkey/core/snapshotOf.ts"
+import { findSnapshotFault, makeSnapshot } from "../../../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../../../src/planner/core/planShards.ts"
-import { findSnapshotFault, makeSnapshot } from "../../../../src/planner/core/snapshot.ts"
 
 const following = "slave0:ip=10.0.0.9,port=6379,state=online,offset=0,lag=0\r\n"
 

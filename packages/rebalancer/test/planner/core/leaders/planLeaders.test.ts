@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 
 import type { LeaderGroup, LeaderPlan, LeaderReading } from "../../../../src/planner/core/leaders/groups.ts"
 import { planLeaders } from "../../../../src/planner/core/leaders/planLeaders.ts"
-import type { NodeCondition } from "../../../../src/planner/core/snapshot.ts"
+import type { NodeCondition } from "../../../../src/planner/core/model/snapshot.ts"
 import { seededRandom } from "../../../support/seededNoise.ts"
 
 const settings = { maxDetour: 10 }

@@ -1,0 +1,70 @@
+/** Fills nearly empty nodes, such as one that has just joined, with one shard at a time from the fullest nodes. */
+import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "../model/layout.ts"
+import { mayBalance } from "../model/rules.ts"
+import type { Search } from "../model/search.ts"
+import { isWorthCopying } from "./copyCost.ts"
+
+/** Fills each node that is below `from` until it reaches `upTo`, or nobody has a shard that would be better off there. */
+export const fillEmpty = (search: Search, from: number, upTo: number): void => {
+  const { layout } = search
+  for (let node = 0; node < layout.nodes; node++) {
+    if (layout.open[node] === 0 || fullness(layout, node) >= from) continue
+    const drained = new Uint8Array(layout.nodes)
+    drained[node] = 1
+    while (fullness(layout, node) < upTo && search.effort > 0) {
+      const donor = fullestDonor(search, drained)
+      if (donor < 0 || fullness(layout, donor) <= fullness(layout, node)) break
+      const row = bestGift(search, donor, node)
+      if (row < 0) drained[donor] = 1
+      else place(layout, row, node)
+    }
+  }
+}
+
+const fullestDonor = (search: Search, drained: Uint8Array): number => {
+  const { layout } = search
+  let fullest = -1
+  let most = 0
+  for (let node = 0; node < layout.nodes; node++) {
+    const ratio = layout.open[node] === 1 && drained[node] === 0 ? fullness(layout, node) : 0
+    if (ratio <= most) continue
+    most = ratio
+    fullest = node
+  }
+  search.effort -= layout.nodes * layout.dimensions
+  return fullest
+}
+
+/** The largest copy with which the new node does not become fuller than the donor is without it; -1 for none. */
+const bestGift = (search: Search, donor: number, node: number): number => {
+  const { layout } = search
+  const rows = copiesAt(layout, donor)
+  search.effort -= rows.length * layout.dimensions
+  let best = -1
+  let largest = 0
+  for (const row of rows) {
+    const size = sizeAt(layout, row, node)
+    if (size <= largest || layout.rules.resting[Math.floor(row / layout.copies)] === 1) continue
+    const isFair = fullnessWith(layout, node, row, 1) <= Math.max(fullnessWith(layout, donor, row, -1), search.goal)
+    if (
+      !isFair ||
+      fullnessWith(layout, node, row, 1) >= fullness(layout, donor) ||
+      !mayBalance(layout, row, node) ||
+      !isWorthCopying(layout, row, node)
+    )
+      continue
+    largest = size
+    best = row
+  }
+  return best
+}
+
+const sizeAt = (layout: Layout, row: number, node: number): number => {
+  const loads = loadsOf(layout, row)
+  const first = firstLoadOf(layout, row)
+  let size = 0
+  for (let d = 0; d < layout.dimensions; d++) {
+    size = Math.max(size, loads[first + d]! * layout.perShare[node * layout.dimensions + d]!)
+  }
+  return size
+}

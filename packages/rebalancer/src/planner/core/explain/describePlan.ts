@@ -1,0 +1,151 @@
+/** Turns the result of the search into a plan: the moves with their reasons, what they achieve, and what stays as it is. */
+import type { Bounds } from "../model/bounds.ts"
+import type { Layout } from "../model/layout.ts"
+import type { ExplainedPlan, MoveCause, PlannedShardMove, ShardDrop } from "../model/plan.ts"
+import type { PlannerSettings } from "../model/settings.ts"
+import { type ClusterSnapshot, nameOf } from "../model/snapshot.ts"
+import { sayUnmet, sayUnreadable } from "../model/unmet.ts"
+import type { Schedule } from "../schedule/schedule.ts"
+import { findHotNodes } from "./hotNodes.ts"
+import { planId } from "./planId.ts"
+import { sayHotNode } from "./sentences.ts"
+
+/** A search that has ended. */
+export interface Findings {
+  readonly snapshot: ClusterSnapshot
+  readonly layout: Layout
+  readonly bounds: Bounds
+  readonly settings: PlannerSettings
+  /** Loads of the nodes before anything moved. */
+  readonly initialLoad: Float64Array
+  /** Whether all copies weigh the same, and were balanced by their number. */
+  readonly hasCounts?: boolean
+  /** Whether the loads are too uncertain to balance by. */
+  readonly isUncertain: boolean
+}
+
+/** What a plan does, and what it leaves. */
+export interface Decided extends Pick<ExplainedPlan, "remaining" | "stranded"> {
+  readonly drops: ReadonlyArray<ShardDrop> | undefined
+  readonly scheduled: Schedule
+  readonly causeOf: (shard: number, from: number) => MoveCause
+}
+
+/** The plan that leads to the layout found, or towards it. */
+export const describePlan = (
+  findings: Findings,
+  { causeOf, drops, remaining, scheduled, stranded }: Decided
+): ExplainedPlan => {
+  const achieved = achievementOf(findings, scheduled.load, remaining > 0)
+  return {
+    id: planId(achieved.balance, scheduled, drops ?? []),
+    moves: writeMoves(findings, { scheduled, causeOf }),
+    ...(drops && { drops }),
+    rest: undefined,
+    remaining,
+    ...achieved,
+    stranded
+  }
+}
+
+const writeMoves = (
+  findings: Findings,
+  { causeOf, scheduled: { fullness, moves, order, wave } }: Pick<Decided, "causeOf" | "scheduled">
+): ReadonlyArray<PlannedShardMove> => {
+  const { nodes, shards } = findings.snapshot
+  const { from, isHandOver, shard, to } = moves
+  const written: Array<PlannedShardMove> = []
+  for (const index of order) {
+    const source = { before: fullness[index * 4]!, after: fullness[index * 4 + 1]! }
+    const wanted = shards.wanted?.[shard[index]!] ?? 0
+    written.push({
+      shard: shard[index]!,
+      ...nameOf(findings.snapshot, shard[index]!),
+      ...(wanted > 0 ? { wanted } : {}),
+      kind: isHandOver[index] === 1 ? "leader" : "replica",
+      from: nodes[from[index]!]?.id,
+      to: nodes[to[index]!]!.id,
+      cause: causeOf(shard[index]!, from[index]!),
+      wave: wave[index]!,
+      source: from[index]! < 0 ? undefined : source,
+      target: { before: fullness[index * 4 + 2]!, after: fullness[index * 4 + 3]! }
+    })
+  }
+  return written
+}
+
+/** The plan of a cluster in which nothing moves. Without `left`, all constraints are known to be met. */
+export const describeRest = (
+  findings: Findings,
+  left?: Pick<ExplainedPlan, "remaining" | "stranded">
+): ExplainedPlan => {
+  const { initialLoad, layout, snapshot } = findings
+  const { remaining = 0, stranded = [] } = left ?? {}
+  const achieved = achievementOf(findings, initialLoad, false)
+  const unreadable = layout.unreadable.includes(1) ? sayUnreadable(snapshot) : undefined
+  const unmet = remaining > 0 ? waiting : ((left && sayUnmet(layout, snapshot, stranded)) ?? unreadable)
+  return {
+    id: planId(achieved.balance),
+    moves: [],
+    ...(snapshot.shards.wanted && { drops: [] }),
+    rest: reasonToRest(findings, achieved, unmet),
+    remaining,
+    ...achieved,
+    stranded
+  }
+}
+
+const waiting = "the remaining moves are waiting for the moves in progress"
+
+type Achievement = Pick<ExplainedPlan, "balance" | "hot" | "unreadable">
+
+/** What the loads of the nodes come to when they end up as `load`. */
+const achievementOf = (
+  { bounds, hasCounts = false, initialLoad, isUncertain, layout, settings, snapshot }: Findings,
+  load: Float64Array,
+  isCut: boolean
+): Achievement => ({
+  balance: snapshot.dimensions.map((dimension, d) => ({
+    dimension,
+    before: fullestRatio(layout, initialLoad, d),
+    after: fullestRatio(layout, load, d),
+    bound: bounds.fullest[d]!
+  })),
+  hot: findHotNodes(layout, load, {
+    ids: snapshot.nodes.map(({ id }) => id),
+    dimensions: snapshot.dimensions,
+    names: snapshot.shards.names,
+    hasCounts,
+    hotFrom: 1 + settings.start,
+    isCut,
+    isUncertain
+  }),
+  unreadable: snapshot.nodes.flatMap(({ condition, id }, node) =>
+    condition === "active" && layout.unreadable[node] === 1 ? [id] : []
+  )
+})
+
+const fullestRatio = ({ dimensions, nodes, open, perShare }: Layout, load: Float64Array, d: number): number => {
+  let most = 0
+  for (let node = 0; node < nodes; node++) {
+    const index = node * dimensions + d
+    if (open[node] === 1) most = Math.max(most, load[index]! * perShare[index]!)
+  }
+  return most
+}
+
+const reasonToRest = (
+  { layout, settings }: Pick<Findings, "layout" | "settings">,
+  { balance, hot }: Achievement,
+  unmet: string | undefined
+): ExplainedPlan["rest"] => {
+  if (!layout.open.includes(1)) return { _tag: "noEligibleTarget" }
+  const fullest = Math.max(...balance.map(({ before }) => before))
+  const [hottest] = hot
+  // An unmet constraint says more than a hot node for which no particular reason is known.
+  const isUnmetFirst = unmet === waiting || (unmet !== undefined && hottest?.reason._tag === "noBetterHome")
+  const detail = hottest === undefined || isUnmetFirst ? unmet : sayHotNode(hottest)
+  if (detail !== undefined) return { _tag: "nothingToMove", detail }
+  if (fullest === 0) return { _tag: "idle" }
+  return { _tag: "balanced", spread: fullest - 1, allowed: Math.max(settings.start, fullest - 1) }
+}

@@ -1,0 +1,152 @@
+/**
+ * Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller
+ * steps that do.
+ */
+import { type Imbalance, isProgress, rounding } from "../balance/progress.ts"
+import type { Decided } from "../explain/describePlan.ts"
+import { type Layout, restore, standingOf } from "../model/layout.ts"
+import type { MoveCause } from "../model/plan.ts"
+import { type Search, startSearch } from "../model/search.ts"
+import type { PlannerSettings } from "../model/settings.ts"
+import type { ClusterSnapshot } from "../model/snapshot.ts"
+import { countMisplaced, findStranded } from "../model/unmet.ts"
+import type { Unsettled } from "../model/unsettled.ts"
+import { type Mended, repair, repairs, urgentRepairs } from "../repair/repair.ts"
+import { netMoves } from "./netMoves.ts"
+import { type Allowance, loadAfter, schedule } from "./schedule.ts"
+
+/** What the drafts of one plan share. Searches change `layout`, and `before` stays as the drops leave it. */
+export interface Task {
+  readonly snapshot: ClusterSnapshot
+  readonly layout: Layout
+  readonly before: Layout
+  readonly settings: PlannerSettings
+  readonly unsettled: Unsettled
+  readonly imbalance: Imbalance
+  /** Balances with steps that need no other step. */
+  readonly balanceSingly: (search: Search) => void
+}
+
+/** Why the search moved the copies, and whether it gathered them into runs. */
+interface SearchOutcome {
+  readonly mended: Mended
+  readonly hasRuns?: boolean
+}
+
+type Draft = Pick<Decided, "causeOf" | "scheduled">
+
+/** The moves towards `layout`, as the search has left it. It may change `layout` again. */
+export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
+  const { layout, snapshot } = task
+  if ((snapshot.failed?.length ?? 0) === 0) return draftInOrder(task, searched)
+  const found = standingOf(layout)
+  const draft = draftInOrder(task, searched)
+  if (draft.scheduled.order.length > 0) return draft
+  // The other moves are of no use unless one that has failed goes first.
+  restore(layout, found)
+  return draftInOrder({ ...task, snapshot: { ...snapshot, failed: [] } }, searched)
+}
+
+const draftInOrder = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
+  const { before, layout, snapshot, unsettled } = task
+  const stranded = findStranded(layout, snapshot)
+  const whole = draftOf(task, searched)
+  const { count } = whole.scheduled.moves
+  const isGood = () => isUseful(task, whole) && !postponesRepairs(task, whole) && startsWell(task, whole)
+  const draft = count === 0 || isGood() ? whole : draftStepwise(task)
+  const made = draft.scheduled.order.length
+  // Only a move that is made, or is in progress, can make the other moves possible.
+  const isStuck = count > 0 && made + unsettled.shards.size === 0
+  return isStuck
+    ? { ...draft, remaining: 0, stranded: findStranded(before, snapshot) }
+    : { ...draft, remaining: Math.max(0, count - made), stranded }
+}
+
+type Drafted = Omit<Task, "balanceSingly" | "imbalance">
+
+/** The moves towards `layout` that are possible and that one plan may hold. */
+export const draftOf = (
+  task: Drafted,
+  { hasRuns = false, mended }: SearchOutcome,
+  isWorthIt?: Allowance["isWorthIt"]
+): Draft => {
+  const { before, layout, settings, unsettled } = task
+  const causeOf = causesIn(task, mended)
+  const scheduled = schedule(layout, before.load, netMoves(layout), {
+    before,
+    maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
+    movesPerNode: settings.movesPerNode,
+    firstWaveMax: settings.maxMoves,
+    failed: task.snapshot.failed,
+    unsettled,
+    hasRuns,
+    isWorthIt,
+    isRepair: (shard, from) => causeOf(shard, from) !== "balance"
+  })
+  return { causeOf, scheduled }
+}
+
+/** Returns why a shard moves off a node. */
+const causesIn =
+  ({ before: { dimensions, load, rules }, snapshot }: Drafted, mended: Mended) =>
+  (shard: number, from: number): MoveCause => {
+    if (from < 0) return "orphaned"
+    const { condition, limit } = snapshot.nodes[from]!
+    if (condition === "dead" || condition === "removed" || condition === "draining") return condition
+    const cause = mended.get(shard)
+    // Another copy of the same shard may move for balance, or for its pin.
+    if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true) return cause
+    if (rules.pins.has(shard)) return "pinned"
+    return cause === undefined || cause === "limit" ? "balance" : cause
+  }
+
+/** A whole plan that puts copies where they belong is useful, whatever it does to the balance. */
+const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
+  isProgress(before, scheduled, imbalance) ||
+  (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
+
+/**
+ * Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room
+ * that an earlier plan made for them.
+ */
+const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean => {
+  const needsHome = (from: number): boolean => before.closing[from] !== 0
+  return (
+    unsettled.shards.size === 0 &&
+    moves.from.subarray(0, moves.count).some(needsHome) &&
+    !order.some((index) => needsHome(moves.from[index]!))
+  )
+}
+
+/** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
+const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { scheduled }: Draft): boolean => {
+  if (movesAtOnce === undefined) return true
+  const order = scheduled.order.subarray(0, movesAtOnce).filter((index) => scheduled.wave[index] === 0)
+  if (order.length === scheduled.order.length) return true
+  // A shard rests after a handover, so the move that the handover prepares may never follow.
+  const { isHandOver, shard } = scheduled.moves
+  const prepares = order.some((index) => isHandOver[index] === 1 && shard[index + 1] === shard[index])
+  if (order.length < Math.max(1, movesAtOnce) && !prepares) return true
+  return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
+}
+
+/** One kind of repair alone, or else moves that each improve the balance. */
+const draftStepwise = (task: Task): Draft => {
+  const { balanceSingly, before, imbalance, layout, settings } = task
+  for (const kind of repairs) {
+    restore(layout, before)
+    const draft = draftOf(task, { mended: repair(startSearch(layout, settings), false, [kind]) })
+    if (draft.scheduled.order.length > 0) return draft
+  }
+  restore(layout, before)
+  const search = startSearch(layout, settings)
+  // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its third will go to the
+  // empty node d, balancing must not fill d meanwhile.
+  if (task.unsettled.shards.size > 0) repair(search, false, urgentRepairs)
+  balanceSingly(search)
+  return draftOf(
+    task,
+    { mended: new Map() },
+    (from, to, nodes) => nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
+  )
+}

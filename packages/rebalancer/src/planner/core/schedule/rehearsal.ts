@@ -1,0 +1,44 @@
+/**
+ * Checks tenants, failure domains and penalties for each move of a plan. The search has checked its own steps, but a
+ * plan merges and reorders them.
+ */
+import { handLead, type Layout, place, standingOf } from "../model/layout.ts"
+import { mayBalance, mayHold } from "../model/rules.ts"
+import type { NetMoves } from "./netMoves.ts"
+
+export interface Rehearsal {
+  /** Whether the move is allowed after those that were made. */
+  readonly allows: (index: number, isRepair: boolean) => boolean
+  readonly make: (index: number) => void
+}
+
+/** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
+export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | undefined => {
+  const { copies, guests, rules } = before
+  if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined) return undefined
+  const layout: Layout = {
+    ...before,
+    ...standingOf(before),
+    // These rules need no loads, and looking up each shard's load is slow in a large cluster.
+    dimensions: 0,
+    guests: guests.map(() => []),
+    rules: { ...rules, limits: undefined }
+  }
+  /** The copy that moves, or that takes the lead. */
+  const rowOf = (index: number): number => {
+    const node = moves.isHandOver[index] === 1 ? moves.to[index]! : moves.from[index]!
+    return layout.home.indexOf(node, moves.shard[index]! * copies)
+  }
+  return {
+    allows: (index, isRepair) => {
+      if (moves.isHandOver[index] === 1) return true
+      const row = rowOf(index)
+      const to = moves.to[index]!
+      return isRepair ? mayHold(layout, row, to) : mayBalance(layout, row, to)
+    },
+    make: (index) => {
+      if (moves.isHandOver[index] === 1) handLead(layout, rowOf(index))
+      else place(layout, rowOf(index), moves.to[index]!)
+    }
+  }
+}
