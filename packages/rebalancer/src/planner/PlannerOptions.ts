@@ -25,8 +25,8 @@ export const PlannerOptions = Schema.Struct({
    */
   maxMoves: Schema.optionalKey(countBetween(1, 1_000_000)),
   /**
-   * How many moves may enter one node at a time, and how many may leave it unless it is dead or removed. Repairs spread
-   * over the nodes that have a turn left. 1 to 100,000. Default 256.
+   * How many moves may enter one node at a time, and how many may leave it unless it is dead or removed. Handovers and
+   * copies are counted separately. Repairs spread over the nodes that have a turn left. 1 to 100,000. Default 256.
    */
   movesPerNode: withDefault(countBetween(1, 100_000), defaultSettings.movesPerNode),
   /** Breaks ties. The same snapshot, options and seed give the same plan on every machine. Default 1. */

@@ -110,7 +110,8 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
     demand(moves.length < (settings.maxMoves ?? Infinity), () => "maxMoves is exceeded")
     for (const end of step.from === undefined || isGone(cluster, step.from) ? ["to"] : ["from", "to"])
       demand(
-        moves.filter((move) => move[end] === step[end]).length < (settings.movesPerNode ?? 256),
+        moves.filter(({ kind = "replica", ...move }) => kind === step.kind && move[end] === step[end]).length <
+          (settings.movesPerNode ?? 256),
         () => `too many moves ${end} ${step[end]}`
       )
     checkWave({ ...cluster, pending: moves }, [step], settings)

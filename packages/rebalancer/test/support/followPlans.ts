@@ -86,7 +86,11 @@ export const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
   const { pending = [] } = cluster
   for (const { id, limit = [] } of cluster.nodes) {
     for (const end of isGone(cluster, id) ? ["to"] : ["from", "to"])
-      demand(moves.filter((move) => move[end] === id).length <= movesPerNode, () => `too many moves ${end} ${id}`)
+      for (const kind of ["leader", "replica"])
+        demand(
+          moves.filter((move) => move.kind === kind && move[end] === id).length <= movesPerNode,
+          () => `too many ${kind} moves ${end} ${id}`
+        )
     for (const [d, most] of limit.entries()) {
       const peak = peakOn(cluster, [...moves, ...pending], id, d)
       demand(peak <= Math.max(most, peakOn(cluster, pending, id, d)), () => `${id} carries ${peak} of ${most}`)

@@ -30,6 +30,16 @@ export const countCopies = (replicas: Int32Array, width: number, shard: number):
   return count
 }
 
+/** A handover between copies exchanges them. A move replaces one, and for a while the shard has both. */
+const hasSurplus = (copies: Int32Array, wanted: number): boolean =>
+  wanted > 0 && copies.filter((node) => node >= 0).length > wanted
+
+/** Whether a pending move between these nodes only hands the lead over. */
+export const handsOver = (shards: ShardColumns, shard: number, ends: ReadonlyArray<number>): boolean => {
+  const copies = copiesOf(shards, shards.replicas, shard)
+  return ends.every((node) => node >= 0 && copies.includes(node)) && !hasSurplus(copies, shards.wanted?.[shard] ?? 0)
+}
+
 const finishAddition = (copies: Int32Array, target: number, wanted: number): void => {
   const isNewOwner = wanted === 0 && (copies[0]! < 0 || copies.length === 1)
   if (isNewOwner) finishMove(copies, { giver: 0, target, wanted })
@@ -42,8 +52,7 @@ const finishMove = (
   { giver, target, wanted }: Readonly<Record<"giver" | "target" | "wanted", number>>
 ): void => {
   const taker = copies.indexOf(target)
-  // A handover between copies exchanges them. A move replaces one, and for a while the shard has both.
-  const hasBoth = wanted > 0 && copies.filter((node) => node >= 0).length > wanted
+  const hasBoth = hasSurplus(copies, wanted)
   // The reading shows the handover as done already.
   if (taker === 0 && !hasBoth) return
   if (taker >= 0) copies[taker] = hasBoth ? -1 : copies[giver]!

@@ -17,7 +17,7 @@ export interface PlannerSettings {
   readonly maxMoves?: number
   /**
    * Moves that may enter, and that may leave, one node in one wave. Any number may leave a dead or removed node.
-   * Default 256.
+   * Handovers and copies are counted separately. Default 256.
    */
   readonly movesPerNode: number
   /**

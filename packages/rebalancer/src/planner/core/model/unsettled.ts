@@ -3,14 +3,14 @@
  * copy may take over. Their moves wait for a later plan, and their nodes keep room for either outcome.
  */
 import type { Layout } from "./layout.ts"
-import { copiesOf } from "./pending.ts"
+import { copiesOf, handsOver } from "./pending.ts"
 import type { ShardDrop } from "./plan.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 
 export interface Unsettled {
   readonly shards: ReadonlySet<number>
   /** The pending moves, with nodes by index; -1 for none. */
-  readonly running: ReadonlyArray<{ readonly shard: number; readonly from: number; readonly to: number }>
+  readonly running: ReadonlyArray<Readonly<{ shard: number; from: number; to: number; isHandOver: boolean }>>
   /** N: 1 for a node that is dead or removed. It sends no data, so its moves do not wait for each other. */
   readonly gone: Uint8Array
   /** N x D: the limits, less the room that is kept. Undefined without limits. */
@@ -33,7 +33,8 @@ export const findUnsettled = (
     running: pending.map(({ from, shard, to }) => ({
       shard,
       from: indexes.get(from) ?? -1,
-      to: indexes.get(to) ?? -1
+      to: indexes.get(to) ?? -1,
+      isHandOver: handsOver(shards, shard, [indexes.get(from) ?? -1, indexes.get(to) ?? -1])
     })),
     gone: Uint8Array.from(nodes, ({ condition }) => Number(condition === "dead" || condition === "removed")),
     shards: new Set([...pending.map(({ shard }) => shard), ...leaderless]),

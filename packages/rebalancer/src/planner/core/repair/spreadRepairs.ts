@@ -36,7 +36,7 @@ export const spreadRepairs = (searched: Searched): void => {
     if (to >= 0) arrivals[to]!++
   }
   const waveAt = (moves: Int32Array, node: number): number => Math.floor((moves[node] ?? 0) / settings.movesPerNode)
-  for (const { from, to } of unsettled.running) count(from, to)
+  for (const { from, isHandOver, to } of unsettled.running) if (!isHandOver) count(from, to)
   for (let shard = 0; shard < layout.shards && search.effort > 0; shard++) {
     if (unsettled.shards.has(shard) || layout.rules.pins.has(shard)) continue
     for (const { from, row } of repairsOf(layout, before, shard)) {

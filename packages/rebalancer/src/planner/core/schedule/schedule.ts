@@ -156,7 +156,10 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
   return sorted
 }
 
-/** Repairs, then moves by how full their source still is when their turn comes; each source gives its largest first. */
+/**
+ * Repairs, with their handovers first. Then moves by how full their source still is when their turn comes; each source
+ * gives its largest first.
+ */
 const inOrder = (progress: Loads, moves: NetMoves, { failed = [], hasRuns, isRepair }: Allowance): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
@@ -170,7 +173,8 @@ const inOrder = (progress: Loads, moves: NetMoves, { failed = [], hasRuns, isRep
   const most = urgencies.reduce((a, b) => Math.max(a, b), 0)
   for (let rank = 0; rank < firsts.length; rank++) {
     const first = firsts[rank]!
-    if (isRepair(moves.shard[first]!, moves.from[first]!)) urgencies[rank] = 2 * most + 1
+    if (isRepair(moves.shard[first]!, moves.from[first]!))
+      urgencies[rank] = (2 * most + 1) * (1 + moves.isHandOver[first]!)
   }
   const ordered = new Uint32Array(moves.count)
   let count = 0

@@ -28,12 +28,15 @@ export const makeWaves = (
   moves: NetMoves,
   { firstWaveMax, gone, limits, movesPerNode, running }: WaveLimits
 ) => {
-  const departures = makeTurns(layout.nodes, movesPerNode)
-  const arrivals = makeTurns(layout.nodes, movesPerNode)
+  const turns = () => makeTurns(layout.nodes, movesPerNode)
+  // A handover moves no data, so it does not wait for a copy's turn.
+  const ofCopies = { departures: turns(), arrivals: turns() }
+  const ofHandovers = { departures: turns(), arrivals: turns() }
   const room = limits && makeRoom(layout, moves, limits)
   const seats = makeSeats(layout, moves, running)
   const sends = (node: number): boolean => node >= 0 && gone?.[node] !== 1
-  for (const { from, to } of running) {
+  for (const { from, isHandOver, to } of running) {
+    const { arrivals, departures } = isHandOver ? ofHandovers : ofCopies
     if (sends(from)) departures.take(from, 0)
     if (to >= 0) arrivals.take(to, 0)
   }
@@ -42,6 +45,7 @@ export const makeWaves = (
   return (index: number, earliest: number): number => {
     const from = moves.from[index]!
     const to = moves.to[index]!
+    const { arrivals, departures } = moves.isHandOver[index] === 1 ? ofHandovers : ofCopies
     let wave = Math.max(earliest, room?.firstWave(index) ?? 0, seats.firstWave(index))
     if (wave === Infinity) return -1
     if (wave === 0 && inFirstWave >= firstWaveMax) wave = 1
