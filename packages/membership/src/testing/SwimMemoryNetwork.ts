@@ -108,9 +108,17 @@ interface Connection {
 const connect = ({ carry, from, served, to }: Connection, handler: SwimStreamHandler): SwimStream => {
   const here = makeStreamEnd(handler)
   const there = makeStreamEnd(undefined)
-  const near = attach(here, there, (deliver) => carry(from, to, deliver))
-  const far = attach(there, here, (deliver) => carry(to, from, deliver))
+  const residents = new Map([[from, served.get(from)]])
+  /** An endpoint that has closed reads nothing more, and the sender learns so, as from a TCP reset. */
+  const toward = (sender: StreamEnd, source: string, target: string) => (deliver: () => void) =>
+    carry(source, target, () => {
+      if (!residents.has(target) || residents.get(target) === served.get(target)) deliver()
+      else carry(target, source, () => sender.close("the other side is gone"))
+    })
+  const near = attach(here, there, toward(here, from, to))
+  const far = attach(there, here, toward(there, to, from))
   carry(from, to, () => {
+    residents.set(to, served.get(to))
     const accept = served.get(to)?.()
     if (accept === undefined) carry(to, from, () => here.close("nobody lives at this address"))
     else there.handler = accept.onStream(far, from)

@@ -1,0 +1,232 @@
+/** Runs the nodes of a user's service in one process, with real memberships and elections, on the `TestClock`. */
+import { NodeId } from "@coterie/membership"
+import { checkLayerOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/options"
+import { Clock, Context, Duration, Effect, type Fiber, type Layer, Random, Schema, type Scope } from "effect"
+import { TestClock } from "effect/testing"
+
+import { Election } from "../../Election.ts"
+import type { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
+import { testNetworks } from "./testNetwork.ts"
+import { startTestProcess, type TestNodeServices, type TestProcess } from "./testProcess.ts"
+
+/** Describes the nodes of a test cluster. */
+export interface TestClusterOptions<A, E, R> {
+  /**
+   * Returns a node's layer, at each of its starts. The layer gets the node's `Membership`, `Heartbeats`, `PeerCalls`
+   * and `Election`. Any other service comes from the test, so all nodes share it.
+   */
+  readonly layer: (self: NodeId) => Layer.Layer<A, E, R>
+  /** The ids of all nodes. Default: `a`, `b` and `c`. */
+  readonly nodes?: ReadonlyArray<NodeId> | undefined
+  /** The nodes that elect the leader. Default: the first three. */
+  readonly voters?: ReadonlyArray<NodeId> | undefined
+  /** The nodes that do not run until the test starts them. Default: none. */
+  readonly stopped?: ReadonlyArray<NodeId> | undefined
+  /** `SwimMembership` or `HeartbeatMembership`. Default `swim`. */
+  readonly membership?: "swim" | "heartbeats" | undefined
+  /** Decides each node's `Random`, and the delays between the first starts. The same seed repeats a run. Default 1. */
+  readonly seed?: number | undefined
+  /** The virtual time after which a wait gives up, with a defect. Default 2 minutes. */
+  readonly timeout?: TimeInput | undefined
+}
+
+/** Controls a test cluster. Methods that wait advance the `TestClock`. Naming a node in the wrong state is a defect. */
+export interface TestCluster<A, E = never> {
+  /** Runs an effect on a node, with that node's services, and waits for its result. */
+  readonly run: <X, F, R>(
+    node: NodeId,
+    effect: Effect.Effect<X, F, R>
+  ) => Effect.Effect<X, F, Exclude<R, A | TestNodeServices>>
+  /** Waits until a running node leads, and returns its id. */
+  readonly leader: Effect.Effect<NodeId>
+  /** Waits until the condition is true. */
+  readonly until: <F, R>(condition: Effect.Effect<boolean, F, R>) => Effect.Effect<void, F, R>
+  /** Lets time pass. Unlike one `TestClock.adjust`, it leaves room for messages to arrive. */
+  readonly advance: (time: Duration.Input) => Effect.Effect<void>
+  /** Starts a node with the votes that it had, and waits until its layer is built. Fails with the layer's error. */
+  readonly start: (node: NodeId) => Effect.Effect<void, E>
+  /** Stops a node gracefully: its finalizers run, it hands leadership over, and it leaves the cluster. */
+  readonly stop: (node: NodeId) => Effect.Effect<void>
+  /** Halts a node at once. Its fibers do nothing more, and its finalizers run only when the cluster closes. */
+  readonly crash: (node: NodeId) => Effect.Effect<void>
+  /** Stops a node if it is running, and starts it again. */
+  readonly restart: (node: NodeId) => Effect.Effect<void, E>
+  /** Cuts the links between these nodes and all others, in both directions. Earlier cuts remain. */
+  readonly partition: (nodes: ReadonlyArray<NodeId>) => Effect.Effect<void>
+  /** Restores all links. */
+  readonly heal: Effect.Effect<void>
+}
+
+const Options = Schema.Struct({
+  nodes: withDefault(Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isUnique()), ["a", "b", "c"]),
+  voters: Schema.optionalKey(Schema.Array(NodeId)),
+  stopped: withDefault(Schema.Array(NodeId), []),
+  membership: withDefault(Schema.Literals(["swim", "heartbeats"]), "swim"),
+  seed: withDefault(Schema.Finite, 1),
+  timeout: duration("2 minutes")
+}).check(
+  Schema.makeFilter((options) => {
+    const wrong = (["voters", "stopped"] as const).find((list) =>
+      (options[list] ?? []).some((id) => !options.nodes.includes(id))
+    )
+    return wrong === undefined
+      ? undefined
+      : wrongOption(options, wrong, `must be among the nodes (${options.nodes.join(", ")})`)
+  })
+)
+
+/** Messages travel between two steps of the clock, so a step must be far shorter than any timeout. */
+const stepMillis = 10
+
+/** Real nodes don't start at the same moment, and some faults show only if their heartbeats are out of step. */
+const startDelayMillisMax = 300
+
+const fail = (message: string) => Effect.die(new Error(`TestCluster: ${message}`))
+
+const advance = Effect.fnUntraced(function* (time: Duration.Input) {
+  for (let left = Duration.toMillis(time); left > 0; left -= stepMillis) {
+    yield* TestClock.adjust(Math.min(left, stepMillis))
+  }
+})
+
+/** Ways to wait that give up after `timeout`. */
+const makeWaits = (timeout: Duration.Duration, seed: number) => {
+  const poll = Effect.fnUntraced(function* <X, F, R>(what: string, read: Effect.Effect<X | undefined, F, R>) {
+    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
+    for (;;) {
+      const found = yield* read
+      if (found !== undefined) return found
+      if ((yield* Clock.currentTimeMillis) >= deadline) {
+        return yield* fail(`waited ${Duration.format(timeout)} of virtual time for ${what} (seed ${seed})`)
+      }
+      yield* advance(stepMillis)
+    }
+  })
+  const join = <X, F>(what: string, fiber: Fiber.Fiber<X, F>) =>
+    Effect.flatten(
+      poll(
+        what,
+        Effect.map(Effect.yieldNow, () => fiber.pollUnsafe())
+      )
+    )
+  // Detached, because a finalizer that hangs cannot be interrupted.
+  const finish = <X, F>(what: string, effect: Effect.Effect<X, F>) =>
+    Effect.flatMap(Effect.forkDetach(effect), (fiber) => join(what, fiber))
+  return { poll, join, finish }
+}
+
+/** Stands in for a node's disk. */
+const makeVotes = (): PromiseStore["Service"] => {
+  let saved = 0
+  return {
+    load: Effect.sync(() => saved),
+    save: (promised) => Effect.sync(() => void (saved = Math.max(saved, promised))),
+    survivesRestarts: true
+  }
+}
+
+const make = Effect.fnUntraced(function* <A, E, R>(
+  input: TestClusterOptions<A, E, R>
+): Effect.fn.Return<TestCluster<A, E>, E, Exclude<R, TestNodeServices> | Scope.Scope> {
+  const options = yield* checkLayerOptions("TestCluster", Options, input, ["layer"])
+  const { nodes, seed, voters = nodes.slice(0, 3) } = options
+  if (!("adjust" in (yield* Clock.Clock))) return yield* fail("needs a TestClock; provide TestClock.layer()")
+  const shared = yield* Effect.context<Exclude<R, TestNodeServices>>()
+  const network = yield* testNetworks[options.membership]({ nodes, voters })
+  const { finish, join, poll } = makeWaits(options.timeout, seed)
+  const disks = new Map(nodes.map((node) => [node, makeVotes()]))
+  const running = new Map<NodeId, TestProcess<A, E>>()
+  const started: Array<TestProcess<A, E>> = []
+
+  const unknown = (node: NodeId) => fail(`there is no node ${node}; the nodes are ${nodes.join(", ")}`)
+  const processOf = (node: NodeId) =>
+    Effect.suspend(() => {
+      const process = running.get(node)
+      if (process !== undefined) return Effect.succeed(process)
+      return disks.has(node) ? fail(`${node} is not running`) : unknown(node)
+    })
+
+  const launch = Effect.fnUntraced(function* (self: NodeId) {
+    const votes = disks.get(self) ?? (yield* unknown(self))
+    if (running.has(self)) return yield* fail(`${self} is already running`)
+    const own = { self, votes, network, layer: input.layer(self), seed: `${seed} ${started.length}` }
+    const process = yield* Effect.provideContext(startTestProcess(own), shared)
+    running.set(self, process)
+    started.push(process)
+  })
+  const end = Effect.fnUntraced(function* (node: NodeId, how: "stop" | "crash") {
+    const process = yield* processOf(node)
+    running.delete(node)
+    yield* how === "crash" ? process.crash : finish(`${node} to stop`, process.stop)
+    // SWIM tells two runs of a node apart by the times of their starts.
+    yield* advance(1)
+  })
+  const awaitStart = (node: NodeId) =>
+    Effect.flatMap(processOf(node), ({ services }) =>
+      finish(`${node} to start`, services).pipe(
+        Effect.tapCause(() => (running.has(node) ? end(node, "stop") : Effect.void)),
+        Effect.asVoid
+      )
+    )
+  const start = (node: NodeId) => Effect.andThen(launch(node), awaitStart(node))
+
+  const findLeader = Effect.gen(function* () {
+    for (const [node, { services }] of running) {
+      if (yield* Context.get(yield* finish(`${node} to start`, Effect.orDie(services)), Election).isLeader) return node
+    }
+    return undefined
+  })
+  const links = nodes.flatMap((from) => nodes.map((to) => ({ from, to })))
+
+  yield* Effect.addFinalizer(() =>
+    finish(
+      "all nodes to stop",
+      Effect.forEach(started, ({ stop }) => stop, { concurrency: "unbounded" })
+    )
+  )
+  // All are launched before any is awaited, because a layer may wait for a leader.
+  const first = nodes.filter((node) => !options.stopped.includes(node))
+  for (const node of first) {
+    yield* launch(node)
+    yield* advance(yield* Random.withSeed(Random.nextIntBetween(1, startDelayMillisMax), `${seed} ${node}`))
+  }
+  yield* Effect.forEach(first, awaitStart)
+
+  return {
+    run: Effect.fnUntraced(function* (node, effect) {
+      const { fork, services } = yield* processOf(node)
+      const provided = Effect.flatMap(Effect.orDie(services), (context) => Effect.provideContext(effect, context))
+      return yield* join(`an effect on ${node}`, yield* fork(provided))
+    }),
+    leader: poll("a leader", findLeader),
+    until: (condition) =>
+      Effect.asVoid(
+        poll(
+          "a condition",
+          Effect.map(condition, (holds) => holds || undefined)
+        )
+      ),
+    advance,
+    start,
+    stop: (node) => end(node, "stop"),
+    crash: (node) => end(node, "crash"),
+    restart: Effect.fnUntraced(function* (node) {
+      if (running.has(node)) yield* end(node, "stop")
+      yield* start(node)
+    }),
+    partition: Effect.fnUntraced(function* (side) {
+      for (const node of side) if (!disks.has(node)) yield* unknown(node)
+      for (const { from, to } of links) if (side.includes(from) !== side.includes(to)) yield* network.cut(from, to)
+    }),
+    heal: Effect.forEach(links, ({ from, to }) => network.heal(from, to), { discard: true })
+  }
+})
+
+/** Tests a clustered service in one process, on virtual time. */
+export const TestCluster = {
+  /**
+   * Starts the nodes, and waits until their layers are built. They stop when the scope closes. It needs a `TestClock`,
+   * and fails with the error of a node's layer. An invalid option is a defect (`OptionInvalid`).
+   */
+  make
+} as const

@@ -1,0 +1,76 @@
+/** The network of a test cluster, and each node's membership on it. */
+import {
+  HeartbeatMembership,
+  type Heartbeats,
+  HeartbeatTransport,
+  type Membership,
+  type NodeId,
+  type PeerCalls,
+  SwimHeartbeats,
+  SwimMembership
+} from "@coterie/membership"
+import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { Effect, Fiber, FiberSet, Layer, type Scope } from "effect"
+
+/** One kind of membership, with its default timing. A node's address is its id. */
+export interface TestNetwork {
+  /** Takes the node's address until the scope closes, and returns the membership that uses it. */
+  attach(self: NodeId): Effect.Effect<Layer.Layer<Membership | Heartbeats | PeerCalls>, never, Scope.Scope>
+  cut(from: NodeId, to: NodeId): Effect.Effect<void>
+  heal(from: NodeId, to: NodeId): Effect.Effect<void>
+}
+
+interface Members {
+  readonly nodes: ReadonlyArray<NodeId>
+  readonly voters: ReadonlyArray<NodeId>
+}
+
+const cluster = "test"
+
+const swim = ({ nodes, voters }: Members) =>
+  Effect.map(makeSwimMemoryNetwork, (network): TestNetwork => ({
+    attach: (self) =>
+      Effect.map(Layer.build(network.layer(self)), (transport) =>
+        SwimHeartbeats.layer({ voters }).pipe(
+          Layer.provideMerge(SwimMembership.layer({ cluster, self, seeds: nodes, plaintext: true })),
+          Layer.provide(Layer.succeedContext(transport)),
+          Layer.orDie
+        )
+      ),
+    cut: (from, to) => Effect.sync(() => network.cut(from, to)),
+    heal: (from, to) => Effect.sync(() => network.mend(from, to))
+  }))
+
+const heartbeats = ({ nodes, voters }: Members) =>
+  Effect.map(makeMemoryNetwork, (network): TestNetwork => ({
+    attach: (self) =>
+      Effect.map(network.endpoint(self), (transport) =>
+        HeartbeatMembership.layer({ cluster, self, voters, peers: nodes.map((id) => ({ id, address: id })) }).pipe(
+          Layer.provide(Layer.succeed(HeartbeatTransport, servedByOwnFibers(transport))),
+          Layer.orDie
+        )
+      ),
+    cut: (from, to) => network.cut(from, to),
+    heal: (from, to) => network.heal(from, to)
+  }))
+
+/**
+ * The network runs a handler on the caller's fiber, where it would outlive a crash of its node, and halt with the
+ * caller.
+ */
+const servedByOwnFibers = (transport: HeartbeatTransport["Service"]): HeartbeatTransport["Service"] => ({
+  ...transport,
+  serve: Effect.fnUntraced(function* (handler) {
+    const run = yield* FiberSet.makeRuntime()
+    yield* transport.serve((request) =>
+      Effect.suspend(() => Fiber.join(run(Effect.exit(handler(request))))).pipe(
+        // The node has stopped, so the caller times out.
+        Effect.catchCause(() => Effect.never),
+        Effect.flatten
+      )
+    )
+  })
+})
+
+/** The networks, by the kind of membership. */
+export const testNetworks = { swim, heartbeats }

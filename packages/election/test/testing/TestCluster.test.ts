@@ -1,0 +1,176 @@
+import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Context, Effect, Layer, Logger, Random, Stream } from "effect"
+import { TestClock } from "effect/testing"
+
+import { Election } from "../../src/index.ts"
+import { TestCluster } from "../../src/testing/index.ts"
+
+const quietly = (test) => Effect.gen(test).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
+const failureOf = (effect) => Effect.map(Effect.exit(effect), String)
+const leadership = Election.use((election) => election.leadership)
+const stateOf = (node) =>
+  Membership.use(({ members }) => Effect.map(members, (all) => all.find(({ id }) => id === node)?.state))
+const layer = () => Layer.empty
+
+describe.each(["swim", "heartbeats"] as const)("a test cluster over %s", (membership) => {
+  it.effect("elects another leader during a partition, which the old one follows after the heal", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ membership, layer, nodes: ["a", "b", "c", "d"] })
+      yield* cluster.advance("10 seconds")
+      assert.strictEqual(yield* cluster.leader, "a")
+      yield* cluster.partition(["a", "d"])
+      yield* cluster.advance("20 seconds")
+      assert.strictEqual(yield* cluster.leader, "b")
+      assert.isUndefined((yield* cluster.run("d", leadership)).leader)
+      assert.strictEqual(yield* cluster.run("d", stateOf("a")), "alive")
+      yield* cluster.heal
+      yield* cluster.until(Effect.map(cluster.run("d", leadership), ({ leader }) => leader !== undefined))
+    })
+  )
+
+  it.effect("keeps the votes through a crash of all nodes", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ membership, layer })
+      const before = yield* cluster.run(yield* cluster.leader, leadership)
+      yield* Effect.forEach(["a", "b", "c"], cluster.crash)
+      yield* Effect.forEach(["a", "b", "c"], cluster.restart)
+      assert.isAbove((yield* cluster.run(yield* cluster.leader, leadership)).term, before.term)
+    })
+  )
+
+  it.effect("runs finalizers and leaves at a stop, and does neither at a crash", () =>
+    quietly(function* () {
+      const closed = []
+      const closing = (self) =>
+        Layer.effectDiscard(
+          Effect.addFinalizer(() =>
+            Effect.delay(
+              Effect.sync(() => closed.push(self)),
+              500
+            )
+          )
+        )
+      yield* Effect.gen(function* () {
+        const cluster = yield* TestCluster.make({ membership, layer: closing, nodes: ["a", "b", "c", "d"] })
+        yield* cluster.advance("5 seconds")
+        yield* cluster.stop("a")
+        yield* cluster.crash("b")
+        assert.strictEqual(yield* cluster.run("c", stateOf("a")), "left")
+        yield* cluster.until(Effect.map(cluster.run("c", stateOf("b")), (state) => state === "dead"))
+        assert.deepStrictEqual(closed, ["a"])
+      }).pipe(Effect.scoped)
+      assert.sameMembers(closed, ["a", "b", "c", "d"])
+    })
+  )
+
+  it.effect("halts a crashed node's timers and handlers, and not the handlers that it has called", () =>
+    quietly(function* () {
+      const done = []
+      const slow = PeerCall.make({ name: "slow", timeout: "5 seconds" })
+      const work = (what) => Effect.map(Effect.sleep("2 seconds"), () => void done.push(what))
+      const serving = (self) => Layer.effectDiscard(PeerCalls.use((calls) => slow.serve(calls, () => work(self))))
+      const cluster = yield* TestCluster.make({ membership, layer: serving })
+      const call = (peer) => Effect.forkDetach(PeerCalls.use((calls) => slow.call(calls, peer)))
+      yield* cluster.advance("5 seconds")
+      yield* cluster.run("a", Effect.andThen(call("b"), Effect.forkDetach(work("timer"))))
+      yield* cluster.run("c", call("a"))
+      yield* cluster.advance("1 second")
+      yield* cluster.crash("a")
+      yield* cluster.advance("5 seconds")
+      assert.deepStrictEqual(done, ["b"])
+    })
+  )
+
+  it.effect("repeats a run with its seed, and varies it with another", () =>
+    quietly(function* () {
+      const trace = Effect.fnUntraced(
+        function* (seed) {
+          const lines = []
+          const record = (self) =>
+            Effect.gen(function* () {
+              const changes = Stream.merge(
+                (yield* Election).changes,
+                Stream.map((yield* Membership).changes, ({ kind }) => kind)
+              )
+              const note = Effect.fnUntraced(function* (change) {
+                lines.push([self, change, yield* Clock.currentTimeMillis, yield* Random.next])
+              })
+              yield* Effect.forkScoped(Stream.runForEach(changes, note))
+            }).pipe(Layer.effectDiscard)
+          const cluster = yield* TestCluster.make({ membership, seed, layer: record })
+          yield* cluster.crash(yield* cluster.leader)
+          yield* cluster.partition([yield* cluster.leader])
+          yield* cluster.advance("10 seconds")
+          return [...lines]
+        },
+        Effect.scoped,
+        Effect.provide(TestClock.layer(), { local: true })
+      )
+      const first = yield* trace(7)
+      assert.deepStrictEqual(yield* trace(7), first)
+      assert.notDeepEqual(yield* trace(8), first)
+    })
+  )
+})
+
+describe("a test cluster", () => {
+  class Count extends Context.Service<Count, { starts: number }>()(
+    "@coterie/election/test/testing/TestCluster.test/Count"
+  ) {}
+
+  it.effect("builds a layer at each start, and shares the test's services", () =>
+    quietly(function* () {
+      const count = { starts: 0 }
+      const counting = Layer.effectDiscard(Count.useSync((shared) => shared.starts++))
+      const cluster = yield* TestCluster.make({ layer: () => counting, stopped: ["c"] }).pipe(
+        Effect.provideService(Count, count)
+      )
+      assert.strictEqual(count.starts, 2)
+      yield* cluster.start("c")
+      yield* cluster.restart("a")
+      assert.strictEqual(count.starts, 4)
+    })
+  )
+
+  it.effect("starts layers that wait for a leader", () =>
+    quietly(function* () {
+      const elected = Election.use(({ changes }) =>
+        Stream.runHead(Stream.filter(changes, ({ leader }) => leader !== undefined))
+      )
+      const cluster = yield* TestCluster.make({ layer: () => Layer.effectDiscard(elected) })
+      assert.isDefined((yield* cluster.run("c", leadership)).leader)
+    })
+  )
+
+  it.effect("fails a start with the layer's error, and can try again", () =>
+    quietly(function* () {
+      let isBroken = true
+      const broken = () => Layer.effectDiscard(isBroken ? Effect.fail("no disk") : Effect.void)
+      assert.strictEqual(yield* Effect.flip(TestCluster.make({ layer: broken })), "no disk")
+      const cluster = yield* TestCluster.make({ layer: broken, nodes: ["a"], stopped: ["a"] })
+      assert.strictEqual(yield* Effect.flip(cluster.start("a")), "no disk")
+      isBroken = false
+      yield* cluster.start("a")
+      assert.strictEqual(yield* cluster.leader, "a")
+    })
+  )
+
+  it.effect("says what it waited for, and what a test got wrong", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ layer, stopped: ["b", "c"], timeout: "5s", seed: 3 })
+      assert.include(yield* failureOf(cluster.leader), "waited 5s of virtual time for a leader (seed 3)")
+      assert.include(yield* failureOf(cluster.run("a", Effect.never)), "for an effect on a")
+      assert.include(yield* failureOf(cluster.start("a")), "a is already running")
+      assert.include(yield* failureOf(cluster.crash("b")), "b is not running")
+      assert.include(yield* failureOf(cluster.partition(["x"])), "there is no node x; the nodes are a, b, c")
+      assert.include(yield* failureOf(TestCluster.make({ layer, voters: ["x"] })), "voters must be among the nodes")
+    })
+  )
+
+  it.live("asks for a TestClock", () =>
+    quietly(function* () {
+      assert.include(yield* failureOf(TestCluster.make({ layer })), "provide TestClock.layer()")
+    })
+  )
+})
