@@ -82,6 +82,22 @@ describe.each(["swim", "heartbeats"] as const)("a test cluster over %s", (member
     })
   )
 
+  it.effect("lets the others hear nothing more of a crashed node", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ membership, layer })
+      yield* cluster.advance("3 seconds")
+      yield* cluster.crash("b")
+      const heard = Membership.use(({ changes }) =>
+        Stream.runCollect(Stream.interruptWhen(changes, Effect.sleep("20 seconds")))
+      )
+      const changes = (yield* cluster.run("c", heard)).map(({ kind, member }) => `${member.id} ${kind}`)
+      assert.deepStrictEqual(
+        changes.filter((change) => change !== "b suspected"),
+        ["b failed"]
+      )
+    })
+  )
+
   it.effect("repeats a run with its seed, and varies it with another", () =>
     quietly(function* () {
       const trace = Effect.fnUntraced(

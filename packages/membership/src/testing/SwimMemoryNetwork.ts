@@ -59,14 +59,16 @@ export const makeSwimMemoryNetwork = Effect.gen(function* () {
       served.has(address) ? Effect.die(`${address} is taken`) : Effect.sync(() => void served.set(address, handler)),
       () => Effect.sync(() => served.delete(address))
     )
+    const isClosed = () => served.get(address) !== handler
     return SwimTransport.of({
       address,
       isAddress: (text) => /^[\x21-\x7e]{1,64}$/.test(text),
       send: (to, packet) => {
-        if (random.nextDoubleUnsafe() < loss) return
+        if (isClosed() || random.nextDoubleUnsafe() < loss) return
         carry(address, to, () => served.get(to)?.()?.onPacket(packet, address))
       },
-      connect: (to, streamHandler) => connect({ carry, served, from: address, to }, streamHandler),
+      connect: (to, streamHandler) =>
+        connect({ carry: isClosed() ? () => {} : carry, served, from: address, to }, streamHandler),
       resolve: (seed) => Effect.succeed([seed]),
       drain: Effect.promise(() => Promise.resolve()),
       serve

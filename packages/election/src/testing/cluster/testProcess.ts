@@ -1,12 +1,12 @@
 /** One run of a node in a test cluster, from its start to its stop or crash. */
 import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coterie/membership"
-import { Context, Effect, Exit, Fiber, Layer, Metric, Random, Scheduler, Scope } from "effect"
+import { Context, Effect, Exit, Fiber, Layer, Metric, Random, Scope } from "effect"
 
 import type { Election } from "../../Election.ts"
 import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
 import { LeasedQuorumElection } from "../../strategies/leasedQuorum/LeasedQuorumElection.ts"
 import { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
-import { makeCrashableScheduler } from "./crashableScheduler.ts"
+import { makeHaltableRuntime } from "./haltableRuntime.ts"
 import type { TestNetwork } from "./testNetwork.ts"
 
 /** The services that a test cluster gives to each node's layer. */
@@ -35,11 +35,11 @@ interface TestProcessOptions<A, E, R> {
 /** It lies between the membership and the election, so that a leader resigns before it leaves. */
 const leaveAtClose = Layer.effectDiscard(Membership.use(({ leave }) => Effect.addFinalizer(() => leave)))
 
-/** Starts a process with its own scheduler, random numbers and metrics. */
+/** Starts a process with its own scheduler, timers, random numbers and metrics. */
 export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
   const { layer, network, seed, self, votes } = options
-  const { halt, resume, scheduler } = makeCrashableScheduler(yield* Scheduler.Scheduler)
-  const own = Context.make(Scheduler.Scheduler, scheduler).pipe(
+  const { halt, resume, services } = yield* makeHaltableRuntime
+  const own = services.pipe(
     Context.add(Random.Random, yield* Random.withSeed(Random.Random, seed)),
     Context.add(Metric.MetricRegistry, new Map())
   )
