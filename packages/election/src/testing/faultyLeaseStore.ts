@@ -57,7 +57,10 @@ export const makeFaultyLeaseStore = (store: LeaseStore["Service"]): FaultyLeaseS
     })
   return {
     store: {
+      // The members that make no call, such as `mayLoseWrites`, decide how an election treats the store.
+      ...store,
       system: store.system,
+      ...(store.waitMillis && { waitMillis: store.waitMillis.bind(store) }),
       read: (name) => through("read", store.read(name)),
       takeOver: (name, claim) => through("takeOver", store.takeOver(name, claim)),
       renew: (name, by) => through("renew", store.renew(name, by)),

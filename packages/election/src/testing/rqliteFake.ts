@@ -72,7 +72,7 @@ const makeHands = (
   return {
     url: (id) => nodeOf(id).url,
     leadership: Effect.sync(() => ({ leader: cluster.leader, term: cluster.term })),
-    elect: (leader) => Effect.sync(() => electFake(cluster, leader)),
+    elect: (leader) => Effect.sync(() => electFake(cluster, leader === undefined ? undefined : nodeOf(leader).id)),
     hang: (id) =>
       Effect.suspend(() => {
         nodeOf(id).state = "hung"
