@@ -26,7 +26,7 @@ export default {
       ignoreBinaries: ["unshare"]
     },
     "packages/rebalancer": {
-      entry: ["page/main.tsx", "test/support/*.program.ts", ...oldSources("rebalancer")],
+      entry: ["page/main.tsx", "test/*.example.ts", "test/support/*.program.ts", ...oldSources("rebalancer")],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"]
     },
     "packages/node-agent": {

@@ -7,9 +7,10 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { Context, Effect, Layer, type Schema } from "effect"
+import { Context, Deferred, Effect, Layer, Option, type Schema } from "effect"
 
 import { makeClusterShards } from "./shards/clusterShards.ts"
+import { deferredShards, type FullShards } from "./shards/deferredShards.ts"
 import type { WorkNeeds } from "./shards/host/shardWork.ts"
 import { type LocalShardsOptions, makeLocalShards } from "./shards/localShards.ts"
 import type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/ShardsOptions.ts"
@@ -17,7 +18,12 @@ import type { ShardsService } from "./shards/ShardsService.ts"
 import type { CodeNeeds, ShardCode } from "./shards/standbys/hostWork.ts"
 import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/standbys/ShardRead.ts"
 
-/** Gives this process's view of the shards of one name. */
+/**
+ * Gives this process's view of the shards of one name. Prefer `ShardKind`: a context holds only one `Shards`, so with
+ * two kinds in it, every call goes to the same kind.
+ *
+ * `run` and `state` get the `Shards` that is provided to their layer, or else their own.
+ */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {
   /**
    * Runs shards together with all other processes of the cluster that have a layer of this name. An invalid option is a
@@ -26,13 +32,10 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
   static readonly layer: {
     <State, R = never, R2 = never>(
       options: StatefulShardsOptions<State, R, R2>
-    ): Layer.Layer<Shards, never, CodeNeeds<R, R2> | Cluster>
-    <R = never>(options: ShardsOptionsInput<R>): Layer.Layer<Shards, never, WorkNeeds<R> | Cluster>
+    ): Layer.Layer<Shards, never, Exclude<CodeNeeds<R, R2>, Shards> | Cluster>
+    <R = never>(options: ShardsOptionsInput<R>): Layer.Layer<Shards, never, Exclude<WorkNeeds<R>, Shards> | Cluster>
   } = <State, R, R2>(options: ShardsOptionsInput<R> | StatefulShardsOptions<State, R, R2>) =>
-    Layer.effect(
-      Shards,
-      Effect.map(makeClusterShards(options), ({ shards }) => shards)
-    )
+    layerOf(options, makeClusterShards(options))
 
   /**
    * Owns all shards at once, in this process alone: for tests and development. An invalid option is a defect
@@ -41,10 +44,10 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
   static readonly layerLocal: {
     <State, R = never, R2 = never>(
       options: Pick<StatefulShardsOptions<State, R, R2>, "name" | "shards" | "state" | "run">
-    ): Layer.Layer<Shards, never, CodeNeeds<R, R2>>
-    <R = never>(options: LocalShardsOptions<R>): Layer.Layer<Shards, never, WorkNeeds<R>>
+    ): Layer.Layer<Shards, never, Exclude<CodeNeeds<R, R2>, Shards>>
+    <R = never>(options: LocalShardsOptions<R>): Layer.Layer<Shards, never, Exclude<WorkNeeds<R>, Shards>>
   } = <State, R, R2>(options: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>) =>
-    Layer.effect(Shards, makeLocalShards(options))
+    layerOf(options, makeLocalShards(options))
 
   /**
    * Reads from the nearest copy of a key's shard that is fresh enough for the level. `read` of the option `state`
@@ -64,3 +67,21 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
 }
 
 type Cluster = Election | Membership | PeerCalls
+
+/** A `Shards` in the context stays, because programs provide one kind to another in order to call it. */
+const layerOf = <R>(
+  options: { readonly name: string; readonly shards: number },
+  start: Effect.Effect<{ readonly shards: FullShards }, never, R>
+) =>
+  Layer.effect(
+    Shards,
+    Effect.gen(function* () {
+      const built = yield* Deferred.make<FullShards>()
+      const forWork = Option.getOrElse(yield* Effect.serviceOption(Shards), () => deferredShards(options, built))
+      return yield* start.pipe(
+        Effect.provideService(Shards, forWork),
+        Effect.map(({ shards }) => shards),
+        Effect.onExit((exit) => Deferred.done(built, exit))
+      )
+    })
+  )

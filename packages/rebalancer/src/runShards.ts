@@ -18,6 +18,7 @@ import { RunOptions } from "./shards/run/bootstrap.ts"
 import { metricsText } from "./shards/run/metricsText.ts"
 import { shardsAt } from "./shards/run/shardsAt.ts"
 import { standAside } from "./shards/run/standAside.ts"
+import { beginHandover } from "./shards/run/stopTogether.ts"
 import type { ShardOwner } from "./shards/ShardsService.ts"
 import { asyncAdapter, type RunFunction } from "./shards/standbys/asyncAdapter.ts"
 import { promiseReads, type PromiseReads, type StateOptions } from "./shards/standbys/promiseState.ts"
@@ -56,7 +57,7 @@ export type RunShardsOptions<
      * starts again after a pause that grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call
      * their owners.
      */
-    readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
+    readonly run?: RunFunction<Question, Answer, State, Answers, Asked, Failure> | undefined
     /** Hands all shards over when it is aborted. Without it, SIGTERM and SIGINT hand them over and then end the process. */
     readonly signal?: AbortSignal | undefined
   }
@@ -153,6 +154,8 @@ export const runShards = async <
   const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
+  let handover: ReturnType<typeof beginHandover> | undefined
+
   const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
     started.resolve({
       ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
@@ -170,17 +173,23 @@ export const runShards = async <
     })
     const quiet = Effect.all([caller.quietFor(quietTime), reader.quietFor(quietTime)], { concurrency: 2 })
     const linger = Effect.raceFirst(Deferred.await(stopCalled), Effect.asVoid(quiet))
-    return Effect.onInterrupt(Effect.never, () =>
-      Effect.andThen(standAside, leave(hook?.programListens() === true ? linger : Effect.void))
-    )
+    return Effect.onInterrupt(Effect.never, () => {
+      const afterOthers = handover?.awaitOthers ?? Effect.void
+      return Effect.andThen(
+        standAside,
+        leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers)
+      )
+    })
   }).pipe(Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger))))
 
   const untilEnd = Effect.gen(function* () {
     const fiber = yield* Effect.forkDetach(joinShards)
     yield* Effect.raceAllFirst([Fiber.await(fiber), Deferred.await(stopCalled), untilAborted(signal ?? hook?.signal)])
+    handover = beginHandover(options.name)
     // In a later turn: `stop()` may have been called from the work that is to be interrupted.
     yield* Effect.yieldNow
     yield* Effect.timeoutOption(Fiber.interrupt(fiber), Duration.times(options.handOver, endShare))
+    yield* handover.end
     const exit = fiber.pollUnsafe() ?? Exit.interrupt()
     // Does nothing once it has started.
     if (Exit.isFailure(exit)) started.reject(Cause.squash(exit.cause))

@@ -4,10 +4,12 @@
  * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread
  * evenly, at once.
  */
+import { clearImmediate, setImmediate } from "node:timers"
+
 import { NodeId } from "@coterie/membership"
 import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
 import { layerLogger } from "@coterie/membership/programLogger"
-import { type Array as Arr, Effect, Predicate, Schema } from "effect"
+import { type Array as Arr, Effect, Predicate, Scheduler, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"
 import type { ShardTypes } from "./shards/calls/QuestionTypes.ts"
@@ -48,7 +50,10 @@ export type TestShardsOptions<
     /** As in `runShards`, but there are no standbys: a shard is loaded again when it moves. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
     /** As in `runShards`. It also gets `host`, the name of the host that runs the shard. */
-    readonly run: (shard: number, owned: Owned<Question, Answer, State, Answers> & { readonly host: string }) => unknown
+    readonly run: (
+      shard: number,
+      owned: Owned<Question, Answer, State, Answers, Asked, Failure> & { readonly host: string }
+    ) => unknown
   }
 
 /** `testShards` returns this handle, through which a test controls its hosts. */
@@ -67,15 +72,22 @@ export interface TestShards<
   readonly hosts: Arr.NonEmptyReadonlyArray<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
   /** The running host that owns a key. Throws while there is none. */
   readonly hostOf: (key: string) => TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
-  /** Starts another host, and resolves when it has its share. */
+  /** Starts another host, and resolves when its share of the shards runs. It rejects as `testShards` does. */
   readonly add: (self?: string) => Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>
   /** Stops all hosts. */
   readonly stop: () => Promise<void>
 }
 
+/** Effect's default looks the global `setImmediate` up at each step, so a test's fake timers would stop every fiber. */
+const scheduler = new Scheduler.MixedScheduler("async", (task) => {
+  const immediate = setImmediate(task)
+  return () => clearImmediate(immediate)
+})
+
 /**
- * Starts the hosts, and resolves when every shard runs. Rejects if an option is invalid. The type arguments are those
- * of `runShards`.
+ * Starts the hosts, and resolves when every shard has loaded its state and its `run` has been called. Failures are
+ * retried as in `runShards`. Rejects with your last error after three attempts if a state does not load, or if `run`
+ * fails for every shard. Also rejects if an option is invalid. The type arguments are those of `runShards`.
  */
 export const testShards = async <
   Question = Schema.Json,
@@ -93,13 +105,13 @@ export const testShards = async <
   if (!Predicate.isFunction(input.run))
     throw new OptionInvalid({ of: "testShards", option: "run", detail: "run must be a function" })
   const cluster = makeMemoryCluster(options)
-  const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)))
+  const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)), { scheduler })
   const start = (self: string) =>
     startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer, Answers>(cluster, run, {
       self,
       work: (ended) =>
-        asyncAdapter<Question, Answer, State, ReadQuestion, ReadAnswer, Answers>(
-          { ...input, run: (shard, owned) => input.run(shard, { ...owned, host: self }) },
+        asyncAdapter<Question, Answer, State, ReadQuestion, ReadAnswer, Answers, Asked, Failure>(
+          { ...input, run: (shard, owned) => input.run(shard, Object.assign(owned, { host: self })) },
           ended
         )
     })
@@ -108,8 +120,18 @@ export const testShards = async <
   const hosts: Arr.NonEmptyArray<TestHost<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> = [
     await start(first)
   ]
-  for (const self of others) hosts.push(await start(self))
-  await run(cluster.rebalance)
+  const stop = async () => {
+    cluster.cordonAll()
+    await Promise.all(hosts.map((host) => host.stop()))
+  }
+  try {
+    for (const self of others) hosts.push(await start(self))
+    await run(Effect.andThen(cluster.rebalance, cluster.until({ stage: "called" })))
+  } catch (error) {
+    // The test gets no handle with which to stop the hosts.
+    await stop()
+    throw error
+  }
   return {
     hosts,
     hostOf: (key) => {
@@ -121,13 +143,10 @@ export const testShards = async <
     add: async (self = `host-${hosts.length + 1}`) => {
       const host = await start(self)
       hosts.push(host)
-      await run(cluster.rebalance)
+      await run(Effect.andThen(cluster.rebalance, cluster.until({ stage: "called", host: self })))
       return host
     },
-    stop: async () => {
-      cluster.cordonAll()
-      await Promise.all(hosts.map((host) => host.stop()))
-    }
+    stop
   }
 }
 

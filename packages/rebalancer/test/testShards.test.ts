@@ -1,7 +1,13 @@
+import { once } from "node:events"
+import { setTimeout as sleep } from "node:timers/promises"
+
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 
 import type { OwnedShard } from "../src/runShards.ts"
 import { testShards, type TestShardsOptions } from "../src/testShards.ts"
+import { keyOfShard } from "./support/keyOfShard.ts"
+
+const quiet = { info() {}, warn() {}, error() {} }
 
 const start = async (options: Partial<TestShardsOptions> = {}) => {
   const started: Array<OwnedShard & { shard: number; host: string }> = []
@@ -21,7 +27,7 @@ const start = async (options: Partial<TestShardsOptions> = {}) => {
 
 describe("testShards", () => {
   it("runs every shard at once, without a timer, and any host reaches any key", async () => {
-    vi.useFakeTimers({ toFake: ["setTimeout"] })
+    vi.useFakeTimers()
     try {
       const { cluster, counts } = await start()
       expect(counts()).toEqual([4, 4, 4])
@@ -31,6 +37,108 @@ describe("testShards", () => {
     } finally {
       vi.useRealTimers()
     }
+  })
+
+  it("loads, reads, streams and moves shards under fake timers", async () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    const cluster = await testShards({
+      shards: 4,
+      logger: quiet,
+      state: { open: async () => "loaded", catchUp: async () => 1, read: (state) => state },
+      run: (_, { answer, catchUp, host, stream }) => {
+        answer(async () => [host, await catchUp()], { oneAtATime: true })
+        stream(async function* () {
+          yield host
+        })
+      }
+    })
+    const added = await cluster.add()
+    await cluster.hosts[0].kill()
+    await cluster.hosts[1].drain()
+    await added.ready()
+    for (const key of [0, 1, 2, 3].map((shard) => keyOfShard(shard, 4))) {
+      const { self } = cluster.hostOf(key)
+      expect(await Promise.all([added.call(key, null), added.call(key, null)])).toEqual([
+        [self, 1],
+        [self, 1]
+      ])
+      expect((await added.read(key, null)).answer).toBe("loaded")
+      expect(await Array.fromAsync(added.subscribe(key, null))).toEqual([self])
+    }
+    await cluster.stop()
+  })
+
+  it("lets a shard call its own kind from its start, and two kinds call each other", async () => {
+    const first = Promise.withResolvers()
+    const rooms = await testShards<number, string>({
+      shards: 2,
+      run: async (shard, { answer, call }) => {
+        answer(({ key, question }) => (question === 0 ? `room ${shard}` : users.hosts[0].call(key, question - 1)))
+        if (shard === 0) first.resolve(await call(keyOfShard(1, 2), 0))
+      }
+    })
+    onTestFinished(rooms.stop)
+    const users = await testShards<number, string>({
+      name: "users",
+      shards: 2,
+      run: (_, { answer }) => answer(async ({ key, question }) => `user, ${await rooms.hosts[1].call(key, question)}`)
+    })
+    onTestFinished(users.stop)
+    expect(await first.promise).toBe("room 1")
+    expect(await rooms.hosts[0].call(keyOfShard(0, 2), 1)).toBe("user, room 0")
+  })
+
+  it("lets a handler call its own shard while that is leaving", async () => {
+    const entered = Promise.withResolvers()
+    const { cluster } = await start({
+      run: (_, { answer, call, host, leaving }) =>
+        answer(async ({ key, question }) => {
+          if (question === "inner") return host
+          entered.resolve()
+          await once(leaving, "abort")
+          return call(key, "inner", { timeout: 1000 })
+        })
+    })
+    const owner = cluster.hostOf("key")
+    const calling = owner.call("key", "outer")
+    await entered.promise
+    await owner.drain()
+    expect(await calling).toBe(owner.self)
+  })
+
+  it("is ready when each run has returned", async () => {
+    let returned = 0
+    const { cluster } = await start({ hosts: 1, run: async () => void (await sleep(20), returned++) })
+    await cluster.hosts[0].ready()
+    expect(returned).toBe(12)
+  })
+
+  describe.each([
+    ["open", (step) => ({ state: { open: step, catchUp: () => 0 } })],
+    ["fence", (step) => ({ state: { open: () => null, fence: step, catchUp: () => 0 } })],
+    ["catchUp", (step) => ({ state: { open: () => null, catchUp: step } })],
+    ["run", (step) => ({ run: step })]
+  ])("when %s fails", (_, optionsWith) => {
+    const startFailing = async (failures: number) => {
+      vi.useFakeTimers()
+      onTestFinished(() => void vi.useRealTimers())
+      let attempts = 0
+      const step = () => {
+        if (++attempts <= failures) throw new Error(`attempt ${attempts} failed`)
+        return 0
+      }
+      let outcome
+      void testShards({ shards: 1, logger: quiet, run: () => {}, ...optionsWith(step) })
+        .then(({ stop }) => stop().then(() => `resolved after ${Math.min(attempts, 3)} attempts`), String)
+        .then((text) => (outcome = text))
+      await vi.waitUntil(() => (vi.advanceTimersByTime(100), outcome), { interval: 1, timeout: 60_000 })
+      return outcome
+    }
+
+    it("retries it", async () => expect(await startFailing(2)).toBe("resolved after 3 attempts"))
+    it("rejects with the last error if that goes on", async () =>
+      expect(await startFailing(Infinity)).toMatch(/attempt ([3-9]|\d\d) failed/))
   })
 
   it("moves only what it must when hosts are added and drained, under rising tokens", async () => {
@@ -84,8 +192,7 @@ describe("testShards", () => {
   })
 
   it("stops although work ignores its signal", async () => {
-    const logger = { info() {}, warn() {}, error() {} }
-    const { cluster } = await start({ handOver: 20, logger, run: () => new Promise(() => {}) })
+    const { cluster } = await start({ handOver: 20, logger: quiet, run: () => new Promise(() => {}) })
     await expect(cluster.stop()).resolves.toBeUndefined()
   })
 

@@ -137,7 +137,8 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
     ...examplesOf(`packages/${name}/README.md`).map(({ source }) => source),
     ...(name === "node-agent"
       ? ["embedded", "missingService"].map((example) => read(`packages/node-agent/test/${example}.example.ts`))
-      : [])
+      : []),
+    ...(name === "rebalancer" ? [read("packages/rebalancer/test/shardKinds.example.ts")] : [])
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)

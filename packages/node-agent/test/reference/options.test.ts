@@ -31,6 +31,7 @@ const listed = [
   ["`read`", "rebalancer/src/shards/standbys/promiseState.ts", "ReadOptions"],
   ["`testShards`", "rebalancer/src/testShards.ts", "TestShardsOptions"],
   ["What `testShards` returns", "rebalancer/src/testShards.ts", "TestShards", "members"],
+  ["`ShardKind.make`", "rebalancer/src/shards/kinds/Messages.ts", "ShardKindOptions"],
   ["`Shards`", "rebalancer/src/shards/ShardsOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
@@ -69,9 +70,9 @@ const listed = [
   ["`Rebalancer`", "rebalancer/src/sweep/RebalancerOptions.ts", "RebalancerOptions"],
   ["`weights` of `Rebalancer`", "rebalancer/src/sweep/RebalancerOptions.ts", "LoadWeights"],
   ["The planner", "rebalancer/src/planner/PlannerOptions.ts", "PlannerOptions"],
-  ["A snapshot", "rebalancer/src/planner/core/snapshot.ts", "ClusterSnapshot"],
-  ["A node of a snapshot", "rebalancer/src/planner/core/snapshot.ts", "SnapshotNode"],
-  ["A tenant of a snapshot", "rebalancer/src/planner/core/snapshot.ts", "Tenant"],
+  ["A snapshot", "rebalancer/src/planner/core/model/snapshot.ts", "ClusterSnapshot"],
+  ["A node of a snapshot", "rebalancer/src/planner/core/model/snapshot.ts", "SnapshotNode"],
+  ["A tenant of a snapshot", "rebalancer/src/planner/core/model/snapshot.ts", "Tenant"],
 
   ["What `makeAgent` returns", "node-agent/src/makeAgent.ts", "CustomAgent", "members"],
   ["`defineFeature`", "node-agent/src/Feature.ts", "Feature"],

@@ -91,7 +91,7 @@ export const ShardsOptions = Schema.Struct({
 /** The options with every default filled in. */
 export type ShardsOptions = typeof ShardsOptions.Type
 
-/** Options of `Shards.layer`. */
+/** Options of a kind's `layer`, and of `Shards.layer`. A kind has its `name` and `shards` already. */
 export type ShardsOptionsInput<R = ShardOwn> = (typeof ShardsOptions)["~type.make.in"] & {
   /**
    * The work of one shard. It is interrupted when the shard leaves, and restarted when it fails. It may end early: its

@@ -6,8 +6,10 @@ import { Context, Deferred, Duration, Effect, Layer, Scope, Struct } from "effec
 
 import { notMine, refuse, type Send } from "./calls/Attempt.ts"
 import { type Caller, effectCall, makeCaller } from "./calls/callOwner.ts"
+import { OwnCaller } from "./calls/OwnCaller.ts"
 import { routeCalls } from "./calls/routeCalls.ts"
 import { shardOfKey } from "./core/shardOfKey.ts"
+import type { FullShards } from "./deferredShards.ts"
 import { joinShards } from "./host/joinShards.ts"
 import { drainShards, leaveShards } from "./host/leaveShards.ts"
 import type { ExplainedShard } from "./shardReports.ts"
@@ -49,11 +51,13 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   const { handOver, name, shards: count } = options
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
-  const joined = yield* inScope(joinShards(options, input))
+  const ownCaller = yield* Deferred.make<Caller>()
+  const joined = yield* inScope(Effect.provideService(joinShards(options, input), OwnCaller, Deferred.await(ownCaller)))
   const { host, node, ownerOfShard } = joined
   const leaving = yield* Deferred.make<void>()
   const isLastToStop = () => Deferred.isDoneUnsafe(leaving) && !host.state.hasOthers
   const { caller, reader } = yield* inScope(connect(options, joined, isLastToStop))
+  yield* Deferred.succeed(ownCaller, caller)
 
   const left = yield* Deferred.make<void>()
   const leave = (linger: Effect.Effect<void>) =>
@@ -70,7 +74,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   yield* Effect.addFinalizer(() => leave(Effect.void))
   const stopped = Effect.andThen(Deferred.await(leaving), Effect.die(new ShardsStopped({ name })))
 
-  const shards: ShardsService = {
+  const shards: FullShards = {
     name,
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),

@@ -6,11 +6,13 @@ import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 import { effectCall, makeCaller } from "./calls/callOwner.ts"
 import { makeCallQueue } from "./calls/callQueue.ts"
 import { shardOfKey } from "./core/shardOfKey.ts"
+import type { FullShards } from "./deferredShards.ts"
 import { handOverTime } from "./host/leaveShards.ts"
 import type { RunShard } from "./host/shardWork.ts"
+import { watchStarts } from "./memory/watchStarts.ts"
 import { shardSetOptions } from "./ShardsOptions.ts"
-import type { ShardsService } from "./ShardsService.ts"
-import { deliverReads, hostWork, type ShardCode, soleHost } from "./standbys/hostWork.ts"
+import { ShardsStopped } from "./ShardsStopped.ts"
+import { deliverReads, type ShardCode, soleHost } from "./standbys/hostWork.ts"
 import { effectRead, makeReader } from "./standbys/readCopies.ts"
 import { effectSubscribe } from "./streams/subscribe.ts"
 
@@ -40,7 +42,8 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   input: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>
 ) {
   const { name, shards: count } = yield* checkLayerOptions("Shards", LocalOptions, input, ["run", "state"])
-  const { reads, work } = yield* hostWork({ ...soleHost({ name, shards: count }), self, handOver }, input)
+  const starts = watchStarts(count)
+  const { reads, work } = yield* starts.host({ ...soleHost({ name, shards: count }), self, handOver }, input)
   const sendRead = makeCallQueue(deliverReads(reads)).send
   const reader = yield* makeReader({
     name,
@@ -52,7 +55,8 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
     refresh: Effect.void
   })
   const { send } = makeCallQueue(work.deliver)
-  const caller = yield* makeCaller({ name, count, self, send, refresh: Effect.void })
+  let isLeaving = false
+  const caller = yield* makeCaller({ name, count, self, send, refresh: Effect.void, isLastToStop: () => isLeaving })
   const all = Array.from({ length: count }, (_, shard) => shard)
   const owned = yield* SubscriptionRef.make<ReadonlyArray<number>>(all)
   const isOwned = () => SubscriptionRef.getUnsafe(owned).length > 0
@@ -64,9 +68,15 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
     concurrency: "unbounded",
     discard: true
   }).pipe(Effect.timeoutOption(handOverTime(handOver)), Effect.andThen(SubscriptionRef.set(owned, [])))
-  yield* Effect.addFinalizer(() => drain.pipe(closingTimeout(Infinity)))
+  const leave = (linger: Effect.Effect<void>) =>
+    Effect.suspend(() => {
+      if (isLeaving) return Effect.void
+      isLeaving = true
+      return Effect.andThen(drain.pipe(closingTimeout(Infinity)), linger)
+    })
+  yield* Effect.addFinalizer(() => leave(Effect.void))
 
-  const service: ShardsService = {
+  const shards: FullShards = {
     name,
     count,
     ownerOf: (key) =>
@@ -76,7 +86,10 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
     call: effectCall(caller),
     subscribe: effectSubscribe(caller),
     read: effectRead(reader),
-    ready: Effect.void,
+    // It does not wait for a `run` that goes on, because a test's clock may never advance.
+    ready: Effect.andThen(starts.until({ stage: "called" }), () =>
+      isLeaving ? Effect.die(new ShardsStopped({ name })) : Effect.void
+    ),
     owned: SubscriptionRef.changes(owned),
     drain,
     explain: (shard) =>
@@ -92,5 +105,5 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
             }
       )
   }
-  return service
+  return { shards, leave }
 })

@@ -1,8 +1,13 @@
 /** What calls are compared with. */
 
+const effectShards = () => import("./systems/effectShards.ts")
+
 /** The systems by the names that tables give them. Each process loads only its own. */
 export const callSystems = {
   "Coterie, sealed": () => import("./systems/coterie.ts"),
+  "Coterie, `ShardCalls`": async () => ({ system: (await effectShards()).shardCalls }),
+  "Coterie, `ShardKind` without schemas": async () => ({ system: (await effectShards()).kindWithoutSchemas }),
+  "Coterie, `ShardKind` with schemas": async () => ({ system: (await effectShards()).kindWithSchemas }),
   "`node:http` with keep-alive": () => import("./systems/http.ts"),
   "`node:http` with TLS": () => import("./systems/http.ts"),
   "`effect/rpc` over a socket": () => import("./systems/effectRpc.ts"),

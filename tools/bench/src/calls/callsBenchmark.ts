@@ -113,7 +113,7 @@ export const callsBenchmark = async ({
   if (systems.length === 0) throw new CommandError(`a scenario is a part of one of these names: ${all.join("; ")}`)
   const rows = await Effect.runPromise(measureSteady(systems, rounds, 1000 * seconds))
   const burst = await Effect.runPromise(measureBurst)
-  return { rows, burst, broken: [...slowerThanPromised(rows), ...brokenByBurst(burst)] }
+  return { rows, burst, broken: [...slowerThanPromised(rows), ...kindTooSlow(rows), ...brokenByBurst(burst)] }
 }
 
 const slowerThanPromised = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string> => {
@@ -130,6 +130,17 @@ const slowerThanPromised = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string
   return goals
     .filter(({ least, ratio }) => ratio < least)
     .map(({ least, ratio, what }) => `${what}: ${ratio.toFixed(2)} times the calls of plain HTTP, at least ${least}`)
+}
+
+/** A kind is a thin layer, so without schemas it keeps this share of the rate of `ShardCalls`. */
+const kindShareMin = 0.9
+
+const kindTooSlow = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string> => {
+  const rateOf = (name: SystemName) => rows.find(({ system }) => system === name)?.concurrent.perSecond ?? NaN
+  const share = rateOf("Coterie, `ShardKind` without schemas") / rateOf("Coterie, `ShardCalls`")
+  return share < kindShareMin
+    ? [`a kind makes ${share.toFixed(2)} times the calls of ShardCalls, at least ${kindShareMin}`]
+    : []
 }
 
 const brokenByBurst = ({ ends, failed }: BurstReport): ReadonlyArray<string> => [

@@ -23,6 +23,8 @@ export interface Attempt {
   readonly waitMillis: number
   /** How long the caller waits for the reply, in ms. Known only in the caller's process. */
   readonly timeoutMillis?: number
+  /** Whether the work of a shard that is leaving made the call. Known only in the caller's process. */
+  readonly isFromLeaving?: boolean | undefined
   /** Set for a stream or a connection. */
   readonly channel?: Channel | undefined
 }

@@ -25,7 +25,10 @@ export interface ShardCalls<Question, Answer, Failure = never, Asked = Question>
   ) => Effect.Effect<void, never, R | ShardLease | Scope.Scope>
 }
 
-/** Makes typed calls to the owners of shards. */
+/**
+ * Makes typed calls to the owners of shards. Prefer `ShardKind`: these calls go to whichever `Shards` is in the
+ * context, so with two kinds they may reach the wrong one.
+ */
 export const ShardCalls = {
   /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Answer, Failure = never, Asked = Question>(

@@ -18,9 +18,10 @@
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { keepRunning } from "@coterie/membership/keepRunning"
-import { Clock, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
+import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
+import { RequestHandler } from "../host/requestHandler.ts"
 import type { ShardCallOptions, ShardsService } from "../ShardsService.ts"
 import { type NoAnswer, ownerLost, type Reply, type Send, type Withdraw } from "./Attempt.ts"
 import type { Channel } from "./Channel.ts"
@@ -72,6 +73,8 @@ export interface CallerOptions extends ShardCallOptions {
   readonly onOwnerLost?: () => void
   /** The key of the handler that makes this call. */
   readonly held?: HeldKey | undefined
+  /** For a call that a shard's work makes: whether that shard is leaving. */
+  readonly isLeaving?: (() => boolean) | undefined
 }
 
 /** The calls that one process makes to the shards of one name. */
@@ -156,7 +159,9 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
 /** `Shards.call` by a caller. */
 export const effectCall = (caller: Caller): ShardsService["call"] =>
   Effect.fn("Shards.call")(function* (key, question, options) {
-    const own = { timeout: options?.timeout, held: yield* HeldKey }
+    const context = yield* Effect.context()
+    const isLeaving = Context.getOrUndefined(context, RequestHandler)?.isLeaving
+    const own = { timeout: options?.timeout, held: Context.get(context, HeldKey), isLeaving }
     return yield* Effect.callback<Schema.Json, ShardCallFailed>((resume) =>
       Effect.sync(caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result))))
     )
@@ -288,7 +293,9 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
   const channel = call.options?.channel && watchOpening(call, call.options.channel)
-  const withdraw = send({ name, shard, key, from: self, question, waitMillis, timeoutMillis, channel }, (given) => {
+  const isFromLeaving = call.options?.isLeaving?.()
+  const sent = { name, shard, key, from: self, question, waitMillis, timeoutMillis, channel, isFromLeaving }
+  const withdraw = send(sent, (given) => {
     hasReply = true
     if (!isOpen(calls, call)) return
     call.withdraw = undefined

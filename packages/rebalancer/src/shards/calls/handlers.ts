@@ -1,6 +1,6 @@
 /** The two kinds of handlers that users write, async functions and effects, in the one form that `RequestHandler` runs. */
 import type { NodeId } from "@coterie/membership"
-import { Cause, type Clock, Context, Effect, Exit, Predicate, Tracer } from "effect"
+import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } from "effect"
 
 import type { ShardCall, ShardQuestion } from "../ShardLease.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
@@ -34,6 +34,9 @@ export type LeavingReason = "shardLeaves" | "workFailed"
 
 /** Starts to handle a question, and returns how to abort that. Never throws. */
 export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => void
+
+/** What a handler fails with when it has run, but cannot encode its answer. */
+export class UnsendableAnswer extends Data.TaggedError("UnsendableAnswer")<{ readonly detail: string }> {}
 
 /** The reply when an answer or an item cannot be encoded. */
 export const unsendableAnswer = (thrown: unknown): NoAnswer => ({

@@ -17,6 +17,7 @@ import { subscribe, type SubscribeOptions } from "../streams/subscribe.ts"
 import type { Caller, CallResult } from "./callOwner.ts"
 import { type Handler, handlerByType, promiseHandler } from "./handlers.ts"
 import { heldKeys } from "./HeldKey.ts"
+import { OwnCaller } from "./OwnCaller.ts"
 import type { OfType } from "./QuestionTypes.ts"
 import type { ShardCallFailure } from "./ShardCallFailed.ts"
 
@@ -112,8 +113,16 @@ export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
   readonly forward: Forward
 }
 
+/** How the work of a shard reaches the other shards of its name, even before `runShards` has resolved. */
+export type OwnCalls<Question, Answer, Failure, Answers> = Omit<
+  PromiseCalls<Question, Answer, Failure, Answers>,
+  "forward"
+>
+
+/** `isLeaving` is set for the calls of a shard's work. */
 export const promiseCalls = <Question, Answer, Failure, Answers>(
-  caller: Caller
+  caller: Caller,
+  isLeaving?: () => boolean
 ): PromiseCalls<Question, Answer, Failure, Answers> => {
   const start = (
     key: string,
@@ -122,7 +131,7 @@ export const promiseCalls = <Question, Answer, Failure, Answers>(
     onResult: (result: CallResult<Answer>) => void
   ): void => {
     const signal = options?.signal
-    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore() }
+    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore(), isLeaving }
     if (signal === undefined) return void caller.call(key, question, own, onResult)
     const onAbort = () => abort()
     signal.addEventListener("abort", onAbort)
@@ -173,6 +182,8 @@ export const promiseShard = <Question, Answer>(
     const lease = yield* ShardLease
     const requests = yield* RequestHandler
     const context = yield* Effect.context()
+    const caller = yield* Effect.flatten(OwnCaller)
+    const { call, subscribe, tryCall } = promiseCalls(caller, requests.isLeaving)
     const fields = { shard, token: lease.token }
     const { abort, leave, leaving, offer, signal, withdrawAll } = makeOffering(requests)
     yield* Effect.logInfo("the work of a shard starts", fields)
@@ -201,7 +212,7 @@ export const promiseShard = <Question, Answer>(
     yield* promiseWork(
       (interrupted) => {
         interrupted.addEventListener("abort", abort)
-        return run(shard, owned)
+        return run(shard, Object.assign(owned, { call, subscribe, tryCall }))
       },
       (cause) => cause,
       Effect.promise(() => ended)

@@ -20,7 +20,7 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
-import { type Handler, type LeavingReason, unsendableAnswer } from "../calls/handlers.ts"
+import { type Handler, type LeavingReason, UnsendableAnswer, unsendableAnswer } from "../calls/handlers.ts"
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
 import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
@@ -55,6 +55,8 @@ export class RequestHandler extends Context.Service<
     readonly open: Readonly<Record<Kind, number>>
     /** Returns after `close`. */
     readonly leaving: Effect.Effect<void>
+    /** Whether `close` has been called. */
+    readonly isLeaving: () => boolean
     /** Calls the listener at `close`, or now if that is over. It replaces the listener before. */
     readonly onClose: (listener: () => void) => void
     /** Takes no further call, and tells the handlers that run. */
@@ -182,6 +184,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     },
     open: state.open,
     leaving: state.isClosed.await,
+    isLeaving: () => state.isClosed.isOpen(),
     explainWait: (why) => (state.whyWaiting = why),
     close,
     cut: () => {
@@ -231,10 +234,22 @@ const admitWaiting = (state: State, kind: Kind): void => {
   }
 }
 
+/**
+ * A shard that is leaving waits for its calls, and new calls wait for its next owner. Suppose that a transfer between
+ * two accounts of one shard is in progress: its handler calls the second account. That call would wait for the next
+ * owner, who waits for the transfer, until the call times out.
+ *
+ * So while calls are still running here, the shard takes further calls from shards that are leaving this process. Those
+ * shards take no other calls, so the chain ends. The lease is still checked before each handler.
+ */
+const takes = (state: State, attempt: Attempt): boolean =>
+  !state.isClosed.isOpen() ||
+  (attempt.isFromLeaving === true && state.running.size > 0 && state.offers.call !== undefined)
+
 const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
   const kind = attempt.channel?.kind ?? "call"
   const offer = state.offers[kind]
-  if (state.isClosed.isOpen()) return refuse(onReply, notMine)
+  if (!takes(state, attempt)) return refuse(onReply, notMine)
   if (state.open[kind] >= openMax) return refuse(onReply, overloaded(kind))
   if (offer === undefined && state.refusal !== undefined) return refuse(onReply, state.refusal)
   const call: Call = {
@@ -277,7 +292,7 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   }
   const handle = (checked: Checked): void => {
     if (checked._tag !== "Valid") return finish(checked)
-    if (call.onReply === undefined || state.isClosed.isOpen() || !state.isMine()) return end(state, call, notMine)
+    if (call.onReply === undefined || !takes(state, call.attempt) || !state.isMine()) return end(state, call, notMine)
     run(state, call, handler, { question: checked.question, account, finish })
   }
   const previous = switchAccount(account)
@@ -326,7 +341,7 @@ const run = (
       count: (failure) => count(state, call, failure),
       onLeaving: (listener) => (call.onLeaving = listener),
       answer: (value) => finish(answered(value)),
-      fail: (thrown) => finish({ _tag: "Threw", value: encodeThrown(thrown) })
+      fail: (thrown) => finish(threw(thrown))
     }
   )
 }
@@ -340,6 +355,9 @@ const answered = (value: unknown): Reply => {
     return unsendableAnswer(thrown)
   }
 }
+
+const threw = (thrown: unknown): Reply =>
+  thrown instanceof UnsendableAnswer ? unsendableAnswer(thrown.detail) : { _tag: "Threw", value: encodeThrown(thrown) }
 
 const withdraw = (state: State, call: Call): boolean => {
   call.onReply = undefined

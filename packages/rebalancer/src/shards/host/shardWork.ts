@@ -45,8 +45,8 @@ export interface Grant {
   readonly token: number
   /** Time left in ms unless the ownership is renewed: zero once it ended. */
   readonly leftMillis: () => number
-  /** Is told whenever the work has started or failed. */
-  readonly onChange?: (work: "running" | "failing") => void
+  /** Is told whenever the work has started or failed, and why it failed. */
+  readonly onChange?: (work: "running" | "failing", cause?: Cause.Cause<unknown>) => void
 }
 
 /** A shard whose work failed, and has not run for a minute since, or whose work is stuck before it answers calls. */
@@ -255,7 +255,7 @@ const runAndPause = Effect.fnUntraced(function* (
   state.failing = { shard, failures, lastError }
   yield* Metric.update(failuresTotal, 1)
   yield* Effect.logError("the work of a shard failed and is started again", { name, shard, failures }, cause)
-  onChange?.("failing")
+  onChange?.("failing", cause)
   // After a single failure the pause is short, and callers wait for the next start.
   if (failures > 1) {
     const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`

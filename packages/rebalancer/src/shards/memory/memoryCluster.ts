@@ -1,17 +1,19 @@
 /** Hosts that share a table of owners in memory, in place of an election, a coordinator and a network. */
 import { type NodeId, OptionInvalid } from "@coterie/membership"
-import { type Duration, Effect, Exit, Scope, Semaphore } from "effect"
+import { Deferred, type Duration, Effect, Exit, Scope, Semaphore } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
-import { makeCaller, type Route } from "../calls/callOwner.ts"
+import { type Caller, makeCaller, type Route } from "../calls/callOwner.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
+import { OwnCaller } from "../calls/OwnCaller.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
 import type { ShardOwn, ShardWork } from "../host/shardWork.ts"
 import type { ShardOwner } from "../ShardsService.ts"
-import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
+import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { makeReader, type ReadRoute } from "../standbys/readCopies.ts"
 import { spreadEvenly } from "./core/spreadEvenly.ts"
+import { type StartWatch, watchStarts } from "./watchStarts.ts"
 
 interface Host {
   readonly self: NodeId
@@ -38,8 +40,13 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
   /** The hosts that take shards. */
   const takers = new Set<Host>()
   const { owners, rebalance } = makePlacement(count, takers, handOver)
-  const send: Send = (attempt, onReply) =>
-    owners[attempt.shard]?.host.send(attempt, onReply) ?? refuse(onReply, notMine)
+  const starts = watchStarts(count)
+  const send: Send = (attempt, onReply) => {
+    const host = owners[attempt.shard]?.host
+    if (host === undefined) return refuse(onReply, notMine)
+    // A network would not carry that field.
+    return host.send(host.self === attempt.from ? attempt : { ...attempt, isFromLeaving: undefined }, onReply)
+  }
   const routes = {
     send,
     name,
@@ -56,7 +63,9 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
       return yield* Effect.die(new OptionInvalid({ of: "testShards", option: "hosts", detail }))
     }
     const scope = yield* Scope.make()
-    const { caller, host, reader } = yield* Scope.provide(startHost(options, { ...routes, self }, code), scope)
+    let isStopping = false
+    const route = { ...routes, self, isLastToStop: () => isStopping && takers.size === 0 }
+    const { caller, host, reader } = yield* Scope.provide(startHost(options, route, code, starts), scope)
     running.set(self, host)
     takers.add(host)
     const isRunning = () => running.get(self) === host
@@ -71,6 +80,8 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
       isRunning,
       /** Takes no shards from the next `rebalance` on. */
       cordon,
+      /** Once no host takes shards, its calls no longer wait for an owner. */
+      beginStop: Effect.sync(() => (isStopping = true)),
       /** Loses its shards and its calls at once. */
       close: Effect.all([cordon, disown, Scope.close(scope, Exit.void)], { discard: true })
     }
@@ -86,6 +97,7 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     join,
     ownerOf,
     rebalance,
+    until: starts.until,
     hasTakers: () => takers.size > 0,
     cordonAll: () => takers.clear()
   }
@@ -94,17 +106,23 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
 const startHost = Effect.fnUntraced(function* <State>(
   options: MemoryClusterOptions,
   route: Route & Omit<ReadRoute, "local">,
-  code: ShardCode<State, ShardOwn, never>
+  code: ShardCode<State, ShardOwn, never>,
+  starts: StartWatch
 ) {
   const { self } = route
-  const { reads, work } = yield* hostWork({ ...soleHost(options), self, handOver: options.handOver }, code)
+  const ownCaller = yield* Deferred.make<Caller>()
+  const { reads, work } = yield* starts
+    .host({ ...soleHost(options), self, handOver: options.handOver }, code)
+    .pipe(Effect.provideService(OwnCaller, Deferred.await(ownCaller)))
+  const caller = yield* makeCaller(route)
+  yield* Deferred.succeed(ownCaller, caller)
   const host: Host = {
     self,
     work,
     send: makeCallQueue(work.deliver).send,
     sendRead: makeCallQueue(deliverReads(reads)).send
   }
-  return { host, caller: yield* makeCaller(route), reader: yield* makeReader({ ...route, local: reads }) }
+  return { host, caller, reader: yield* makeReader({ ...route, local: reads }) }
 })
 
 /** The owners by shard. `rebalance` spreads the shards over the takers, and returns when all moves have ended. */

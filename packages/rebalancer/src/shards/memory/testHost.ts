@@ -20,6 +20,8 @@ export interface TestHost<
   ReadAnswer = Schema.Json,
   Answers = never
 > extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers> {
+  /** As in `runShards`, but rejects with the last error of your code if that has failed three times. */
+  readonly ready: () => Promise<void>
   /** The name of this host. */
   readonly self: string
   /**
@@ -40,18 +42,23 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
 ): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
-  const { caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
+  const { beginStop, caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
   const drain = Effect.andThen(cordon, cluster.rebalance)
   const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
   const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
-  const stop = Effect.andThen(drain, endCalls).pipe(Effect.timeoutOption(stopTime(handOver)), Effect.andThen(kill))
+  const stop = Effect.all([beginStop, drain, endCalls]).pipe(
+    Effect.timeoutOption(stopTime(handOver)),
+    Effect.andThen(kill)
+  )
+  const mustRun = Effect.suspend(() => (isRunning() ? Effect.void : Effect.die(new ShardsStopped({ name }))))
+  const started = cluster.until({ stage: "started", host: self })
   return {
     ...promiseCalls<Question, Answer, Failure, Answers>(caller),
-    ...promiseReads(reader),
+    ...promiseReads(reader, run),
     self,
     metrics: metricsText,
     ownerOf: cluster.ownerOf,
-    ready: () => run(isRunning() ? cluster.rebalance : Effect.die(new ShardsStopped({ name }))),
+    ready: () => run(Effect.all([mustRun, cluster.rebalance, started, mustRun], { discard: true })),
     drain: () => run(drain),
     stop: () => run(stop),
     kill: () => run(kill),

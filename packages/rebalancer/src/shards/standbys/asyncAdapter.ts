@@ -2,12 +2,15 @@
 import { Effect, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import { type OwnedShard, promiseShard } from "../calls/promiseApi.ts"
+import { type OwnCalls, type OwnedShard, promiseShard } from "../calls/promiseApi.ts"
 import type { ShardOwn } from "../host/shardWork.ts"
 import type { ShardCode } from "./hostWork.ts"
 import { promiseState, type StateOptions } from "./promiseState.ts"
 
-/** The second argument of `run`. It has `state` and `catchUp` only with the option `state`. */
+/**
+ * The second argument of `run`. It has `state` and `catchUp` only with the option `state`. It also has `call`,
+ * `tryCall` and `subscribe`, with which a shard reaches the shards of its own name.
+ */
 export interface OwnedShardWithState<
   State,
   Question = Schema.Json,
@@ -21,24 +24,25 @@ export interface OwnedShardWithState<
 }
 
 /** What `run` gets; `State` is `never` for shards without state. */
-export type Owned<Question, Answer, State, Answers> = [State] extends [never]
+export type Owned<Question, Answer, State, Answers, Asked, Failure> = ([State] extends [never]
   ? OwnedShard<Question, Answer, Answers>
-  : OwnedShardWithState<State, Question, Answer, Answers>
+  : OwnedShardWithState<State, Question, Answer, Answers>) &
+  OwnCalls<Asked, Answer, Failure, Answers>
 
 /** The work of one shard. */
-export type RunFunction<Question, Answer, State, Answers> = (
+export type RunFunction<Question, Answer, State, Answers, Asked, Failure> = (
   shard: number,
-  owned: Owned<Question, Answer, State, Answers>
+  owned: Owned<Question, Answer, State, Answers, Asked, Failure>
 ) => unknown
 
 /** The user's functions as effects. Once `ended` has resolved, work that ignores its signal is no longer waited for. */
-export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, Answers>(
+export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, Answers, Asked, Failure>(
   {
     run,
     schema,
     state
   }: {
-    readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
+    readonly run?: RunFunction<Question, Answer, State, Answers, Asked, Failure> | undefined
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     readonly schema?: StandardSchemaV1 | undefined
   },
@@ -48,13 +52,17 @@ export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, 
     promiseShard<Question, Answer>(
       (shard, owned) =>
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The compiler cannot relate `State` to the option `state`.
-        run?.(shard, { ...owned, ...more } as unknown as Owned<Question, Answer, State, Answers>),
+        run?.(shard, { ...owned, ...more } as unknown as Owned<Question, Answer, State, Answers, Asked, Failure>),
       { schema, ended }
     )
   if (state === undefined) return { run: run && runWith({}) }
   return {
     state: promiseState(state),
     run:
-      run && ((shard, owned) => runWith({ state: owned.state, catchUp: () => Effect.runPromise(owned.catchUp) })(shard))
+      run &&
+      ((shard, owned) =>
+        Effect.flatMap(Effect.context(), (context) =>
+          runWith({ state: owned.state, catchUp: () => Effect.runPromiseWith(context)(owned.catchUp) })(shard)
+        ))
   }
 }

@@ -103,12 +103,15 @@ export const promiseState = <State, Question, Answer>(
   ...(options.read && { read: options.read.bind(options) })
 })
 
-export const promiseReads = <Question, Answer>(reader: Reader): PromiseReads<Question, Answer> => ({
+export const promiseReads = <Question, Answer>(
+  reader: Reader,
+  run: <A>(effect: Effect.Effect<A>) => Promise<A> = Effect.runPromise
+): PromiseReads<Question, Answer> => ({
   read: async (key, question, options) => {
     const signal = options?.signal
     const result =
       (signal?.aborted === true ? undefined : reader.readNow(key, question, options)) ??
-      (await Effect.runPromise(Effect.result(reader.read(key, question, options, signal && untilAborted(signal)))))
+      (await run(Effect.result(reader.read(key, question, options, signal && untilAborted(signal)))))
     if (Result.isFailure(result)) throw result.failure
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
     return result.success as ShardRead<Answer>

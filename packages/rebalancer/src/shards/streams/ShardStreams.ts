@@ -32,7 +32,10 @@ export interface ShardStreams<Question, Item, Failure = never, Asked = Question>
 
 const unsupported = Effect.die(new Error("this layer of Shards has no streams"))
 
-/** Opens typed streams at the owners of shards. */
+/**
+ * Opens typed streams at the owners of shards. Prefer `ShardKind`: these streams go to whichever `Shards` is in the
+ * context, so with two kinds they may reach the wrong one.
+ */
 export const ShardStreams = {
   /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Item, Failure = never, Asked = Question>(

@@ -4,6 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
 import { ShardLease } from "../../../src/index.ts"
+import { OwnCaller } from "../../../src/shards/calls/OwnCaller.ts"
 import { promiseShard } from "../../../src/shards/calls/promiseApi.ts"
 import { makeShardWork } from "../../../src/shards/host/shardWork.ts"
 
@@ -37,7 +38,9 @@ it.live.each([
   ["an effect", asEffect]
 ] as const)("the time that %s computes counts, before and after it waits, and the wait does not", ([, run]) =>
   Effect.gen(function* () {
-    const work = yield* makeShardWork("rooms", run, Duration.seconds(1))
+    const work = yield* makeShardWork("rooms", run, Duration.seconds(1)).pipe(
+      Effect.provideService(OwnCaller, Effect.succeed({}))
+    )
     const measured: Array<[number, string, number]> = []
     work.measure((...call) => measured.push(call))
     yield* work.start({ shard: 3, token: 1, leftMillis: () => Infinity })

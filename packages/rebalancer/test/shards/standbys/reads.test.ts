@@ -156,7 +156,10 @@ describe("an owner", () => {
   })
 
   it("tells callers that catchUp gives no number", async () => {
-    const { other } = await startList({ catchUp: () => "7" as unknown as number })
+    const catchUp = vi.fn<() => number>(() => 0)
+    const { other, owner } = await startList({ catchUp })
+    catchUp.mockReturnValue("7" as unknown as number)
+    await owner.kill()
     await expect
       .poll(() => other.call("key", "apples", { timeout: 300 }).catch(String), { timeout: 60_000 })
       .toContain(`catchUp must return a finite number or "reopen", but returned string 7`)

@@ -1,0 +1,77 @@
+/**
+ * Builds the layers of kinds of shards that may call each other.
+ *
+ * Layers cannot depend on each other in a circle, so the kinds are built as one layer. Each gets a stand-in for all of
+ * them, itself included, whose calls wait until the last one is built.
+ *
+ * They also stop as one. Suppose that a room's handler calls a user, and the process stops. If the users stopped first,
+ * their caller would be gone while rooms still handle calls. So every kind hands its shards over, and only then do
+ * their calls end.
+ */
+import { OptionInvalid } from "@coterie/membership/options"
+import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
+
+import { deferredShards, type FullShards } from "../deferredShards.ts"
+
+/** Shards that have been built. */
+interface Started {
+  readonly shards: FullShards
+  /** Hands the shards over, waits for `linger`, and ends this process's calls. */
+  readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
+}
+
+/** What it takes to build one kind. */
+export interface KindParts<R = unknown> {
+  readonly name: string
+  readonly shards: number
+  readonly start: Effect.Effect<Started, never, R | Scope.Scope>
+  /** The kind's service over its shards. */
+  readonly contextOf: (shards: FullShards) => Context.Context<never>
+}
+
+/** The layer of one kind, as `ShardKind.merge` takes it. */
+export interface KindLayer<Provides, Needs> extends Layer.Layer<Provides, never, Needs> {
+  readonly "~parts": KindParts
+}
+
+/** One layer for the kinds. The caller names its type. */
+export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never, never, unknown> =>
+  Layer.effectContext(
+    Effect.gen(function* () {
+      const twice = kinds.find(({ name }, index) => kinds.findIndex((kind) => kind.name === name) < index)
+      if (twice !== undefined) {
+        const detail = `two layers are for shards called ${twice.name}; each kind needs its own name and one layer`
+        return yield* Effect.die(new OptionInvalid({ of: "ShardKind.merge", option: "name", detail }))
+      }
+      const planned = kinds.map((kind) => ({ kind, built: Deferred.makeUnsafe<FullShards>() }))
+      const standIns = Context.mergeAll(
+        ...planned.map(({ built, kind }) => kind.contextOf(deferredShards(kind, built)))
+      )
+      const started = yield* Effect.forEach(planned, ({ built, kind }) =>
+        Effect.map(kind.start, (own) => ({ ...own, built, kind }))
+      ).pipe(
+        Effect.provideContext(standIns),
+        Effect.onError((cause) => Effect.forEach(planned, ({ built }) => Deferred.failCause(built, cause)))
+      )
+      yield* Effect.addFinalizer(() => leaveTogether(started))
+      for (const { built, shards } of started) yield* Deferred.succeed(built, shards)
+      return Context.mergeAll(...started.map(({ kind, shards }) => kind.contextOf(shards)))
+    })
+  )
+
+const leaveTogether = (kinds: ReadonlyArray<Started>): Effect.Effect<void> => {
+  const leaving = kinds.map(({ leave }) => ({ leave, handedOver: Latch.makeUnsafe() }))
+  const all = Effect.forEach(leaving, ({ handedOver }) => handedOver.await, { discard: true })
+  return Effect.forEach(
+    leaving,
+    ({ handedOver, leave }) => Effect.ensuring(leave(Effect.andThen(handedOver.open, all)), handedOver.open),
+    { concurrency: "unbounded", discard: true }
+  )
+}
+
+/** Throws `OptionInvalid` for any other layer, which callers without a compiler can pass. */
+export const partsOf = (layer: Partial<KindLayer<never, unknown>>, index: number): KindParts => {
+  if (layer["~parts"] !== undefined) return layer["~parts"]
+  const detail = `layer ${index + 1} must come straight from a kind's layer or layerLocal; provide services after the merge`
+  throw new OptionInvalid({ of: "ShardKind.merge", option: "layers", detail })
+}

@@ -1,0 +1,71 @@
+/** Coterie's APIs for Effect, on the cluster that `runShards` would make. */
+import { join } from "node:path"
+
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
+import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
+import { bootstrap, RunOptions } from "@coterie/rebalancer/-/src/shards/run/bootstrap.ts"
+import { Effect, Layer, Logger, ManagedRuntime } from "effect"
+
+import { type Answer, type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
+import { Deposit } from "./deposit.ts"
+
+const space = { name: "bench", shards: 64 } as const
+
+type Hosted<A> = Layer.Layer<A, never, Election | Membership | PeerCalls>
+
+interface Api<A> {
+  readonly owner: Hosted<A>
+  readonly caller: Hosted<A>
+  readonly ready: Effect.Effect<void, never, A>
+  readonly call: (key: string, question: Question) => Effect.Effect<Answer, unknown, A>
+}
+
+const systemOf = <A>({ call, caller, owner, ready }: Api<A>): CallSystem => {
+  const start = async (layer: Hosted<A>, { folder }: Place) => {
+    const cluster = bootstrap(RunOptions.make({ ...space, store: `sqlite:${join(folder, "shards.db")}` }))
+    const runtime = ManagedRuntime.make(layer.pipe(Layer.provide(cluster), Layer.provide(Logger.layer([]))))
+    await runtime.runPromise(ready)
+    return runtime
+  }
+  return {
+    serve: (place) => start(owner, place),
+    connect: async (place) => {
+      const runtime = await start(caller, place)
+      return (question) => runtime.runPromise(call(question.account, question))
+    }
+  }
+}
+
+const handler = ({ question }: { readonly question: Question }) => Effect.promise(() => handle(question))
+
+const calls = ShardCalls.make<Question, Answer>()
+
+/** `Shards` with `ShardCalls`. */
+export const shardCalls = systemOf({
+  owner: Shards.layer({ ...space, run: () => calls.answer(handler) }),
+  caller: Shards.layer(space),
+  ready: Shards.use(({ ready }) => ready),
+  call: calls.call
+})
+
+const Unchecked = ShardKind.make({
+  ...space,
+  request: ShardKind.unchecked<Question>(),
+  reply: ShardKind.unchecked<Answer>()
+})
+const Checked = ShardKind.make({ ...space, request: Deposit.payloadSchema, reply: Deposit.successSchema })
+
+const systemOfKind = (kind: typeof Unchecked) =>
+  systemOf({
+    owner: kind.layer({ run: () => kind.answer(handler) }),
+    caller: kind.layer(),
+    ready: kind.use(({ ready }) => ready),
+    call: kind.call
+  })
+
+/** A `ShardKind` that has only types. */
+export const kindWithoutSchemas = systemOfKind(Unchecked)
+
+/** A `ShardKind` that checks requests and replies at both ends. */
+export const kindWithSchemas = systemOfKind(Checked)
