@@ -3,8 +3,9 @@
  *
  * Membership says who is alive, but a live peer may still not respond to this node. After a few consecutive failures,
  * calls to it fail immediately instead of each waiting for its deadline. Only a successful call closes a circuit, and
- * there may be no callers, so peers with an open circuit are probed periodically. A peer's circuit is reset when
- * membership sees it come alive.
+ * there may be no callers, or the one call that is let through may never end. So peers with an open circuit are probed
+ * periodically, outside the breaker. A peer's circuit is reset when it responds to a probe, or when membership sees it
+ * come alive.
  */
 import { Clock, Context, Duration, Effect, Exit, FiberMap, Layer, Metric, PubSub, Result, Schema, Stream } from "effect"
 import { CircuitBreaker } from "effect/persistence"
@@ -127,12 +128,11 @@ const rejectedCalls = Metric.counter("reachability_rejected_calls_total", {
 const make = Effect.fnUntraced(function* (options: typeof Options.Type) {
   const calls = yield* PeerCalls
   const circuits = yield* makeCircuits(options)
-  const guarded = underGuard(calls, circuits.guard)
   yield* probeCall.serve(calls, () => Effect.void)
-  yield* keepTrying(circuits, guarded, options)
+  yield* keepTrying(circuits, calls, options)
   return Reachability.of({
     guard: circuits.guard,
-    calls: guarded,
+    calls: underGuard(calls, circuits.guard),
     reach: circuits.reach,
     changes: circuits.changes
   })
@@ -149,8 +149,14 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
   const changes = yield* Effect.acquireRelease(PubSub.sliding<ReachChange>(readersMax), PubSub.shutdown)
   /** In the order of their latest tries. */
   const unreachable = new Set<NodeId>()
-  const lives = new Map<NodeId, number>()
-  const keyOf = (peer: NodeId) => `${lives.get(peer) ?? 0} ${peer}`
+  /** No key is used twice, because a call that never ends may still hold its circuit open. */
+  const keys = new Map<NodeId, string>()
+  let keysMade = 0
+  const keyOf = (peer: NodeId) => {
+    const key = keys.get(peer) ?? `${keysMade++} ${peer}`
+    keys.set(peer, key)
+    return key
+  }
   const failures = new Map<NodeId, number>()
 
   const note = Effect.fnUntraced(function* (peer: NodeId, reach: PeerReach) {
@@ -164,7 +170,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
     Stream.filter(({ to }) => to !== "HalfOpen"),
     Stream.runForEach(({ key, to }) => {
       const peer = key.slice(key.indexOf(" ") + 1)
-      return key === keyOf(peer) ? note(peer, to === "Open" ? "unreachable" : "reachable") : Effect.void
+      return key === keys.get(peer) ? note(peer, to === "Open" ? "unreachable" : "reachable") : Effect.void
     }),
     Effect.forkScoped({ startImmediately: true })
   )
@@ -178,21 +184,21 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
         Effect.orDie
       ),
     renew: Effect.fnUntraced(function* (peer: NodeId) {
-      lives.set(peer, (lives.get(peer) ?? 0) + 1)
+      keys.delete(peer)
       yield* note(peer, "reachable")
     }),
-    /** Drops the counts of peers that are not members. An open circuit of theirs has rested by then. */
+    /** Drops the closed circuits of peers that are not members. */
     forgetOthers: (members: ReadonlySet<NodeId>) => {
-      for (const peer of lives.keys()) if (!members.has(peer) && !unreachable.has(peer)) lives.delete(peer)
+      for (const peer of keys.keys()) if (!members.has(peer) && !unreachable.has(peer)) keys.delete(peer)
       for (const peer of failures.keys()) if (!members.has(peer)) failures.delete(peer)
     }
   }
 })
 
-/** Probes unreachable peers in rounds. A peer that is no longer a member, or comes alive, is reset. */
+/** Probes unreachable peers in rounds. A peer that responds, is no longer a member, or comes alive, is reset. */
 const keepTrying = Effect.fnUntraced(function* (
   { forgetOthers, renew, unreachable }: Circuits,
-  guarded: PeerCalls["Service"],
+  calls: PeerCalls["Service"],
   { probeInterval, probeTimeout, probesMax }: typeof Options.Type
 ) {
   const membership = yield* Membership
@@ -201,7 +207,13 @@ const keepTrying = Effect.fnUntraced(function* (
     Effect.suspend(() => {
       unreachable.delete(peer)
       unreachable.add(peer)
-      const probe = probeCall.call(guarded, peer, undefined, { timeout: probeTimeout })
+      const probe = probeCall.call(calls, peer, undefined, { timeout: probeTimeout }).pipe(
+        Effect.catchIf(
+          (error) => meaningOf(error) === "answered",
+          () => Effect.void
+        ),
+        Effect.andThen(() => (unreachable.has(peer) ? renew(peer) : Effect.void))
+      )
       return FiberMap.run(tries, peer, Effect.ignore(probe), { onlyIfMissing: true })
     })
   const round = Effect.gen(function* () {

@@ -156,6 +156,27 @@ describe("Reachability", () => {
     }).pipe(Effect.scoped)
   )
 
+  it.effect.each([
+    { peer: "b", answer: undefined },
+    { peer: "b", answer: "refused" },
+    { peer: "stranger", answer: undefined }
+  ])("a trial call that never ends holds the circuit open only until the next round: %j", ({ answer, peer }) =>
+    Effect.gen(function* () {
+      const { behaviour, call, reachability } = yield* world
+      behaviour.set(peer, "unreachable")
+      yield* repeated(5, call(peer))
+      yield* TestClock.adjust("10 seconds")
+      yield* Effect.forkChild(reachability.guard(peer, Effect.never), { startImmediately: true })
+      if (answer === undefined) behaviour.delete(peer)
+      else behaviour.set(peer, answer)
+      assert.strictEqual(yield* call(peer), "circuit_open")
+      for (let round = 0; round < 3; round++) {
+        yield* TestClock.adjust("30 seconds")
+        assert.strictEqual(yield* call(peer), answer ?? "answered")
+      }
+    }).pipe(Effect.scoped)
+  )
+
   it.effect("calls that began before a peer came alive do not count against it", () =>
     Effect.gen(function* () {
       const { behaviour, call, setState } = yield* world
