@@ -67,11 +67,11 @@ const idleAfter = Duration.minutes(1)
 /** The service, and its `run` apart from the deadline, so that `openReads` needs only one fiber for a read. */
 export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) {
   const options = yield* checkReadsOptions(input)
-  const { confirmed, readable, targets } = yield* openEngine(options)
+  const { targetOf, ...positions } = yield* openEngine(options)
   const { interval, store, timeout } = options
-  const hasVoter = targets.leader.url !== targets.replica.url
+  const hasVoter = positions.confirmedNearby !== undefined
   const replica = yield* Effect.provide(
-    trackReplica({ group: store, confirmed, readable, interval, idleAfter, hasVoter }),
+    trackReplica({ group: store, ...positions, interval, idleAfter, hasVoter }),
     yield* Layer.build(layerSuspendClock)
   )
   const timedOut = () => {
@@ -84,7 +84,9 @@ export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) 
     Effect.flatMap(checkRead(level, readOptions), ({ after, stalenessMillis }) => {
       const askedAtMillis = replica.nowMillis()
       return Effect.map(
-        gatedRead(replica, { stalenessMillis, after, askedAtMillis }, (servedBy) => read(targets[servedBy])),
+        gatedRead(replica, { stalenessMillis, after, askedAtMillis }, (servedBy, isFallback) =>
+          read(targetOf(servedBy, isFallback))
+        ),
         ({ closedMillis, servedBy, value }) => ({
           value,
           servedBy,
@@ -102,8 +104,8 @@ export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) 
           replica,
           load: (key: Parameters<typeof cacheOptions.load>[0], stalenessMillis) =>
             inTime(
-              gatedRead(replica, { stalenessMillis, askedAtMillis: replica.nowMillis() }, (servedBy) =>
-                cacheOptions.load(key, targets[servedBy])
+              gatedRead(replica, { stalenessMillis, askedAtMillis: replica.nowMillis() }, (servedBy, isFallback) =>
+                cacheOptions.load(key, targetOf(servedBy, isFallback))
               )
             )
         })

@@ -38,8 +38,8 @@ export const ReadsOptions = Schema.Struct({
   /** `rqlite:URL` or `etcd:URL` of the nearby node. It must be the node itself, not a load balancer. */
   store: Store,
   /**
-   * The URL of another node, for rounds and strong reads. Reads then continue there while the nearby node is down, or
-   * has not responded for 500 ms. An etcd learner needs it, and works only without `auth`.
+   * The URL of another node, for rounds and strong reads. While one of the two nodes is down, or has not responded for
+   * 500 ms, reads use the other. An etcd learner needs a voter that is up, and works only without `auth`.
    */
   voter: Schema.optionalKey(
     Schema.String.check(

@@ -1,10 +1,11 @@
 /** One read through the gate: at the local replica if that is fresh enough, and otherwise at the leader. */
 import type { ReadDemand } from "@coterie/election"
-import { Effect, Exit, Latch } from "effect"
+import { Deferred, Effect, Exit, Latch, Option } from "effect"
 
 import type { Stamp } from "./core/closedTime.ts"
 import { readRoute } from "./readRoute.ts"
 import { pollInterval, type TrackedReplica } from "./trackReplica.ts"
+import { hedgeAfterMillis } from "./voterFallback.ts"
 
 /** `replica`: the local replica answered from its own data. `leader`: the read was strong. */
 export type ServedBy = "replica" | "leader"
@@ -18,25 +19,36 @@ export interface GatedAnswer<A> extends Stamp {
 /** How long a read waits for the replica to apply `after`. Then it becomes strong. */
 const afterWaitMillis = 1000
 
-type Read<A, E, R> = (servedBy: ServedBy) => Effect.Effect<A, E, R>
+/** How often one read may run the caller's function. */
+const runsMax = 2
+
+type Read<A, E, R> = (servedBy: ServedBy, isFallback?: boolean) => Effect.Effect<A, E, R>
 
 /** The stamp of a read that promises nothing. */
 const unbounded: Stamp = { closedMillis: -Infinity, dataVersion: -1 }
 
 /**
  * Runs `read` on the replica if the level allows. It runs a second time, as a strong read, if the replica restarted,
- * died or stopped responding meanwhile.
+ * died or stopped responding meanwhile. A strong read runs a second time if the other node has to stand in. With
+ * `isFallback`, it must go to the nearby node, and not to the voter.
  */
 export const gatedRead = <A, E, R>(
   replica: TrackedReplica,
   demand: ReadDemand,
-  read: (servedBy: ServedBy) => Effect.Effect<A, E, R>
+  read: (servedBy: ServedBy, isFallback?: boolean) => Effect.Effect<A, E, R>
 ): Effect.Effect<GatedAnswer<A>, E, R> =>
   Effect.suspend(() => {
     const { silence } = replica
-    const local = atReplica(replica, demand, read)
-    const strong = atLeader(replica, read)
-    if (silence === undefined) return Effect.flatMap(local, (answer) => answer ?? strong)
+    if (silence === undefined) {
+      return Effect.flatMap(atReplica(replica, demand, read), (answer) => answer ?? atLeader(replica, read))
+    }
+    let runs = 0
+    const mayRun = () => runs < runsMax
+    // Only a local read can come third, when the replica wakes after two strong runs. It leaves the answer to them.
+    const counted: Read<A, E, R> = (servedBy, isFallback) =>
+      Effect.suspend(() => (runs++ < runsMax ? read(servedBy, isFallback) : Effect.never))
+    const local = atReplica(replica, demand, counted)
+    const strong = atEitherNode(replica, counted, mayRun)
     // The replica may only be slow, and the voter cut off. So the local read goes on beside the strong one, and the first to end counts.
     const refused = Latch.makeUnsafe(false)
     const onceHeard = Effect.gen(function* () {
@@ -70,10 +82,33 @@ const atReplica = Effect.fnUntraced(function* <A, E, R>(
   return isChecked && replica.state().life === before.life ? stamped(exit, "replica", before) : undefined
 })
 
-const atLeader = <A, E, R>(replica: TrackedReplica, read: Read<A, E, R>) =>
+/** A strong read at the node in use. If that node fails or hangs, and the other takes over, the read also runs there. */
+const atEitherNode = <A, E, R>(replica: TrackedReplica, read: Read<A, E, R>, mayRun: () => boolean) =>
+  Effect.suspend(() => {
+    const { fallback } = replica
+    if (fallback === undefined) return atLeader(replica, read)
+    const wasActive = fallback.isActive()
+    const hasSwitched = () => fallback.isActive() !== wasActive
+    const failure = Deferred.makeUnsafe<Effect.Effect<never, E>>()
+    const first = Effect.catchCause(atLeader(replica, read, wasActive), (cause) =>
+      Effect.andThen(Deferred.succeed(failure, Effect.failCause(cause)), Effect.never)
+    )
+    const second = Effect.gen(function* () {
+      for (;;) {
+        const failed = yield* Effect.timeoutOption(Deferred.await(failure), hedgeAfterMillis)
+        // The rounds may be too rare to notice in time.
+        if (!hasSwitched()) yield* fallback.check
+        if (hasSwitched() && mayRun()) return yield* atLeader(replica, read, !wasActive)
+        if (Option.isSome(failed)) return yield* failed.value
+      }
+    })
+    return Effect.raceFirst(first, second)
+  })
+
+const atLeader = <A, E, R>(replica: TrackedReplica, read: Read<A, E, R>, isFallback = false) =>
   Effect.suspend(() => {
     const stamp = { closedMillis: replica.nowMillis(), dataVersion: replica.state().dataVersion }
-    return stamped(read("leader"), "leader", stamp)
+    return stamped(read("leader", isFallback), "leader", stamp)
   })
 
 const stamped = <A, E, R>(

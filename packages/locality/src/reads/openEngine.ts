@@ -20,8 +20,10 @@ export interface ReadTarget {
 
 interface Engine {
   readonly confirmed: Effect.Effect<number, ConsensusError>
+  /** Undefined without a voter, where `confirmed` asks the nearby node. */
+  readonly confirmedNearby: Effect.Effect<number, ConsensusError> | undefined
   readonly readable: Effect.Effect<ReadableState, ConsensusError>
-  readonly targets: Readonly<Record<ServedBy, ReadTarget>>
+  readonly targetOf: (servedBy: ServedBy, isFallback?: boolean) => ReadTarget
 }
 
 /** Opens the driver; it connects at the first request. */
@@ -42,13 +44,16 @@ export const openEngine = Effect.fnUntraced(function* (
   if (confirmed === undefined || readable === undefined) {
     return yield* Effect.die(new Error("this version of @coterie/election reports no positions; upgrade it"))
   }
+  const local: ReadTarget = { url: near, level: "none", serializable: true }
+  // Not `linearizable`: rqlite before 9.1.1 ignores that level on /db/request, and it can hang after a node has joined.
+  const strong: ReadTarget = { url: voter, level: "strong", serializable: false }
   return {
     confirmed: Effect.suspend(() => confirmed(voter)),
+    confirmedNearby: voter === near ? undefined : Effect.suspend(() => confirmed(near)),
     readable: Effect.suspend(() => readable(near)),
-    targets: {
-      replica: { url: near, level: "none", serializable: true },
-      // Not `linearizable`: rqlite before 9.1.1 ignores that level on /db/request, and it can hang after a node has joined.
-      leader: { url: voter, level: "strong", serializable: false }
+    targetOf: (servedBy, isFallback = false) => {
+      if (servedBy === "replica") return local
+      return isFallback ? { ...strong, url: near } : strong
     }
   }
 })

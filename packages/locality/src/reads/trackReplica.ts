@@ -7,6 +7,7 @@ import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./
 import { replicaAge, roundsLoop } from "./readMetrics.ts"
 import { ageMillisAt } from "./readRoute.ts"
 import { makeSharedCall } from "./sharedCall.ts"
+import { makeVoterFallback, type VoterFallback } from "./voterFallback.ts"
 
 export interface TrackOptions {
   /** Names the replica's group in the metric and in logs. */
@@ -21,6 +22,8 @@ export interface TrackOptions {
   readonly idleAfter?: Duration.Duration
   /** Strong reads go to another node, so they work while the replica is down. Default false. */
   readonly hasVoter?: boolean
+  /** With `hasVoter`: `confirmed` at the replica's own node, which stands in while `confirmed` fails or hangs. */
+  readonly confirmedNearby?: Effect.Effect<number, ConsensusError> | undefined
 }
 
 /** What is known about the local replica. */
@@ -44,6 +47,8 @@ export interface TrackedReplica {
     /** Keeps asking the replica, and returns once it is silent. */
     readonly untilSilent: Effect.Effect<void>
   }
+  /** Present with `confirmedNearby`. */
+  readonly fallback?: VoterFallback | undefined
 }
 
 /** Rounds that wait for a majority at the same time. */
@@ -71,6 +76,10 @@ export const trackReplica = Effect.fnUntraced(function* (
   const nowMillis = yield* leaseTimeReader
   const intervalMillis = Duration.toMillis(options.interval)
   const failures = makeFailures(options.group)
+  const { confirmed, fallback } =
+    options.confirmedNearby === undefined
+      ? { confirmed: options.confirmed, fallback: undefined }
+      : yield* makeVoterFallback(options.group, options.confirmed, options.confirmedNearby)
   let tracker = untracked
   let mayRewind = true
   let observationError: ConsensusError | undefined
@@ -101,7 +110,7 @@ export const trackReplica = Effect.fnUntraced(function* (
   const round = Effect.gen(function* () {
     const beganMillis = nowMillis()
     // Observes after a failure too, because a replica that is cut off from the majority may still restart.
-    const position = yield* Effect.tapError(options.confirmed, () => refresh)
+    const position = yield* Effect.tapError(confirmed, () => refresh)
     tracker = confirm(tracker, { beganMillis, position })
     // Polls for one interval at most. If the replica needs longer, a later round's observation closes this one.
     const untilMillis = nowMillis() + intervalMillis
@@ -128,6 +137,7 @@ export const trackReplica = Effect.fnUntraced(function* (
     refresh,
     mayRewind: () => mayRewind,
     problem: failures.latest,
+    fallback,
     ...(options.hasVoter === true ? { silence: { isSilent, untilSilent } } : {})
   }
 })

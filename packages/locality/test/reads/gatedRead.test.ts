@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Logger } from "effect"
 import { TestClock } from "effect/testing"
 
 import { scriptedReplica } from "../support/scriptedReplica.ts"
@@ -145,7 +145,106 @@ describe("with a voter", () => {
       const failing = Effect.flip(read({ stalenessMillis: Infinity }, Effect.fail))
       assert.strictEqual(yield* within(20, failing), "replica")
       world.isDown = true
-      assert.strictEqual(yield* within(20, failing), "leader")
+      // The error waits for one round, which shows that the voter is up.
+      assert.strictEqual(yield* within(220, failing), "leader")
+    })
+  )
+})
+
+describe("when the voter fails", () => {
+  const strong = { stalenessMillis: 0 }
+  const faults = ["down", "hung"] as const
+  const twoNodes = Effect.fnUntraced(function* (intervalMillis = 500) {
+    const { read, replica, world } = yield* scriptedReplica({ hasVoter: true, intervalMillis })
+    yield* TestClock.adjust(1000)
+    const runs: Array<string> = []
+    const at = (node: string) => {
+      runs.push(node)
+      if (node !== "voter") return world.isDown ? Effect.fail(node) : world.awake.whenOpen(Effect.succeed(node))
+      return { up: Effect.succeed(node), down: Effect.fail(node), hung: Effect.never }[world.voter]
+    }
+    /** Answers where it ran, or fails with that. */
+    const ask = (demand: Parameters<typeof read>[0]) =>
+      read<string, string>(demand, (servedBy, isFallback) =>
+        at(servedBy === "replica" ? servedBy : isFallback === true ? "nearby" : "voter")
+      ).pipe(Effect.map(({ value }) => value))
+    return { ask, read, replica, runs, world }
+  })
+
+  it.effect.each(faults)("and stays %s, the nearby node stands in until it is back, and the log says so", (fault) => {
+    const logged: Array<string> = []
+    return Effect.gen(function* () {
+      const { ask, runs, world } = yield* twoNodes()
+      assert.strictEqual(world.nearbyRounds, 0)
+      world.voter = fault
+      yield* TestClock.adjust(2000)
+      for (let step = 0; step < 100; step++) {
+        assert.strictEqual(yield* within(70, ask({ stalenessMillis: 1000 })), "replica")
+        assert.strictEqual(yield* within(70, ask(strong)), "nearby")
+      }
+      assert.notInclude(runs, "voter")
+      world.voter = "up"
+      yield* TestClock.adjust(6000)
+      assert.strictEqual(yield* within(1, ask(strong)), "voter")
+      assert.lengthOf(logged, 2)
+      assert.match(logged.join(), /use the nearby node.*the voter is down.*in use again/)
+    }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => logged.push(JSON.stringify(message)))])))
+  })
+
+  it.effect.each(faults)("and is %s before a round notices, a strong read runs again at the nearby node", (fault) =>
+    Effect.gen(function* () {
+      const { ask, runs, world } = yield* twoNodes(3_600_000)
+      world.voter = fault
+      assert.strictEqual(yield* within(1300, ask(strong)), "nearby")
+      assert.deepStrictEqual(runs, ["voter", "nearby"])
+      Object.assign(world, { voter: "up", isDown: true })
+      assert.strictEqual(yield* within(300, ask(strong)), "voter")
+    })
+  )
+
+  it.effect("the bound still holds once the nearby node is cut off too", () =>
+    Effect.gen(function* () {
+      const { ask, world } = yield* twoNodes()
+      world.voter = "down"
+      yield* TestClock.adjust(3000)
+      world.isCut = true
+      yield* TestClock.adjust(2000)
+      assert.strictEqual(yield* within(20, ask(twoSeconds)), "nearby")
+    })
+  )
+
+  it.effect("a learner does not stand in, and the voter's error is reported", () =>
+    Effect.gen(function* () {
+      const { ask, replica, runs, world } = yield* twoNodes()
+      Object.assign(world, { voter: "down", isLearner: true })
+      yield* TestClock.adjust(3000)
+      assert.strictEqual(yield* within(20, Effect.flip(ask(twoSeconds))), "voter")
+      assert.deepStrictEqual(runs, ["voter"])
+      assert.include(replica.problem()?.message, "the voter is down")
+    })
+  )
+
+  it.effect("a read that began at the replica does not run a third time", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* twoNodes()
+      const runs: Array<string> = []
+      const failing = read<never, string>(twoSeconds, (servedBy) => {
+        runs.push(servedBy)
+        Object.assign(world, { run: "b", voter: "down" })
+        return Effect.fail(servedBy)
+      })
+      assert.strictEqual(yield* within(1000, Effect.flip(failing)), "leader")
+      assert.deepStrictEqual(runs, ["replica", "leader"])
+    })
+  )
+
+  it.effect.each([false, true])("only in the read itself, that read fails after one run (cut off: %s)", (isCut) =>
+    Effect.gen(function* () {
+      const { read, world } = yield* twoNodes()
+      world.isCut = isCut
+      let runs = 0
+      const failing = read(strong, () => Effect.fail((runs += 1)))
+      assert.strictEqual(yield* within(isCut ? 2000 : 200, Effect.flip(failing)), 1)
     })
   )
 })
