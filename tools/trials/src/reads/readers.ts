@@ -38,7 +38,8 @@ export interface ReaderPlaces {
   readonly proxyUrl: string
 }
 
-const reader = (name: string, read: Reader["read"], change: Partial<Reader> = {}): Reader => ({
+/** A way to read that has not asked yet. */
+export const reader = (name: string, read: Reader["read"], change: Partial<Reader> = {}): Reader => ({
   name,
   read,
   boundMillis: 2000,
@@ -50,16 +51,18 @@ const reader = (name: string, read: Reader["read"], change: Partial<Reader> = {}
   ...change
 })
 
+/** One read through the gate. */
+export const through = (engine: ReadsEngine, gate: OpenReads, bound: Parameters<OpenReads["run"]>[0]) => async () => {
+  const { age, servedBy, value } = await gate.run(bound, (target) => engine.read(target.url, target))
+  return { value, isLocal: servedBy === "replica", claimedAgeMillis: age * 1000 }
+}
+
 /** All ways to read. The gate comes first. */
 export const makeReaders = (
   engine: ReadsEngine,
   { farUrl, proxyUrl, reads, withVoter }: ReaderPlaces
 ): readonly [Reader, ...ReadonlyArray<Reader>] => {
-  const through = (gate: OpenReads, bound: `bounded_staleness:${number}`) => async () => {
-    const { age, servedBy, value } = await gate.run(bound, (target) => engine.read(target.url, target))
-    return { value, isLocal: servedBy === "replica", claimedAgeMillis: age * 1000 }
-  }
-  const gated = through(reads, level)
+  const gated = through(engine, reads, level)
   // A bound that is longer than the faults.
   const longLevel = "bounded_staleness:15"
   const longBound = { isPromised: true, boundMillis: 15_000 } as const
@@ -73,8 +76,8 @@ export const makeReaders = (
   }
   return [
     reader("reads.run", gated, { isPromised: true, everyMillis: 4 }),
-    reader("reads.run", through(reads, longLevel), { ...longBound, outlasts: busy }),
-    reader("reads.run with voter", through(withVoter, longLevel), { ...longBound, outlasts: stopped }),
+    reader("reads.run", through(engine, reads, longLevel), { ...longBound, outlasts: busy }),
+    reader("reads.run with voter", through(engine, withVoter, longLevel), { ...longBound, outlasts: stopped }),
     reader("reads.cache", async () => ({ value: await cache.get("value") }), {
       isPromised: true,
       everyMillis: 10

@@ -1,35 +1,25 @@
 /** One engine's trial: three nodes over the WAN, a writer at the two near ones, and every way to read at the far one. */
 import { readFileSync } from "node:fs"
 
-import { openReads, type ReadsOptionsInput } from "@coterie/locality"
 import { type EngineNode, startHaproxy } from "@coterie/tools-engines"
-import { startWan, type Wan } from "@coterie/tools-wan"
-import { Effect, Schedule } from "effect"
+import type { Wan } from "@coterie/tools-wan"
+import { Effect } from "effect"
 
 import { type Acknowledged, keepRaising } from "../harness/keepRaising.ts"
 import { startAgents } from "../placement/agents.ts"
+import { patiently, scopedReads, startCluster, untilLeads } from "./cluster.ts"
 import type { ReadsEngine } from "./engines.ts"
-import { far, faultsOn, useReno } from "./faults.ts"
+import { far, faultsOn } from "./faults.ts"
 import { judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
 import { delayedMillis, describeSpeed, type ReadsReport, servedMin } from "./report.ts"
 import { measureSpeed } from "./speed.ts"
 
-const rttMillis = [
-  [0, 20, 256],
-  [20, 0, 256],
-  [256, 256, 0]
-]
-
 const say = (line: string) => Effect.sync(() => console.error(line))
 
 /** Takes about four minutes. */
 export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
-  const wan = yield* startWan({ nodes: 3, rttMillis })
-  useReno(wan)
-  const { nodes } = yield* engine.start(wan)
-  const [near, , farNode] = nodes
-  if (near === undefined || farNode === undefined) return yield* Effect.die("the trial needs three nodes")
+  const { farNode, near, nodes, wan } = yield* startCluster(engine)
   const lead = (node: number) => Effect.asVoid(untilLeads(engine, nodes[node] ?? near, nodes))
   yield* lead(0)
   const { withoutWrites, writes } = yield* keepRaising(() => engine.write(near.url), "50 millis")
@@ -124,26 +114,8 @@ const availability = (fault: Period, { ended, name }: Reader) => {
   }
 }
 
-const scopedReads = (options: ReadsOptionsInput) =>
-  Effect.acquireRelease(
-    Effect.promise(() => openReads(options)),
-    ({ close }) => Effect.promise(close)
-  )
-
-const patiently = <A, E>(attempt: Effect.Effect<A, E>) =>
-  attempt.pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.timeout("2 minutes"), Effect.orDie)
-
 const untilLocal = (gate: Reader) =>
   patiently(Effect.filterOrFail(Effect.tryPromise(gate.read), ({ isLocal }) => isLocal === true))
-
-/** Returns once the node leads. */
-const untilLeads = (engine: ReadsEngine, node: EngineNode, nodes: ReadonlyArray<EngineNode>) =>
-  patiently(
-    Effect.filterOrFail(
-      Effect.tryPromise(() => engine.lead(node, nodes)),
-      (leads) => leads
-    )
-  )
 
 /** An agent beside the far node, and HAProxy with the manual's configuration, without its backup servers. */
 const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, farNode: EngineNode) {
