@@ -16,7 +16,7 @@ import {
   startPlacement,
   type PlacementStep
 } from "./core/placementState.ts"
-import { wakeMillis } from "./core/schedule/passSchedule.ts"
+import { abandon, wakeMillis } from "./core/schedule/passSchedule.ts"
 import { advancePass, applyEvent } from "./core/steps.ts"
 import type { DecisionLog } from "./DecisionLog.ts"
 import { followAll } from "./followAll.ts"
@@ -81,7 +81,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
     }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
 
   /** Forgets a pass that died. Its answers never come, and no other pass could begin while it counts as running. */
-  const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
+  const dropPass = () => Effect.map(monotonicMillis, (nowMillis) => void (state = abandon(state, nowMillis)))
 
   // Read after any running pass, since the end of a pass sets the next time.
   const nextMillis = passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
@@ -89,13 +89,15 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   yield* loop.register
   const pause = Duration.min(options.interval, Duration.seconds(10))
   yield* Effect.forkScoped(loop.whileRunning(keepRunning("locality", loop, pause)(Effect.forever(watch))))
+  // The loop wakes every few seconds to consider probes, and then finds the groups that are due. Not so with `nearestPeer`.
+  const wakeIfIdle = Effect.suspend(() => (Number.isFinite(state.probeAgainMillis) ? Effect.void : rescheduled.open))
   return {
-    apply,
+    apply: (event: UndatedEvent) => Effect.asVoid(Effect.andThen(apply(event), wakeIfIdle)),
     reschedule: rescheduled.open,
     /** The state of this moment. */
     state: Effect.sync((): PlacementState => state),
     /** In the layer's scope: a caller that gives up must not leave a transfer half observed. */
-    evaluateNow: Effect.flatMap(Effect.forkIn(wake(true), scope), Fiber.join)
+    evaluateNow: Effect.flatMap(Effect.forkIn(Effect.ensuring(wake(true), wakeIfIdle), scope), Fiber.join)
   }
 })
 

@@ -3,6 +3,7 @@
  * engine.
  */
 import {
+  dueBy,
   groupOf,
   nothing,
   type PlacementEvent,
@@ -47,40 +48,47 @@ const seen = (state: PlacementState, { nowMillis, status }: Happened<"Seen">): P
   if (reading === undefined) return state
   const { leader, term } = reading.status
   if (leader === status.leader && term === status.term) return state
-  return withGroup(state, status.group, { reading: { ...reading, status }, lookAgainMillis: nowMillis })
+  return dueBy(withGroup(state, status.group, { reading: { ...reading, status } }), status.group, nowMillis)
 }
+
+/** Makes those groups due that an input affects. */
+const evaluateSoon = (
+  state: PlacementState,
+  nowMillis: number,
+  isAffected: (group: string) => boolean
+): PlacementState =>
+  [...state.groups.keys()].filter(isAffected).reduce((next, group) => dueBy(next, group, nowMillis), state)
 
 /** Every group is evaluated soon under the new limits. A new interval counts from now. */
 const configured = (state: PlacementState, { limits, nowMillis }: Happened<"Configured">): PlacementState => {
   const dueMillis = nowMillis + limits.intervalMillis
   const beat = limits.intervalMillis === state.limits.intervalMillis ? state.beat : { dueMillis, atMillis: dueMillis }
-  const groups = new Map([...state.groups].map(([group, known]) => [group, { ...known, lookAgainMillis: nowMillis }]))
-  return { ...state, beat, groups, limits }
+  return evaluateSoon({ ...state, beat, limits }, nowMillis, () => true)
 }
 
-/** A group whose assigned leader changed is evaluated soon. */
+/** A group is evaluated soon if its assigned leader, its pin or the detour that it may take has changed. */
 const setAssignments = (
   state: PlacementState,
   { kept, maxDetourMillis, nowMillis, wanted }: Happened<"Assigned">
 ): PlacementState => {
-  const groups = new Map(
-    [...state.groups].map(([group, known]) => [
-      group,
-      wanted.get(group) === state.assignments.wanted.get(group)
-        ? known
-        : { ...known, lookAgainMillis: Math.min(nowMillis, known.lookAgainMillis) }
-    ])
-  )
-  return { ...state, groups, assignments: { wanted, maxDetourMillis, kept } }
+  const before = state.assignments
+  const hasChanged = (group: string) =>
+    wanted.get(group) !== before.wanted.get(group) ||
+    (kept?.has(group) ?? false) !== (before.kept?.has(group) ?? false) ||
+    (wanted.has(group) && maxDetourMillis !== before.maxDetourMillis)
+  return evaluateSoon({ ...state, assignments: { wanted, maxDetourMillis, kept } }, nowMillis, hasChanged)
 }
 
 const clearAttempts = (
   state: PlacementState,
   { group, nowMillis }: Happened<"AttemptsCleared" | "Forgiven">
-): PlacementState =>
-  withGroup({ ...state, ownAttempts: state.ownAttempts.filter((attempt) => attempt.group !== group) }, group, {
-    guards: forgive(groupOf(state, group).guards, nowMillis)
-  })
+): PlacementState => {
+  const ownAttempts = state.ownAttempts.filter((attempt) => attempt.group !== group)
+  const guards = forgive(groupOf(state, group).guards, nowMillis)
+  const cleared = withGroup({ ...state, ownAttempts }, group, { guards })
+  // The engine has not listed an unknown group, so reading it would only fail.
+  return state.groups.has(group) ? dueBy(cleared, group, nowMillis) : cleared
+}
 
 /** @deprecated Renamed to `PlacementInput`. */
 export type Word = PlacementInput

@@ -51,7 +51,10 @@ export interface GroupState {
   readonly lacking: ReadonlyArray<WantedLink>
   /** When the newest decision was made, by which rule, and since when that rule holds. */
   readonly decided: { readonly atMillis: number; readonly rule: string; readonly sinceMillis: number } | undefined
-  /** When the group is looked at again if the next pass comes later; Infinity for with the next pass. */
+  /**
+   * When the group is looked at again if the next pass comes later; Infinity for with the next pass. Only the start of
+   * an evaluation resets it. Everything else can only bring it forward.
+   */
   readonly lookAgainMillis: number
 }
 
@@ -334,6 +337,10 @@ export const withGroup = (state: PlacementState, group: string, change: Partial<
   ...state,
   groups: mapWith(state.groups, group, { ...groupOf(state, group), ...change })
 })
+
+/** Has the group evaluated at this time at the latest. */
+export const dueBy = (state: PlacementState, group: string, atMillis: number): PlacementState =>
+  atMillis < groupOf(state, group).lookAgainMillis ? withGroup(state, group, { lookAgainMillis: atMillis }) : state
 
 /** @deprecated Renamed to `PlacementStep`. */
 export type Step = PlacementStep

@@ -55,7 +55,9 @@ const withAttempts = (
     if (known === undefined) continue
     const guards = recordAttempt(known.guards, attempt, nowMillis)
     // Leadership moves: another agent may have to decide now.
-    const lookAgainMillis = guards.attempts.length > known.guards.attempts.length ? nowMillis : known.lookAgainMillis
+    // The list may be no longer than before, because a new attempt also drops those that are a day old.
+    const isNew = guards.attempts.includes(attempt) && guards !== known.guards
+    const lookAgainMillis = Math.min(known.lookAgainMillis, isNew ? nowMillis : Number.POSITIVE_INFINITY)
     if (guards !== known.guards) after = mapWith(after, attempt.group, { ...known, guards, lookAgainMillis })
   }
   return after

@@ -7,6 +7,7 @@ import type { PlacementDecision, LocalityAction, StayReason } from "../../Placem
 import { type GroupStatus, leadsHere, type Reading } from "../engineReading.ts"
 import { groupView, newestRow } from "../groupView.ts"
 import {
+  dueBy,
   groupOf,
   nothing,
   type Look,
@@ -30,8 +31,9 @@ export const startLook = (state: PlacementState, pass: Pass): PlacementStep => {
   if (pass.waiting === undefined) return [state, nothing]
   const { first: group, rest: waiting } = pass.waiting
   const look: Look = { reachability: new Map(), awaiting: new Set([readingKey]) }
+  const started = withGroup(state, group, { lookAgainMillis: Number.POSITIVE_INFINITY })
   return [
-    { ...state, pass: { ...pass, waiting, looks: new Map(pass.looks).set(group, look) } },
+    { ...started, pass: { ...pass, waiting, looks: new Map(pass.looks).set(group, look) } },
     [{ _tag: "Read", group }]
   ]
 }
@@ -149,18 +151,13 @@ export const conclude = (
     policy: state.limits.policy,
     action: named === undefined ? action : { _tag: "Stay", reason: named }
   }
-  return [
-    withGroup(state, group, {
-      lacking,
-      decided: { atMillis: nowMillis, rule, sinceMillis },
-      lookAgainMillis: lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
-        ...waited,
-        groups: state.groups.size,
-        isStarting: isStarting(state, nowMillis)
-      })
-    }),
-    [{ _tag: "Decide", decision }]
-  ]
+  const nextMillis = lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
+    ...waited,
+    groups: state.groups.size,
+    isStarting: isStarting(state, nowMillis)
+  })
+  const recorded = withGroup(state, group, { lacking, decided: { atMillis: nowMillis, rule, sinceMillis } })
+  return [dueBy(recorded, group, nextMillis), [{ _tag: "Decide", decision }]]
 }
 
 /** Leadership stays, for this reason. */

@@ -9,15 +9,16 @@
  *
  * - the wait that its last decision named may be over, or a failing engine should be tried again (`nextEvaluation.ts`);
  * - all the links that its last decision lacked have been measured (`groupsDue`);
- * - its assigned leader or the options have changed (`../inputs.ts`), or another agent reports a transfer
- *   (`../reports.ts`).
+ * - its assigned leader, its pin or the options have changed, or its attempts were cleared (`../inputs.ts`);
+ * - another agent reports a transfer (`../reports.ts`).
  *
  * The agent does not watch the engine. It notices an election at the group's next evaluation, or when `explain` reads
  * the group.
  *
  * What must hold: one pass runs at a time, including its transfers, and whatever becomes due meanwhile waits for its
- * end. Early passes never shift the regular ones. Regular passes that become due during a pass over all groups are
- * dropped, so a slow engine causes no backlog. `evaluations.ts` has the steps of one evaluation.
+ * end. That includes a group that the pass is evaluating or transferring, because its decision may predate the reason.
+ * Early passes never shift the regular ones. Regular passes that become due during a pass over all groups are dropped,
+ * so a slow engine causes no backlog. `evaluations.ts` has the steps of one evaluation.
  */
 import { jittered } from "../../../latency/core/probeSchedule.ts"
 import { distinctLinks, openLinks } from "../../../latency/core/wantedLinks.ts"
@@ -25,6 +26,7 @@ import { freshnessAt } from "../groupView.ts"
 import { listOf } from "../persistent.ts"
 import {
   andThen,
+  dueBy,
   type Pass,
   type PlacementEvent,
   type PlacementState,
@@ -127,6 +129,15 @@ export const recordListFailure = (
       : listAgainMillis,
     pass: { ...pass, isListing: false }
   }
+}
+
+/** Forgets a pass whose answers will never come. The groups that it had begun to evaluate are due again. */
+export const abandon = (state: PlacementState, nowMillis: number): PlacementState => {
+  const { pass } = state
+  const begun = [...(pass?.looks.keys() ?? []), ...(pass?.handOver === undefined ? [] : [pass.handOver.group])]
+  for (let wishes = pass?.wishes; wishes !== undefined; wishes = wishes.rest) begun.push(wishes.first.group)
+  const dropped: PlacementState = { ...state, pass: undefined, open: new Set() }
+  return begun.reduce((next, group) => dueBy(next, group, nowMillis), dropped)
 }
 
 /** Ends the pass, and publishes this agent's report. */

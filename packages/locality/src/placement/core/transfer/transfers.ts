@@ -15,7 +15,6 @@ import {
   nothing,
   type Pass,
   type PlacementEvent,
-  type PlacementLimits,
   type PlacementState,
   type PlacementStep,
   type Wish,
@@ -129,7 +128,7 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
   if (fault !== undefined) {
     if (isRedirected && wish.unfit?.has(verdict.target) !== true) return confirm(state, pass, { ...wish, verdict })
     const [concluded, effects] = giveUp(state, pass, { _tag: "noTarget", detail: fault.detail }, nowMillis)
-    return [withGroup(concluded, wish.group, passOver(wish, verdict, state.limits, nowMillis)), effects]
+    return [withGroup(concluded, wish.group, passOver(state, wish, verdict, nowMillis)), effects]
   }
   if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
   // The policy now prefers another target, which has not been probed. A later evaluation decides again.
@@ -154,12 +153,13 @@ const whySuccessorIsUnfit = ({ reachability, unfit, verdict: { evacuation, targe
  * without the unfit voters.
  */
 const passOver = (
+  state: PlacementState,
   wish: Wish,
   instead: QuorumVerdict<StayReason>,
-  { persistenceMillis, persistenceRounds }: PlacementLimits,
   nowMillis: number
 ): Partial<GroupState> => {
-  const lookAgainMillis = nowMillis + pauseMillisMin
+  const { persistenceMillis, persistenceRounds } = state.limits
+  const lookAgainMillis = Math.min(groupOf(state, wish.group).lookAgainMillis, nowMillis + pauseMillisMin)
   if (wish.verdict.evacuation) return { lookAgainMillis }
   const untilMillis = nowMillis + Math.max(persistenceMillis, persistenceRounds * pauseMillisMin) + passOverMillis
   const passedOver = { voters: wish.unfit ?? new Map(), untilMillis }
