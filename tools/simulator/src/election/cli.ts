@@ -81,8 +81,10 @@ const line = (row: ElectionRow): string =>
 const copiesBehindCut = ({ copiesBehindCut: runs }: ElectionRow): string =>
   runs.length === 0 ? "0" : `${runs.length} (seed ${runs.map(({ seed }) => seed).join(", ")})`
 
-/** How to see a failed run again, for a strategy that promises never to fail. */
-export const replay = ({ failure, nodes, scenario, strategy }: ElectionRow): string | undefined =>
-  strategy !== "quorum" && failure !== undefined
+/** How to see a failed run again. `quorum` may have two leaders, and promises only to agree afterwards. */
+export const replay = ({ disagreement, nodes, scenario, strategy, ...row }: ElectionRow): string | undefined => {
+  const failure = (strategy === "quorum" ? undefined : row.failure) ?? disagreement
+  return failure !== undefined
     ? `FAILED: ${failure.reason}; replay with: npm run sim -- election --scenario "${scenario}" --nodes ${nodes} --strategy ${strategy} --runs 1 --seed ${failure.seed}`
     : undefined
+}

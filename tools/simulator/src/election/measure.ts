@@ -30,6 +30,8 @@ export interface ElectionMeasure {
    * happened before.
    */
   readonly copyBehindCutAgoMillis: number | undefined
+  /** How the nodes still disagreed about the leader long after a fault, if they did. */
+  readonly disagreement?: string | undefined
   /** Writes that the resource accepted with a token that another node had written with. */
   readonly fencedViolations: number
   /** Writes of a deposed leader that the resource refused. */

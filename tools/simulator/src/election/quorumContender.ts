@@ -3,6 +3,7 @@ import {
   initial,
   isStandby,
   type QuorumElectionState,
+  type QuorumRules,
   step
 } from "@coterie/election/-/src/strategies/quorum/core/quorumElection.ts"
 
@@ -15,9 +16,11 @@ export interface Beat {
   readonly sentAtMillis: number
   /** The sender resigned lately. */
   readonly standby: boolean
+  /** Who leads in the sender's view. */
+  readonly leader: string | undefined
 }
 
-/** A node of the quorum rule in `exact` mode. */
+/** A node of the quorum rule. */
 export class QuorumContender implements Contender<Beat> {
   readonly #context: NodeContext<Beat>
   readonly #heartbeatMillis: number
@@ -30,7 +33,8 @@ export class QuorumContender implements Contender<Beat> {
       readonly heartbeatMillis: number
       readonly deadAfterMillis: number
       readonly cooldownMillis: number
-    }
+    },
+    mode: QuorumRules["mode"]
   ) {
     this.#context = context
     this.#heartbeatMillis = timing.heartbeatMillis
@@ -40,7 +44,7 @@ export class QuorumContender implements Contender<Beat> {
         members: context.members,
         deadAfterMillis: timing.deadAfterMillis,
         cooldownMillis: timing.cooldownMillis,
-        mode: "exact"
+        mode
       }),
       { _tag: "Start", nowMillis }
     )[0]
@@ -55,16 +59,17 @@ export class QuorumContender implements Contender<Beat> {
     return this.#state.leader === this.#context.id ? Number.POSITIVE_INFINITY : undefined
   }
 
+  leader(): string | undefined {
+    return this.#state.leader
+  }
+
   receive(nowMillis: number, from: string, beat: Beat): void {
+    const heard = { from, standby: beat.standby, leader: beat.leader, nowMillis }
     if (beat.kind === "request") {
-      this.#state = step(this.#state, { _tag: "Beat", from, standby: beat.standby, nowMillis })[0]
-      this.#context.send(from, {
-        kind: "reply",
-        sentAtMillis: beat.sentAtMillis,
-        standby: isStandby(this.#state)
-      })
+      this.#state = step(this.#state, { _tag: "Beat", ...heard })[0]
+      this.#context.send(from, this.#beat("reply", beat.sentAtMillis))
     } else if (nowMillis - beat.sentAtMillis <= this.#heartbeatMillis) {
-      this.#state = step(this.#state, { _tag: "Reply", from, standby: beat.standby, nowMillis })[0]
+      this.#state = step(this.#state, { _tag: "Reply", ...heard })[0]
     }
   }
 
@@ -75,9 +80,12 @@ export class QuorumContender implements Contender<Beat> {
   timer(nowMillis: number): void {
     this.#context.after(this.#heartbeatMillis, "tick")
     for (const to of this.#context.members) {
-      if (to !== this.#context.id)
-        this.#context.send(to, { kind: "request", sentAtMillis: nowMillis, standby: isStandby(this.#state) })
+      if (to !== this.#context.id) this.#context.send(to, this.#beat("request", nowMillis))
     }
     this.#state = step(this.#state, { _tag: "Tick", nowMillis })[0]
+  }
+
+  #beat(kind: Beat["kind"], sentAtMillis: number): Beat {
+    return { kind, sentAtMillis, standby: isStandby(this.#state), leader: this.#state.leader }
   }
 }

@@ -21,6 +21,8 @@ export interface ElectionRow {
   readonly fencedViolations: number
   /** First run with two leaders, a broken invariant or a fenced violation: its seed and what was wrong. */
   readonly failure: FailedRun | undefined
+  /** First run in which the nodes did not agree on the leader after the faults had ended. */
+  readonly disagreement: FailedRun | undefined
   /**
    * Runs that fail by the documented limit of the leased quorum: a copied node behind a cut. They are not counted as
    * `failure`.
@@ -80,6 +82,9 @@ const summarize = (
     gapP99Millis: gaps[Math.ceil(gaps.length * 0.99) - 1] ?? Number.NaN,
     fencedViolations: sum(measures.map(({ fencedViolations }) => fencedViolations)),
     failure: failures(false)[0],
+    disagreement: measures.flatMap(({ disagreement: reason }, index) =>
+      reason === undefined ? [] : [{ seed: firstSeed + index, reason }]
+    )[0],
     copiesBehindCut: failures(true)
   }
 }

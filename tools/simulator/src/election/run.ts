@@ -4,6 +4,7 @@ import type { LeasedQuorumTiming } from "@coterie/election/core/leasedQuorumStat
 
 import { calm } from "../faults.ts"
 import { World } from "../World.ts"
+import { type Naming, watchAgreement } from "./agreement.ts"
 import type { Contender } from "./Contender.ts"
 import type { Invariant, LeadingUntil } from "./invariants.ts"
 import { LeasedContender } from "./leasedContender.ts"
@@ -52,7 +53,12 @@ export interface ElectionRun {
    * false.
    */
   readonly nameless?: boolean
+  /** The mode of the strategy `quorum`. Default `strict`. */
+  readonly mode?: "exact" | "strict"
 }
+
+/** A restarted voter waits out a lease, and so may a leader whose work is slow to stop; several may follow each other. */
+const leasedGraceMillis = 30_000
 
 /** Most nodes of a run: one letter each. */
 export const nodesMax = 26
@@ -70,12 +76,17 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
   const starts = new Map<string, number>()
   switch (strategy) {
     case "quorum":
-      return measured(
-        new World({ ...common, start: (context, now) => new QuorumContender(context, now, used) }),
-        scenario
+      return agreeing(
+        new World({
+          ...common,
+          start: (context, now) => new QuorumContender(context, now, used, changed.mode ?? "strict")
+        }),
+        scenario,
+        // Finding a death, and then learning of the successor.
+        2 * used.deadAfterMillis
       )
     case "leased":
-      return measured(
+      return agreeing(
         new World({
           ...common,
           start: (context, now) => {
@@ -90,7 +101,8 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
             })
           }
         }),
-        scenario
+        scenario,
+        leasedGraceMillis
       )
     case "lease": {
       const record = new LeaseRecord()
@@ -106,6 +118,15 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
       return measured(world, scenario, [record.leadsByTheLease(), record.takenOverWhenExpired()])
     }
   }
+}
+
+const agreeing = <M, N extends Naming<M>>(
+  world: World<M, N>,
+  scenario: Scenario,
+  graceMillis: number
+): ElectionMeasure => {
+  const disagreement = watchAgreement(world, graceMillis)
+  return { ...measured(world, scenario), disagreement: disagreement() }
 }
 
 const measured = <M, N extends Contender<M>>(

@@ -82,6 +82,11 @@ export const scenarios: ReadonlyArray<Scenario> = [
   scripted("one-way a->b 60 s", (world) => cutBetween(world, [["a", "b"]], 60_000)),
   scripted("a isolated 30 s", (world) => cutBetween(world, bothWays(["a"], allBut(world, "a")), 30_000)),
   scripted("a crashes, back after 30 s", (world) => restart(world, "a", 30_000)),
+  // So short that only some nodes count it dead. A pause first puts their heartbeats out of step.
+  scripted("a crashes, back after 3 s", (world) => {
+    for (const id of allBut(world, "a", storeId)) world.pause(id, world.random.between(1000, 2000))
+    world.at(world.now + 5000, () => restart(world, "a", world.random.between(2500, 4500)))
+  }),
   scripted("a hands over", (world) => world.tell("a", (node, now) => node.stepDown(now, undefined))),
   scripted("a paused 10 s", (world) => world.pause("a", 10_000)),
   scripted("b restarts, a healthy", (world) => restart(world, "b", world.random.between(200, 3000))),

@@ -41,6 +41,7 @@ describe("the leased quorum never has two leaders", () => {
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
         for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "leased" })) {
           assert.isUndefined(row.failure, replay(row))
+          assert.isUndefined(row.disagreement, replay(row))
           assert.deepStrictEqual(row.copiesBehindCut, [])
           // Behind a cut a clone cannot be told from a restart; two leaders end with the cut.
           if (name === cloneBehindCut) assert.isAbove(row.dualMasterMillis, 0)
@@ -70,6 +71,15 @@ describe("the leased quorum never has two leaders", () => {
         `${nodes} nodes`
       )
   })
+})
+
+describe("every node of the quorum rule names the node that leads", () => {
+  for (const { name } of scenarios.filter(({ needsStore }) => !needsStore))
+    it(`after ${name}`, () => {
+      const runs = seedCount(name === "a crashes, back after 3 s" ? 20 : 2)
+      for (const row of electionReport({ runs, firstSeed: 1, scenario: name, strategy: "quorum" }))
+        assert.isUndefined(row.disagreement, replay(row))
+    })
 })
 
 describe("the lease in a store never has two leaders", () => {
@@ -210,14 +220,16 @@ describe("the simulator notices a broken rule", () => {
     })
   }
 
-  it("the quorum rule: one cut link has two leaders for the cut and the cooldown", () => {
-    const { dualMasterMillis } = runElection({
+  it("the quorum rule in `exact` mode: one cut link has two leaders for the cut and the cooldown", () => {
+    const { disagreement, dualMasterMillis } = runElection({
       strategy: "quorum",
+      mode: "exact",
       scenario: named("cut a-b 60 s"),
       nodes: 3,
       seed: 1
     })
     assert.closeTo(dualMasterMillis, 60_000 - 4000 + 120_000, 3000)
+    assert.include(disagreement, "a and b")
   })
 })
 

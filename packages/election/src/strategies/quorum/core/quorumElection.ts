@@ -11,6 +11,13 @@
  *
  * - A node without a leader follows a member that says it leads. It elects only when its peers have had time to name one.
  * - If two nodes lead all the same, as after a pause or a cut, the larger id gives way as soon as it hears the smaller.
+ *
+ * Nodes also differ in how long they have seen a member alive. Suppose that a restarts so quickly that b counts it dead
+ * and takes over, while c misses the gap. a follows b, but to c it is still the incumbent, and has long cooled down. So
+ * in `strict` mode:
+ *
+ * - A node whose leader follows another member follows that member too, if it says that it leads.
+ * - A follower does not decide that another member's cooldown is over while its leader says that it still leads.
  */
 import { type Contact, contact, isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
@@ -90,7 +97,7 @@ export type ChangeCause =
   | "quorum-lost"
   /** The incumbent is no longer alive. */
   | "leader-dead"
-  /** A smaller id has been alive for the whole cooldown, or leads already. */
+  /** A smaller id has been alive for the whole cooldown or leads already, or the incumbent follows another member. */
   | "preferred"
   /** The incumbent asked not to lead. */
   | "resigned"
@@ -210,8 +217,20 @@ const decide = (state: QuorumElectionState, nowMillis: number): QuorumStep => {
   if (state.leader === undefined) return bootstrap(state, live, candidates, nowMillis)
   if (!live.includes(state.leader)) return lead(state, candidates[0], "leader-dead")
   if (!candidates.includes(state.leader)) return lead(state, candidates[0], "resigned")
-  return lead(state, preferred(state, candidates, nowMillis) ?? state.leader, "preferred")
+  return lead(
+    state,
+    preferred(state, candidates, nowMillis) ?? incumbentOf(state, state.leader, candidates),
+    "preferred"
+  )
 }
+
+/** The member that `leader` follows, if that member says that it leads; otherwise `leader`. */
+const incumbentOf = ({ contacts }: QuorumElectionState, leader: string, candidates: ReadonlyArray<string>): string =>
+  candidates.find((id) => contacts.get(leader)?.names === id && contacts.get(id)?.names === id) ?? leader
+
+/** Whether this node leaves it to its leader and to that member to decide when the member's cooldown is over. */
+export const defersCooldown = ({ contacts, leader, rules }: QuorumElectionState, id: string): boolean =>
+  id !== rules.self && leader !== undefined && contacts.get(leader)?.names === leader
 
 /** Follows an incumbent if there is one, and otherwise elects the first candidate. */
 const bootstrap = (
@@ -236,15 +255,16 @@ const bootstrap = (
  * itself follows.
  */
 const preferred = (
-  { contacts, leader = "", rules }: QuorumElectionState,
+  state: QuorumElectionState,
   candidates: ReadonlyArray<string>,
   nowMillis: number
 ): string | undefined =>
   candidates.find((id) => {
+    const { contacts, leader = "", rules } = state
     const known = contacts.get(id)
     if (id >= leader || known === undefined) return false
     const leads = known.names === id || contacts.get(leader)?.names === id
-    return leads || nowMillis - known.liveSinceMillis >= rules.cooldownMillis
+    return leads || (nowMillis - known.liveSinceMillis >= rules.cooldownMillis && !defersCooldown(state, id))
   })
 
 /**

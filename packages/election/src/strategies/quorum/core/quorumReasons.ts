@@ -9,7 +9,14 @@ import {
 } from "../../../leadership/core/leadershipReason.ts"
 import { disagrees, type HeardConfigs, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
-import { byCodeUnit, hasQuorum, liveSet, quorumNeeded, type QuorumElectionState } from "./quorumElection.ts"
+import {
+  byCodeUnit,
+  defersCooldown,
+  hasQuorum,
+  liveSet,
+  quorumNeeded,
+  type QuorumElectionState
+} from "./quorumElection.ts"
 
 /**
  * What this node's next decision would choose from: the live members, and of these the ones that did not resign lately,
@@ -96,7 +103,8 @@ const rank = ({ candidates, nowMillis, state }: View, id: string, aliveMillis: n
   }
   if (id > leader) return because("lessPreferred", `${leader} has the smaller id`)
   const passed = `alive for ${inSeconds(aliveMillis)} of ${inSeconds(rules.cooldownMillis)}`
-  return aliveMillis < rules.cooldownMillis
-    ? because("coolingDown", passed)
+  if (aliveMillis < rules.cooldownMillis) return because("coolingDown", passed)
+  return defersCooldown(state, id) && state.contacts.get(id)?.names !== id
+    ? because("coolingDown", `${passed} as seen from here, but ${leader} still leads`)
     : because("successor", `${passed}; leads at the next decision`)
 }
