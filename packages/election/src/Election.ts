@@ -14,7 +14,10 @@ import type { LeadershipExplanation } from "./leadership/LeadershipExplanation.t
 export interface Leadership {
   /** The leader, or undefined if none is known. */
   readonly leader: NodeId | undefined
-  /** Never decreases, and increases with every new leader. It is a fencing token only if the strategy says so. */
+  /**
+   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease;
+   * with `QuorumElection`, whenever this node restarts. It is a fencing token only if the strategy says so.
+   */
   readonly term: number
 }
 

@@ -76,3 +76,23 @@ it.effect("over SWIM, new voters wait for a leader that does not list them", () 
       )
   })
 )
+
+it.effect("the limit: a majority that exchanges no lease messages with the other leader elects alone", () =>
+  Effect.gen(function* () {
+    const network = yield* makeMemoryNetwork
+    const node = (ids: string) => (self: string) => {
+      const peers = ids.split("").map((id) => ({ id, address: id }))
+      const membership = HeartbeatMembership.layer({ cluster: "test", self, peers })
+      return start(election.pipe(Layer.provide(membership), Layer.provide(network.layer(self))))
+    }
+    const old = yield* Effect.forEach(["c", "d", "e"], node("cde"))
+    assert.deepStrictEqual(yield* leadersDuring(old, 5), ["c"])
+    const all = [...old, ...(yield* Effect.forEach(["a", "b"], node("abc")))]
+    yield* leadersDuring(all, 30)
+    const leading = yield* Effect.filter(all, ({ isLeader }) => isLeader)
+    assert.deepStrictEqual(yield* Effect.forEach(leading, ({ leadership }) => leadership), [
+      { leader: "c", term: 1 },
+      { leader: "a", term: 1 }
+    ])
+  })
+)

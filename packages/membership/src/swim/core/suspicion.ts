@@ -20,6 +20,9 @@
  * refutation. Until then, a reported death counts as a suspicion (`merge.ts`). If others confirmed the verdict, or the
  * cluster is too small for that, half of the minimum timeout is long enough. After a real death, nearly all nodes have
  * held the suspicion that long when the first verdict arrives, so detection is not delayed.
+ *
+ * That shorter wait is a limit. Three members that hear only each other confirm one another's suspicions. If packet
+ * loss also delays the refutation, their verdict on a healthy member is accepted.
  */
 import type { SwimOptions } from "./options.ts"
 

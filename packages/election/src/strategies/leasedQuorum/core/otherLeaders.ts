@@ -19,8 +19,9 @@
  * 4. No node waits for a lower version of the agents' list. Otherwise the voters that `recover-quorum` gave up could block
  *    the survivors.
  *
- * Unlike a shared voter, these rules depend on messages that arrive. Nodes of earlier releases send no claims, and
- * ignore those of others.
+ * Unlike a shared voter, these rules depend on messages that arrive. A majority of one list elects alone if none of its
+ * nodes exchanges lease messages with the other leader. Nodes of earlier releases send no claims, and ignore those of
+ * others.
  */
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
