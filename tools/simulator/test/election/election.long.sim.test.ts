@@ -229,7 +229,7 @@ describe("the simulator notices a broken rule", () => {
       seed: 1
     })
     assert.closeTo(dualMasterMillis, 60_000 - 4000 + 120_000, 3000)
-    assert.include(disagreement, "a and b")
+    assert.include(disagreement, "long after the last fault")
   })
 })
 
