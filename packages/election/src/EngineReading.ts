@@ -50,6 +50,8 @@ export const EngineMember = Schema.Struct({
   zone: Schema.optional(Schema.String),
   /** On a platform, the node that runs it. Coterie fills this in too. */
   node: Schema.optional(Schema.String),
+  /** On a platform, why its own host keeps it stopped, and what ends that. Coterie fills this in too. */
+  hold: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
   /** The engine's own term for the member, such as "primary" or "Sentinel". Set only if it does not depend on the group. */
   role: Schema.optional(Schema.String),
@@ -237,6 +239,8 @@ export const Finding = Schema.Struct({
    * - `tolerated`: as `safe`, and a restart goes on when it appears, because no setting of a member causes it.
    */
   atStop: Schema.optional(Schema.Literals(["unsafe", "unsafeAsLeader", "safe", "tolerated"])),
+  /** A rolling change of a setting causes it until the last member has restarted, so a restart judges it only then. */
+  isJudgedLast: Schema.optional(Schema.Boolean),
   /**
    * `--ignore` lets a stop go ahead in spite of it. Set it only if that risks neither a majority nor data, or if the
    * finding rests on the flags of a running process, which the operator may have changed since.

@@ -43,3 +43,15 @@ it("a platform's operator is not sent to backend.url", () => {
     applyRules(agentRules, { ...facts, isHosted }).filter(({ remedy }) => remedy.includes("backend.url")).length
   assert.deepStrictEqual([count(false), count(true)], [4, 0])
 })
+
+const held = (member) => (member.silence === undefined ? member : { ...member, hold: "make room" })
+
+it("no recovery is advised for voters that their own hosts hold back", async () => {
+  const suite = suites.find(({ folders }) => folders.includes("rqlite"))
+  const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
+  const remedies = judged
+    .filter(({ reading }) => reading.members.some(({ silence }) => silence?.cause === "refused"))
+    .flatMap(({ reading }) => diagnose({ ...reading, members: reading.members.map(held) }, { isHosted: true }).findings)
+    .flatMap(({ code, remedy }) => (code === "group.noQuorum" ? remedy : []))
+  assert.deepStrictEqual([...new Set(remedies)], ["make room"])
+})

@@ -197,6 +197,8 @@ interface TenantHost {
    * outdates a running replica.
    */
   configure(replica: Replica, tenancy: Tenancy & { readonly clientCaPem?: string | undefined }): Promise<void>
+  /** The CAs that all groups trust, in PEM. With it, Coterie refuses a group's CA that one of them has signed. */
+  platformCas?(): Promise<string>
   /**
    * What a group of this name gets from the profile, and what its replicas on this node use now. `namedFiles` exist,
    * and have its name in their paths.
@@ -280,6 +282,8 @@ export class ReplicaHost extends Context.Service<
           readonly memoryBytes?: number | undefined
           readonly isOverLimit?: boolean | undefined
           readonly caExpiry?: string | undefined
+          /** Why the group's CA does harm, for `status`. */
+          readonly caProblem?: string | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */
           readonly sizeBytes?: number | undefined
         }

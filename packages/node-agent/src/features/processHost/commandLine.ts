@@ -5,6 +5,7 @@ import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"
+import { readableCas } from "../../runtime/credentials/tenantCas.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
 import { Refused, tryTo } from "../../runtime/replicaFailure.ts"
 import { copiesOf, filesNamedIn, refreshCopies, sandboxOptions } from "./confine.ts"
@@ -19,7 +20,7 @@ export const confinedIfWanted = Effect.fnUntraced(function* (profiles: Profiles,
   const sandbox = yield* profiles.sandboxOf(profile)
   const { args, directory, program } = command
   if (sandbox === undefined) return command
-  const options = sandboxOptions({
+  const options = yield* sandboxOptions({
     readable: [program, ...(yield* filesNamedIn(args, directory))],
     writable: [directory, ...(profile.confinePaths ?? [])]
   })
@@ -47,7 +48,7 @@ export const ownFlags = Effect.fnUntraced(function* (
   if (clientCaPem !== undefined && platformCa === undefined) return yield* new Refused({ message: unverified(record) })
   const clientCaFile = clientCaPem === undefined ? undefined : join(directory, replicaFiles.clientCas)
   if (clientCaFile !== undefined) {
-    const both = `${plainLines(yield* read(platformCa))}${clientCaPem}`
+    const both = `${plainLines(yield* read(platformCa))}${yield* readableCas(clientCaPem ?? "")}`
     yield* tryTo(`write ${clientCaFile}`, () => replaceFile(clientCaFile, both))
   }
   const copies = profile.confine === true ? copiesOf(listeners, directory) : new Map<string, string>()

@@ -12,8 +12,8 @@
  * replica gets a copy, which the host keeps up to date.
  */
 import { execFile } from "node:child_process"
-import { readFile, stat } from "node:fs/promises"
-import { join, resolve } from "node:path"
+import { readFile, readlink, stat } from "node:fs/promises"
+import { isAbsolute, join, resolve } from "node:path"
 import { promisify } from "node:util"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
@@ -37,16 +37,53 @@ interface Visible {
   readonly writable: ReadonlyArray<string>
 }
 
+const system = [...libraries, ...namesAndTimes, ...systemCas]
+
 /** The options of bubblewrap. The program and its arguments follow them. */
-export const sandboxOptions = ({ readable, writable }: Visible): ReadonlyArray<string> => [
-  ...each("--ro-bind-try", [...libraries, ...namesAndTimes, ...systemCas]),
-  ...each("--dev-bind", ["/dev/null", "/dev/urandom"]),
-  ...each("--ro-bind", readable),
-  ...each("--bind", writable),
-  "--remount-ro",
-  "/",
-  "--"
-]
+export const sandboxOptions = ({ readable, writable }: Visible): Effect.Effect<ReadonlyArray<string>> =>
+  Effect.promise(async () => {
+    const mounts = await Promise.all([...new Set(readable)].map((file) => mountOf(file, [...system, ...writable])))
+    return [
+      ...each("--ro-bind-try", system),
+      ...each("--dev-bind", ["/dev/null", "/dev/urandom"]),
+      ...mounts.flat(),
+      ...each("--bind", writable),
+      "--remount-ro",
+      "/",
+      "--"
+    ]
+  })
+
+/** As in Linux. */
+const linksMax = 40
+
+/**
+ * The options that make one file readable under its path.
+ *
+ * The sandbox shows the links in its mounted directories, but not their targets. Say a flag names
+ * /etc/ssl/certs/ours.pem, which Debian has installed as a link to /usr/local/share/ca-certificates/ours.crt. Nothing
+ * can be mounted on that link. So this follows the path as the engine will, and mounts the file where the path ends.
+ */
+const mountOf = async (file: string, mounted: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
+  const isShown = (path: string) => mounted.some((directory) => path.startsWith(join(directory, "/")))
+  const passed: Array<string> = []
+  const names = file.split("/")
+  let place = "/"
+  let links = 0
+  for (let name = names.shift(); name !== undefined; name = names.shift()) {
+    // The engine can leave only a directory that exists.
+    if (name === ".." && !isShown(join(place, "/"))) passed.push("--dir", place)
+    const next = join(place, name)
+    const target = isShown(next) && links < linksMax ? await readlink(next).catch(() => undefined) : undefined
+    if (target === undefined) place = next
+    else {
+      links += 1
+      names.unshift(...target.split("/"))
+      if (isAbsolute(target)) place = "/"
+    }
+  }
+  return isShown(place) ? passed : [...passed, "--ro-bind", file, place]
+}
 
 /**
  * Returns an effect that gives its path, or says what to install or set. A run that fails is repeated only after a
@@ -72,7 +109,7 @@ const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | u
       message: "confine: true needs the program bwrap; install the package bubblewrap"
     })
   const { path } = found
-  const args = [...sandboxOptions({ readable: [path], writable: [] }), path, "--version"]
+  const args = [...(yield* sandboxOptions({ readable: [path], writable: [] })), path, "--version"]
   return yield* Effect.tryPromise({
     try: () => promisify(execFile)(path, args, { timeout: 10_000, cwd: "/" }).then(() => path),
     catch: (cause) =>
@@ -82,20 +119,26 @@ const tryOut = Effect.fnUntraced(function* (found: { readonly path: string } | u
   })
 })
 
-/** The files outside the replica's directory that these arguments name, also within a list such as `jwt,pub-key=FILE`. */
+/**
+ * The files outside the replica's directory that these arguments name, also within a list such as `jwt,pub-key=FILE`. A
+ * relative path begins at that directory.
+ */
 export const filesNamedIn = (args: ReadonlyArray<string>, directory: string): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.filter(
-    args
-      .flatMap((word) => [word.slice(word.indexOf("=") + 1), ...word.split(/[=,]/)])
-      .filter((path) => path.startsWith("/") && !path.startsWith(`${directory}/`)),
-    (path) =>
-      Effect.promise(() =>
-        stat(path).then(
-          (file) => file.isFile(),
-          () => false
-        )
-      )
-  )
+  Effect.promise(async () => {
+    const named = args.map(async (word) => {
+      const whole = await filesAmong([word.slice(word.indexOf("=") + 1)], directory)
+      return whole.length > 0 ? whole : filesAmong(word.split(/[=,]/), directory)
+    })
+    return (await Promise.all(named)).flat()
+  })
+
+const filesAmong = async (words: ReadonlyArray<string>, directory: string) => {
+  const paths = words
+    .map((word) => (isAbsolute(word) ? word : `${directory}/${word}`))
+    .filter((path) => !resolve(path).startsWith(`${directory}/`))
+  const found = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)))
+  return paths.filter((_, index) => found[index]?.isFile() === true)
+}
 
 /** By the path in a flag, the replica's own copy of each certificate and key. */
 export const copiesOf = (listeners: ReadonlyArray<TlsListener>, directory: string): ReadonlyMap<string, string> => {

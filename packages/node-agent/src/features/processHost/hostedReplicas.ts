@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { formatHostPort } from "@coterie/membership/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
-import { Effect, FiberMap, Semaphore } from "effect"
+import { Effect, FiberMap, Scope, Semaphore } from "effect"
 
 import { DiskUnavailable, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import type { HostDirectory } from "./directory/hostDirectory.ts"
@@ -89,6 +89,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
 
 const supervisedSet = Effect.fnUntraced(function* (parts: HostParts) {
   const all = new Map<string, Hosted>()
+  const scope = yield* Effect.scope
   const polls = yield* FiberMap.make<string>()
   // One timer serves all replicas, and a poll that hangs delays no other.
   yield* Effect.gen(function* () {
@@ -97,7 +98,7 @@ const supervisedSet = Effect.fnUntraced(function* (parts: HostParts) {
       if (one.needsPoll(now)) yield* FiberMap.run(polls, key, one.poll, { onlyIfMissing: true })
   }).pipe(Effect.delay("500 millis"), Effect.forever, Effect.forkScoped)
   const add = Effect.fnUntraced(function* (record: ReplicaRecord) {
-    const one = yield* supervise(parts, replicaHome(parts, record))
+    const one = yield* Scope.provide(supervise(parts, replicaHome(parts, record)), scope)
     const sizeBytes = yield* Effect.cachedWithTTL(sizeOf(one.home.pathOf("data")), "2 seconds")
     all.set(keyOf(record), { ...one, sizeBytes })
     yield* FiberMap.run(polls, keyOf(record), one.poll)

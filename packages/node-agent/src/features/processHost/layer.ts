@@ -43,7 +43,7 @@ import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate, type StartGate } from "./startGate.ts"
-import { caExpiryOf, databaseBytesIn } from "./tenancy.ts"
+import { caExpiryOf, caProblemOf, platformCasOf } from "./tenancy.ts"
 import { tenantHost } from "./tenantHost.ts"
 
 export const hostLayer = (config: HostConfig) =>
@@ -201,15 +201,17 @@ const replicaHost = (
   }
 }
 
-const listAll = (parts: HostParts, replicas: HostedReplicas) =>
-  Effect.flatMap(parts.profiles.forPass, (profileOf) =>
-    Effect.forEach(replicas.all(), (one) => listed(parts, profileOf, one), { concurrency: 8 })
-  )
+const listAll = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
+  const profileOf = yield* parts.profiles.forPass
+  const platformCas = yield* Effect.cached(platformCasOf(parts.engine, parts.profiles))
+  return yield* Effect.forEach(replicas.all(), (one) => listed(parts, profileOf, platformCas, one), { concurrency: 8 })
+})
 
 const listed = Effect.fnUntraced(function* (
   parts: HostParts,
   profileOf: HostParts["profiles"]["of"],
-  { exits, home, isOverLimit, lastFailure, sizeBytes, state }: Hosted
+  platformCas: Effect.Effect<string>,
+  { databaseBytes, exits, home, isOverLimit, lastFailure, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
@@ -228,9 +230,10 @@ const listed = Effect.fnUntraced(function* (
     ...(record.tenancy && {
       tenancy: Struct.omit(record.tenancy, ["clientCaPem"]),
       isOverLimit: isOverLimit(),
-      caExpiry: yield* caExpiryOf(record)
+      caExpiry: yield* caExpiryOf(record),
+      caProblem: yield* caProblemOf(record, platformCas)
     }),
-    databaseBytes: yield* databaseBytesIn(parts.engine, home.pathOf("data")),
+    databaseBytes: yield* databaseBytes,
     memoryBytes: isRunning ? memoryOf(record.process) : undefined,
     exits: yield* exits,
     version: record.engineVersion,

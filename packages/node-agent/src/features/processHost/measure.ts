@@ -13,10 +13,17 @@ export interface Disk {
   readonly freeBytes: number
 }
 
-/** As in `df`, the blocks that are reserved for root do not count. */
+/** A replica needs a few new files for a start or a snapshot, and the agent for its own state. */
+const inodesMin = 16
+
+/**
+ * As in `df`, the blocks that are reserved for root do not count. A disk that has run out of inodes has no free space,
+ * because it refuses every new file. Some file systems, such as btrfs, report no count of inodes.
+ */
 export const readDisk = async (directory: string): Promise<Disk> => {
-  const { bavail, bfree, blocks, bsize } = await statfs(directory)
-  return { totalBytes: (blocks - bfree + bavail) * bsize, freeBytes: bavail * bsize }
+  const { bavail, bfree, blocks, bsize, ffree, files } = await statfs(directory)
+  const lacksInodes = files > 0 && ffree < inodesMin
+  return { totalBytes: (blocks - bfree + bavail) * bsize, freeBytes: lacksInodes ? 0 : bavail * bsize }
 }
 
 export const diskOf = (directory: string): Effect.Effect<Disk, ReplicaFailure> =>

@@ -105,10 +105,10 @@ export const toolsOf = (profiles: Profiles, profile: Runnable, replica: Pick<Rep
   restoreProgram: restoreProgramOf(profile, replica),
   // etcdutl opens the file for writing.
   confined: (program, file) =>
-    Effect.map(toSentence(profiles.sandboxOf(profile)), (sandbox) =>
-      sandbox === undefined
-        ? [program]
-        : [sandbox, ...sandboxOptions({ readable: [program], writable: [file] }), program]
+    Effect.zipWith(
+      toSentence(profiles.sandboxOf(profile)),
+      sandboxOptions({ readable: [program], writable: [file] }),
+      (sandbox, options) => (sandbox === undefined ? [program] : [sandbox, ...options, program])
     )
 })
 

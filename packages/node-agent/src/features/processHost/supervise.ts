@@ -39,6 +39,7 @@ import {
   type Restarts
 } from "./core/restarts.ts"
 import { countExits } from "./countExits.ts"
+import { databaseSize } from "./databaseSize.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
 import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
@@ -60,7 +61,12 @@ export type Supervised = Effect.Success<ReturnType<typeof supervise>>
 export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome) {
   const turn = yield* Semaphore.make(1)
   const exits = countExits(home)
-  const runner = makeRunner(parts, home, exits.note, yield* followVersions(parts, home))
+  const size = yield* databaseSize(parts, home)
+  const holds = watchHolds(parts, home, size)
+  const runner = makeRunner(parts, home, holds, {
+    noteState: exits.note,
+    noteVersions: yield* followVersions(parts, home)
+  })
   let founding: Fiber.Fiber<unknown, ReplicaFailure> | undefined
   let polledAt = -Infinity
   const poll = Effect.flatMap(monotonicMillis, (now) => {
@@ -76,16 +82,17 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
       const { hasHeldData, process } = home.record()
       const isSteady = hasHeldData && exits.wasRunning() && runner.hasStayedUp() && mayBeAlive(process)
       const isLimited = hostedLimitOf(parts.engine, home.record()) !== undefined
-      return !isSteady || now - polledAt >= (isLimited ? limitedPollMillis : steadyPollMillis)
+      return !isSteady || holds.isUndecided() || now - polledAt >= (isLimited ? limitedPollMillis : steadyPollMillis)
     },
     configure: (tenancy: ReplicaRecord["tenancy"]) =>
       turn.withPermit(
         Effect.andThen(
-          home.save({ tenancy }),
+          holds.configure(tenancy),
           Effect.sync(() => void (polledAt = -Infinity))
         )
       ),
-    isOverLimit: runner.isOverLimit,
+    isOverLimit: holds.isOverLimit,
+    databaseBytes: size.bytes,
     state: runner.state,
     exits: exits.recent,
     lastFailure: runner.lastFailure,
@@ -200,16 +207,20 @@ const storePeers = Effect.fnUntraced(function* (
     return yield* new Refused({ message: `the command for ${home.record().name} names no peers to join` })
 })
 
+interface Notes {
+  readonly noteState: ReturnType<typeof countExits>["note"]
+  readonly noteVersions: Effect.Effect<void, ReplicaFailure>
+}
+
 const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
-  noteState: ReturnType<typeof countExits>["note"],
-  noteVersions: Effect.Effect<void, ReplicaFailure>
+  holds: ReturnType<typeof watchHolds>,
+  { noteState, noteVersions }: Notes
 ) => {
   let restarts = noFailures
   const { name } = home.record()
   const launcher = makeLauncher(home)
-  const holds = watchHolds(parts, home)
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home, holds.why)
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
@@ -254,7 +265,6 @@ const makeRunner = (
       restarts = noFailures
       yield* launch("restart", profile)
     }),
-    isOverLimit: holds.isOverLimit,
     hasStayedUp: () => restarts === noFailures,
     /** Why the last start has failed, also before the replica counts as broken. */
     lastFailure: Effect.suspend(() => failureOf(restarts, holds.why(), launcher.describeExit)),

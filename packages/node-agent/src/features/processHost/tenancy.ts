@@ -1,15 +1,14 @@
-/**
- * Applies a group's CA and limit to one replica, and measures what it uses. `replicas/tenants/core/limits.ts` explains
- * the suspension.
- */
+/** Applies a group's CA and limit to one replica. `replicas/tenants/core/limits.ts` explains the suspension. */
 import { X509Certificate } from "node:crypto"
-import { stat } from "node:fs/promises"
-import { join } from "node:path"
+import { readFile } from "node:fs/promises"
+import { isAbsolute } from "node:path"
 
 import { formatBytes } from "@coterie/election/rules"
 import { Clock, DateTime, Effect } from "effect"
 
+import { casIn, harmOf } from "../../runtime/credentials/tenantCas.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import type { Profiles } from "./profiles.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
 
 /** Changes only with a setting that the engine reads at its start. Undefined without one. */
@@ -28,19 +27,6 @@ export const hostedLimitOf = (engine: EngineProcesses, { tenancy }: ReplicaRecor
 export const clientCaPathIn = (engine: EngineProcesses, flags: ReadonlyArray<string>): string | undefined =>
   engine.filesIn?.(flags).listeners.find(({ verifies }) => verifies === "agents")?.ca
 
-export const databaseBytesIn = ({ backup }: EngineProcesses, dataDirectory: string): Effect.Effect<number> =>
-  Effect.promise(async () => {
-    const sizes = await Promise.all(
-      (backup?.files ?? []).map((file) =>
-        stat(join(dataDirectory, file)).then(
-          ({ size }) => size,
-          () => 0
-        )
-      )
-    )
-    return sizes.reduce((sum, size) => sum + size, 0)
-  })
-
 export const overLimit = (maxBytes = 0): string => `its group has exceeded its limit of ${formatBytes(maxBytes)}`
 
 const warningMillis = 30 * 86_400_000
@@ -57,4 +43,30 @@ export const caExpiryOf = Effect.fnUntraced(function* ({ tenancy }: ReplicaRecor
   return millis - (yield* Clock.currentTimeMillis) > warningMillis
     ? undefined
     : DateTime.formatIsoDate(DateTime.makeUnsafe(millis))
+})
+
+/** The CAs that the profiles give to all of their groups, for clients and for peers. */
+export const platformCasOf = (engine: EngineProcesses, profiles: Profiles): Effect.Effect<string> =>
+  Effect.promise(async () => {
+    const listeners = [...profiles.current().values()].flatMap(({ flags }) => engine.filesIn?.(flags).listeners ?? [])
+    const paths = new Set(listeners.flatMap(({ ca = "", verifies }) => (verifies && isAbsolute(ca) ? ca : [])))
+    return (await Promise.all(Array.from(paths, (path) => readFile(path, "utf8").catch(() => "")))).join("\n")
+  })
+
+const problems = new WeakMap<object, { readonly platformPem: string; readonly problem: string | undefined }>()
+
+/** The harm that one of the group's CAs does. An earlier release has accepted such CAs. */
+export const caProblemOf = Effect.fnUntraced(function* (
+  { tenancy }: ReplicaRecord,
+  platformCas: Effect.Effect<string>
+) {
+  if (tenancy?.clientCaPem === undefined) return undefined
+  const platformPem = yield* platformCas
+  const known = problems.get(tenancy)
+  if (known?.platformPem === platformPem) return known.problem
+  const file = yield* casIn(tenancy.clientCaPem)
+  const platform = yield* casIn(platformPem)
+  const [problem] = file.flatMap((ca) => harmOf(ca, file, platform) ?? [])
+  problems.set(tenancy, { platformPem, problem })
+  return problem
 })

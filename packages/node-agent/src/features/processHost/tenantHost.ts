@@ -9,7 +9,7 @@ import { flagsFor } from "./core/flags.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
 import { isAlive, memoryOf } from "./processes.ts"
 import type { HostParts } from "./replicaHome.ts"
-import { clientCaPathIn, databaseBytesIn } from "./tenancy.ts"
+import { clientCaPathIn, platformCasOf } from "./tenancy.ts"
 
 export const tenantHost = (
   parts: HostParts,
@@ -21,12 +21,13 @@ export const tenantHost = (
       replicas.find(replica)?.configure(tenancy) ??
         Effect.fail(new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
     ),
+  platformCas: () => run(platformCasOf(parts.engine, parts.profiles)),
   describe: async (group, profile) => ({
     profile: await describeProfile(parts, group, profile),
     replicas: await run(
       Effect.forEach(
         replicas.all().filter(({ home }) => home.record().group === group),
-        (one) => usageOf(parts, one)
+        usageOf
       )
     )
   })
@@ -57,12 +58,12 @@ const describeProfile = async ({ engine, profiles }: HostParts, group: string, n
   }
 }
 
-const usageOf = Effect.fnUntraced(function* ({ engine }: HostParts, { home }: Hosted) {
+const usageOf = Effect.fnUntraced(function* ({ databaseBytes, home }: Hosted) {
   const { name, process, url } = home.record()
   const isRunning = yield* isAlive(process)
   return {
     name,
-    databaseBytes: yield* databaseBytesIn(engine, home.pathOf("data")),
+    databaseBytes: yield* databaseBytes,
     memoryBytes: isRunning ? memoryOf(process) : undefined,
     connections: isRunning ? yield* Effect.promise(() => connectionsAt(new URL(url))) : undefined,
     logFile: home.pathOf("log")

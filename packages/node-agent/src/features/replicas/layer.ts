@@ -84,7 +84,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const taker = yield* serveBackups(node, calls, reports)
       const { endpoints } = yield* serveGroupList(
         coordinator,
-        { ...nodes, tenants: yield* serveTenants(node) },
+        { ...nodes, tenants: yield* serveTenants(node, reports) },
         reports,
         taker
       )

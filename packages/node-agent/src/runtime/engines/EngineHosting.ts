@@ -93,6 +93,17 @@ export interface TlsListener {
   readonly reloadsByTime?: "url" | "peerAddress"
 }
 
+/** The size of a replica's database as its engine counts it, and how far the replica has applied its log. */
+export interface CountedSize {
+  /** Undefined while the replica is opening its data. */
+  readonly bytes?: number | undefined
+  /**
+   * Undefined while the replica is known to be behind its group. `applied` may stay below `committed` for good, because
+   * some entries hold no statement.
+   */
+  readonly log?: { readonly applied: number; readonly committed: number } | undefined
+}
+
 /** How an engine's replicas are started, restored and recovered. */
 export interface EngineProcesses {
   /** The usual name of its server. */
@@ -138,6 +149,8 @@ export interface EngineProcesses {
     flags: ReadonlyArray<string>,
     tenancy: { readonly clientCaFile?: string | undefined; readonly maxBytes?: number | undefined }
   ): ReadonlyArray<string>
+  /** For an engine whose files can be longer than its database. It may wait for as long as a write takes. */
+  countSize?(replica: Replica): Effect.Effect<CountedSize, string>
   /** A client can make it open any file that its process may. */
   readonly clientsNameFiles?: boolean
   /** Why a replica with this file of users would refuse this agent, or an agent with one of these user names. */

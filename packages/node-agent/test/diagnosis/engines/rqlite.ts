@@ -49,6 +49,9 @@ export const rqliteSuite: Suite = {
     "lacks-the-leaders-extension": healthy(({ change, leader }) =>
       change(leader, ({ health }) => (health.database.extensions = ["vec"]))
     ),
+    "pragma-on-all-nodes": healthy(({ change, members }) =>
+      change(members, ({ health }) => (health.database.foreignKeys = "1"))
+    ),
     "cannot-reach-the-leader": healthy(({ cut, leader, other }) => cut(other, leader, "timedOut")),
     "forwarded-requests-fail-now": forwarding({ failed: 9, passed: 501 }),
     "forwarded-requests-failed-in-the-past": forwarding({ failed: 5, passed: 500 }),

@@ -46,7 +46,7 @@ const engines = {
     write: (holder, group) => `${execute(holder, group, "CREATE TABLE IF NOT EXISTS t (k)")}; echo`,
     written: /^{"results":(?!.*error)/,
     fill: `for i in $(seq 12); do ${execute("acme/app", "acme", "INSERT INTO notes VALUES (zeroblob(2000000))")} || break; done; echo`,
-    isFull: /it is suspended/,
+    isFull: /acme is suspended/,
     mischief: [
       `${curl("acme-next/app")} -X DELETE --json "{\\"id\\": \\"$(coterie group show acme | grep -o '^n3\\.\\w*')\\"}" \${acme%%,*}/remove`
     ]

@@ -1,6 +1,6 @@
 /** The host on a disk that is short, full or read-only. */
 import { execFileSync } from "node:child_process"
-import { globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { globSync, mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs"
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
@@ -35,6 +35,19 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
     const { freeBytes, totalBytes } = await node.host.disk()
     assert.strictEqual(totalBytes, 20 * 2 ** 20)
     assert.isAbove(freeBytes, 19 * 2 ** 20)
+  })
+
+  it("is full without free inodes, unless it does not count them", async () => {
+    const { directory, node } = await onSmallDisk()
+    execFileSync("mount", [
+      "-o",
+      `remount,nr_inodes=${statfsSync(directory).files - statfsSync(directory).ffree + 2}`,
+      directory
+    ])
+    assert.strictEqual((await node.host.disk()).freeBytes, 0)
+    execFileSync("mount", ["-o", "remount,nr_inodes=0", directory])
+    assert.strictEqual(statfsSync(directory).files, 0)
+    assert.isAbove((await node.host.disk()).freeBytes, 19 * 2 ** 20)
   })
 
   it("starts while it is read-only, and reports that until it is writable again", async () => {

@@ -1,11 +1,11 @@
 /** Confinement and a group's limit, on real engines. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
+import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs"
 
 import { httpAnswer, requireEngine, selfSigned } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 
 import { etcd, holds, rqlite } from "./engines.ts"
-import { backupOf, forTest, isAlive, machine, until } from "./machine.ts"
+import { backupOf, forTest, isAlive, machine, powerCut, until } from "./machine.ts"
 
 const canConfine = requireEngine("bubblewrap", "confined replicas").available
 
@@ -105,4 +105,24 @@ it.skipIf(!rqlite.available)("a backup that is larger than the limit is refused"
   const backup = backupOf(await rqlite.backup(source))
   const refusal = await node.host.founder.found(replica, backup).catch(String)
   assert.include(refusal, "larger than the group's limit of 1")
+})
+
+it.skipIf(!rqlite.available)("rqlite's size is what it counts, so a VACUUM does not stop it", async () => {
+  // Without snapshots, the WAL keeps both copies of the data.
+  const node = await machine(rqlite, { flags: ["-raft-snap-int=1h"] })
+  const replica = await node.found("a")
+  await rqlite.write(replica, "a")
+  await sql(replica, "execute", "CREATE TABLE big AS SELECT zeroblob(3000000)", "DROP TABLE big")
+  await sql(replica, "execute", "VACUUM")
+  const pid = node.pidOf(replica)
+  await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
+  assert.isAbove(statSync(node.pathOf(replica, "data/db.sqlite-wal")).size, 2 ** 21)
+  await until("its count", async () => (await node.stateOf(replica)).databaseBytes < 2 ** 16)
+
+  // A stopped replica's files prove nothing either.
+  await powerCut(node, replica)
+  await node.boot()
+  await holds(rqlite, replica, ["a"])
+  assert.notStrictEqual(node.pidOf(replica), pid)
+  assert.deepInclude(await node.stateOf(replica), { isRunning: true, isOverLimit: false })
 })

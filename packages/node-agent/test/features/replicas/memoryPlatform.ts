@@ -209,6 +209,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         isOverLimit: false,
         ...(tenancy.isSuspended !== undefined && { isRunning: false })
       }),
+    platformCas: async () => state.platformCas ?? "",
     describe: async (_, profile) => ({
       profile: { verifiesClients: profile === "default", seesOtherGroups: false, namedFiles: [] },
       replicas: []

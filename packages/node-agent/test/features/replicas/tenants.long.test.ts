@@ -1,5 +1,6 @@
 /** A group's CA and limit, from the command to the hosts. */
-import { rmSync, writeFileSync } from "node:fs"
+import { X509Certificate } from "node:crypto"
+import { readFileSync, rmSync, writeFileSync } from "node:fs"
 
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -7,6 +8,7 @@ import { Effect } from "effect"
 import { commandLine } from "../../../src/cli/commandLine.ts"
 import { init } from "../../../src/features/init/feature.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
+import { tenantCa } from "../../support/tenantCa.ts"
 import { makeFleet, quickly, three, until } from "./fleet.ts"
 
 const soon = (holds) => until(Effect.sync(holds), Boolean)
@@ -115,5 +117,75 @@ it.effect("a change of one setting keeps the other, whichever agent receives it"
       assert.strictEqual((yield* request("/v1/groups/acme")).maxBytes, 2 ** 24)
       assert.match(yield* run("group set acme --max-size 16MiB --detach", at), /should have a limit/)
     }
+  }).pipe(quickly)
+)
+
+const signedBy = (path) => `-CA ${path}.pem -CAkey ${path}.key`
+
+it.effect("a CA that opens other groups or stops a replica is refused, unless the group trusts it already", () =>
+  Effect.gen(function* () {
+    const { folder, run, state } = yield* platform()
+    const root = tenantCa(`${folder}/root`)
+    const below = tenantCa(`${folder}/below`, signedBy(`${folder}/root`))
+    assert.match(yield* run(`group create acme --client-ca ${below}`), /^0/)
+
+    state.platformCas = readFileSync(root, "utf8")
+    for (const file of [root, below])
+      assert.match(yield* run(`group create globex --client-ca ${file}`), /^5.*until you replace the platform's CA/s)
+    const odd = tenantCa(`${folder}/odd`, "", "secp256k1")
+    assert.match(yield* run(`group set acme --client-ca ${odd}`), /^5.*"CN=odd" cannot be read by Go/s)
+    assert.match(yield* run(`group create acme --client-ca ${below}`), /^0/)
+    writeFileSync(`${folder}/both.pem`, [below, `${folder}/ca.pem`].map((file) => readFileSync(file)).join(""))
+    assert.match(yield* run(`group set acme --client-ca ${folder}/both.pem`), /^0/)
+
+    const child = tenantCa(`${folder}/child`, signedBy(`${folder}/ca`))
+    assert.match(yield* run(`group create globex --client-ca ${child}`), /^0.*warning.*can also open acme/s)
+  }).pipe(quickly)
+)
+
+it.effect("a size may be written in any usual way, and a CA in DER", () =>
+  Effect.gen(function* () {
+    const { folder, request, run } = yield* platform()
+    const { raw } = new X509Certificate(readFileSync(`${folder}/ca.pem`))
+    writeFileSync(`${folder}/ca.der`, raw)
+    writeFileSync(`${folder}/two.der`, Buffer.concat([raw, raw]))
+    assert.include(yield* run(`group create acme --client-ca ${folder}/two.der`), "give certificates in PEM")
+    assert.match(yield* run(`group create acme --client-ca ${folder}/ca.der`), /^0.*its own CA/s)
+    for (const [size, bytes] of Object.entries({ "20Mi": 20 * 2 ** 20, "1.5gib": 1.5 * 2 ** 30, "20M": 2e7 })) {
+      yield* run(`group set acme --max-size ${size}`)
+      assert.strictEqual((yield* request("/v1/groups/acme")).maxBytes, bytes)
+    }
+  }).pipe(quickly)
+)
+
+it.effect.each([
+  ["its limit", { isOverLimit: true }, /--max-size SIZE/],
+  ["room", { awaitsRoom: true, problem: "its disk has been full" }, /once there is room/]
+])("every command says what to do while a group is held back for %s", ([, hold, remedy]) =>
+  Effect.gen(function* () {
+    const { replicas, run, says } = yield* platform()
+    yield* run("group create acme --max-size 16MiB")
+    for (const replica of replicas) Object.assign(replica, hold, { isRunning: false })
+    yield* Effect.sleep("20 seconds")
+    const commands = ["show acme", "list", "endpoints acme", "backup acme", "recover acme", "discard acme n1 --yes"]
+    for (const line of [
+      "status",
+      "why replicas acme",
+      "group set acme --replicas 3",
+      ...commands.map((one) => `group ${one}`)
+    ])
+      assert.notMatch(yield* says(line, remedy), /group recover|--from|--purge|is ready/, line)
+  }).pipe(quickly)
+)
+
+it.effect("group set does not wait for a node that is down", () =>
+  Effect.gen(function* () {
+    const { replicas, run, says, state, stop } = yield* platform()
+    yield* run("group create acme --max-size 16MiB")
+    state.down.add("n3")
+    yield* stop("n3")
+    replicas.find(({ node }) => node === "n3").isRunning = false
+    yield* says("status", /machine n3 is down/)
+    assert.match(yield* run("group set acme --max-size 32MiB"), /^0.*is stored, but n3 is down/s)
   }).pipe(quickly)
 )

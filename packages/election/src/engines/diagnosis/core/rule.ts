@@ -14,6 +14,7 @@ export interface Detection extends Partial<
     | "explains"
     | "explainsAll"
     | "impairs"
+    | "isJudgedLast"
     | "isWaivable"
     | "level"
     | "subject"
@@ -105,6 +106,7 @@ export const rule = <Facts, Case extends Detection>({
         command: found.command ?? command?.(found, facts),
         cause: found.cause,
         evidence: found.evidence,
+        isJudgedLast: found.isJudgedLast,
         impairs: "impairs" in found ? found.impairs : info.impairs,
         ...effectsOnStop(found, info),
         explainsAll: found.explainsAll ?? info.explainsAll,

@@ -12,7 +12,7 @@ import { dataRules } from "./rules/data.ts"
 import { databaseRules } from "./rules/database.ts"
 import { idRules } from "./rules/ids.ts"
 import { logRules } from "./rules/log.ts"
-import { cannotRejoin, settingsDiffer } from "./rules/settings.ts"
+import { cannotRejoin, flagOverruled, settingsDiffer } from "./rules/settings.ts"
 
 /** Findings of one level are shown in this order. */
 export const rqliteRules: ReadonlyArray<Rule<RqliteFacts>> = [
@@ -22,6 +22,7 @@ export const rqliteRules: ReadonlyArray<Rule<RqliteFacts>> = [
   ...databaseRules,
   ...dataRules,
   settingsDiffer,
+  flagOverruled,
   cannotRejoin,
   ...certificateRules("rqlite"),
   ...idRules,

@@ -21,17 +21,27 @@ const flag =
 /** The name of the setting that lists a node's extensions. */
 export const extensionsSetting = "-extensions-path"
 
-const pragmaSetting = "PRAGMA foreign_keys"
+/** The name of the setting that says whether a client has overruled `-fk`. */
+export const pragmaSetting = "PRAGMA foreign_keys"
+
+/** Whether a client's `PRAGMA` overrules `-fk`, which lasts until a restart. Undefined if the node does not say. */
+export const isOverruled = ({ health }: RqliteState): boolean | undefined => {
+  const pragma = health?.database?.foreignKeys
+  if (pragma === undefined || health?.hasForeignKeys === undefined) return undefined
+  return (pragma === "1") !== health.hasForeignKeys
+}
+
+/** While an operator adds `-fk` to match a client's `PRAGMA`, the nodes get the same value from different sources. */
+const enforceAlike = ({ running }: RqliteView): boolean =>
+  new Set(running.flatMap(({ last }) => last.health?.database?.foreignKeys ?? [])).size <= 1
 
 const settings: ReadonlyArray<Setting> = [
   ["-fk", ({ health }) => onOrOff(health?.hasForeignKeys), "diverges"],
-  // Only where a client has overruled -fk, which lasts until a restart.
   [
     pragmaSetting,
-    ({ health }) => {
-      const pragma = health?.database?.foreignKeys
-      if (pragma === undefined || health?.hasForeignKeys === undefined) return undefined
-      return (pragma === "1") === health.hasForeignKeys ? "left to -fk" : "changed by a client"
+    (state) => {
+      if (isOverruled(state) === undefined) return undefined
+      return isOverruled(state) === true ? "changed by a client" : "left to -fk"
     },
     "diverges"
   ],
@@ -55,14 +65,14 @@ const settings: ReadonlyArray<Setting> = [
  * The settings in which the running nodes differ. Those without a `harm` matter only after a failover, and lose no
  * data.
  */
-export const differingSettings = ({
-  running
-}: RqliteView): ReadonlyArray<Difference & { readonly harm: Harm | undefined }> =>
-  settings.flatMap(([setting, valueOf, harm]) =>
-    differences(running.map(({ last, name }) => ({ name, settings: { [setting]: valueOf(last) } }))).map((difference) =>
-      Object.assign({ harm }, difference)
+export const differingSettings = (view: RqliteView): ReadonlyArray<Difference & { readonly harm: Harm | undefined }> =>
+  settings
+    .filter(([setting]) => setting !== pragmaSetting || !enforceAlike(view))
+    .flatMap(([setting, valueOf, harm]) =>
+      differences(view.running.map(({ last, name }) => ({ name, settings: { [setting]: valueOf(last) } }))).map(
+        (difference) => Object.assign({ harm }, difference)
+      )
     )
-  )
 
 /** Without these, a node would make no backups as the leader, or admit clients that the others refuse. */
 const mustNotLack: ReadonlySet<string> = new Set(["-auto-backup", "-http-verify-client"])

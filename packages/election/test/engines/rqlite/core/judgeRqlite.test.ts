@@ -174,6 +174,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       { n2: withDatabase({ foreignKeys: "1" }) },
       ["rqlite.settingsDiffer problem n2"]
     ],
+    [
+      "a PRAGMA on all nodes",
+      Object.fromEntries(["n1", "n2", "n3"].map((id) => [id, withDatabase({ foreignKeys: "1" })])),
+      ["rqlite.flagOverruled note n1,n2,n3"]
+    ],
     ["other extensions", { n2: withDatabase({ extensions: ["vec"] }) }, ["rqlite.settingsDiffer problem n2"]],
     ["an unreadable database", { n2: withHealth({ database: undefined }) }, ["rqlite.databaseUnreadable problem n2"]],
     ["a restore that holds the leader up", { n1: withHealth({ isReady: false }) }, ["rqlite.notReady outage n1"]],
@@ -232,6 +237,24 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["rqlite.notMember problem"]
     ]
   ])("%s", ([, changes, faults]) => assert.deepStrictEqual(faultsIn(read(changes)), faults))
+
+  it.for([
+    ["-fk", all(withHealth({ hasForeignKeys: true }), withDatabase({ foreignKeys: "1" })), all(), true],
+    [
+      "-fk",
+      all(withHealth({ hasForeignKeys: true }), withDatabase({ foreignKeys: "1" })),
+      withDatabase({ foreignKeys: "1" }),
+      true
+    ],
+    ["-extensions-path", withDatabase({ extensions: ["vec"] }), all(), true],
+    ["-auth", startedWith(), startedWith("-auth=a.json"), undefined]
+  ])("only -fk and extensions may differ during a restart: %s", ([subject, n3, others, isJudgedLast]) => {
+    const problems = read({ n1: others, n2: others, n3 }).findings.filter(({ level }) => level !== "note")
+    assert.deepStrictEqual(
+      problems.map((one) => [one.subject, one.isJudgedLast]),
+      [[subject, isJudgedLast]]
+    )
+  })
 
   /** A first look at n1, which reaches no address of its list. */
   const surveyAlone = (more: Partial<RqliteState>) => {

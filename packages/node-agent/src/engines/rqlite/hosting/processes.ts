@@ -22,6 +22,7 @@ import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } fr
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
+import { Count, countSize } from "./countSize.ts"
 import { snapshotSince } from "./snapshotSince.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { lockoutProblem, usersProblem } from "./usersProblem.ts"
@@ -62,6 +63,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     lockoutProblem(text, login(), usernames) ??
     (isSet(flags, "join-as") ? undefined : usersProblem(text, login().username, key)),
   withTenancy: (flags, { clientCaFile }) => withValue(flags, "-http-ca-cert", clientCaFile),
+  countSize: ({ url }) => countSize(url, { engine: login(), key }),
   // With ATTACH and VACUUM INTO.
   clientsNameFiles: true,
   peersIn: (command) => entriesOf(command, "join"),
@@ -188,9 +190,6 @@ const quickCheckIn = ({ body, status }: { readonly body: string; readonly status
   const row = values?.[0]?.[0]
   return row === undefined ? { error: error ?? `HTTP status ${status}` } : { row }
 }
-
-/** Releases differ in whether these are numbers or text. */
-const Count = Schema.Union([Schema.Int, Schema.FiniteFromString])
 
 const Status = Schema.fromJsonString(
   Schema.Struct({

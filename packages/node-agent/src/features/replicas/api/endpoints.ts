@@ -9,6 +9,7 @@ import { endOf } from "../model/core/groupIds.ts"
 import { noSuchGroup } from "../model/errors.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { isGone } from "../state/collectReports.ts"
+import { holdOfReplicas } from "../state/core/holds.ts"
 import { isAdvertised, isBeingCreated, knowledgeOf } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
 
@@ -42,8 +43,8 @@ export const makeEndpoints = Effect.fnUntraced(function* (
     const current = reports.flatMap((report) => (report?.responds === true ? [report] : []))
     const all = replicasOf(group).filter((one) => endOf(one, ends) !== "deleted")
     const known = knowledgeOf(all, ends)
-    const endpoints = current
-      .flatMap(({ groupReports }) => groupReports.get(group)?.replicas ?? [])
+    const reported = current.flatMap(({ groupReports }) => groupReports.get(group)?.replicas ?? [])
+    const endpoints = reported
       .filter((replica) => isAdvertised(replica, known, marks.current()))
       .map(({ follows, name, node, url }) => ({ node, name, url, isLeader: follows === name }))
       .toSorted((one, other) => +other.isLeader - +one.isLeader || (one.name < other.name ? -1 : 1))
@@ -55,7 +56,8 @@ export const makeEndpoints = Effect.fnUntraced(function* (
     return yield* unavailable(
       all.every((one) => isBeingCreated(one, known))
         ? `group ${group} is still being created`
-        : `no voter of group ${group} runs on a node that responds; coterie why replicas ${group} says more`
+        : (holdOfReplicas(reported.filter((one) => endOf(one, ends) === undefined)) ??
+            `no voter of group ${group} runs on a node that responds; coterie why replicas ${group} says more`)
     )
   })
 })

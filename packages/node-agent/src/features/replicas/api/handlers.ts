@@ -96,7 +96,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
   const address = yield* makeAddress(nodes, reports)
   const checkPort = yield* makeCheckPort(reports)
   const restores = yield* makeRestores(coordinator, nodes)
-  const creating = creatingWith(checkPort, nodes.tenants)
+  const creating = creatingWith(checkPort, coordinator, nodes.tenants)
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
@@ -144,32 +144,42 @@ export const serveGroupList = Effect.fnUntraced(function* (
 })
 
 const creatingWith =
-  (checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>, tenants: Tenants) =>
+  (checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>, coordinator: Coordinator, tenants: Tenants) =>
   <E, R>(
     wanted: CreateRequest & Pick<Tenancy, "clientCa" | "maxBytes">,
     create: (request: CreateRequest) => Effect.Effect<GroupChange, E, R>
   ) =>
     Effect.gen(function* () {
       yield* checkPort(wanted.port)
-      const { sentences, settings } = yield* tenants.admit(wanted.group, wanted.profile, wanted)
+      // The command may be repeated for a group that exists.
+      const current =
+        wanted.clientCa === undefined
+          ? undefined
+          : yield* Effect.orElseSucceed(coordinator.show(wanted.group), () => undefined)
+      const { sentences, settings, warnings } = yield* tenants.admit(
+        wanted.group,
+        wanted.profile,
+        wanted,
+        current?.clientCa
+      )
       const tenancy = { clientCa: settings.clientCa ?? undefined, maxBytes: wanted.maxBytes }
       const change = yield* create({ ...wanted, tenancy: tenancyKey(tenancy) === "" ? undefined : tenancy })
       // A group that exists already may have other settings than the request.
       return change.sentences[0]?.endsWith("exists already") === true
         ? change
-        : { ...change, sentences: [...change.sentences, ...sentences] }
+        : { ...change, sentences: [...change.sentences, ...sentences, ...warnings] }
     })
 
 const setGroup = Effect.fnUntraced(function* (wanted: SetRequest, coordinator: Coordinator, tenants: Tenants) {
   if (wanted.clientCa === undefined && wanted.maxBytes === undefined) return yield* coordinator.resize(wanted)
-  const { profile = "default" } = yield* coordinator.show(wanted.group)
-  const { settings } = yield* tenants.admit(wanted.group, profile, wanted)
+  const { clientCa, profile = "default" } = yield* coordinator.show(wanted.group)
+  const { settings, warnings } = yield* tenants.admit(wanted.group, profile, wanted, clientCa)
   const change = yield* coordinator.resize({ ...wanted, ...settings })
   const restart =
     wanted.clientCa === undefined
       ? "on etcd, the limit applies once coterie restart has restarted its replicas"
       : "its replicas keep the old CA until coterie restart restarts them"
-  return { ...change, sentences: [...change.sentences, restart] }
+  return { ...change, sentences: [...change.sentences, restart, ...warnings] }
 })
 
 const serveUploads = (

@@ -1,5 +1,5 @@
 /** Runs `coterie group create`, `set`, `list`, `show`, `clear-mark`, `address` and `endpoints`. */
-import { formatBytes } from "@coterie/election/rules"
+import { fewOf, formatBytes } from "@coterie/election/rules"
 import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -53,7 +53,8 @@ export const create = Effect.fnUntraced(function* ({
     : upload(from, group, payload, { passwordFile, username })
   if (detach) return yield* printChange(report, report.sentences)
   yield* note(report.sentences.join("\n"))
-  yield* untilWhole(group, report.id)
+  const record = yield* followGroup(group, report.id, ({ isSuspended }) => isSuspended === true)
+  yield* record.isWhole ? printWhole(record) : refusedError(record.problem ?? `group ${group} is suspended`)
 })
 
 const upload = Effect.fnUntraced(function* (
@@ -93,8 +94,12 @@ export const pollRecord = (group: string) =>
     schedule: Schedule.spaced(pollMillis)
   })
 
-/** Prints each new step. The id tells the group from a successor. */
-const untilWhole = Effect.fnUntraced(function* (group: string, id: string | undefined) {
+/** Prints each new step, until the group is whole or `isFinal` holds. The id tells the group from a successor. */
+const followGroup = Effect.fnUntraced(function* (
+  group: string,
+  id: string | undefined,
+  isFinal: (record: GroupRecord) => boolean
+) {
   const goesOn = `the agents go on; coterie group show ${group} shows the progress`
 
   const watch = Effect.gen(function* () {
@@ -102,12 +107,16 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
       const record = yield* pollRecord(group)
       if (record.id !== id) return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
       if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
-      if (record.isWhole) return record
+      if (record.isWhole || isFinal(record)) return record
       const line = describeProgress(record)
       if (line !== last) yield* note((last = line))
     }
   })
-  const record = yield* Effect.onInterrupt(watch, () => note(goesOn))
+  return yield* Effect.onInterrupt(watch, () => note(goesOn))
+})
+
+const printWhole = Effect.fnUntraced(function* (record: GroupRecord) {
+  const { group } = record
   const whole = `group ${group} is whole, with ${record.replicas} voters`
   const lines =
     record.port === undefined
@@ -184,13 +193,27 @@ export const set = Effect.fnUntraced(function* ({
     yield* note("clients of an earlier port are cut off until you give them the new address")
   if (detach) return yield* printChange(report, report.sentences)
   if ((flags.clientCa ?? flags.maxSize) !== undefined) yield* note(report.sentences.join("\n"))
-  // A suspended group would never be whole.
-  yield* (yield* pollRecord(group)).isSuspended === true ? printChange(report, []) : untilWhole(group, report.id)
+  const record = yield* followGroup(group, report.id, (one) => whyNotAwaited(one) !== undefined)
+  if (record.isWhole) return yield* printWhole(record)
+  yield* printReport(GroupRecordReport, record, () => [`the change is stored, but ${whyNotAwaited(record)}`])
 })
 
+/** Why the group will not be whole soon. A group that has been resumed first gets time to elect a leader. */
+const whyNotAwaited = (record: GroupRecord): string | undefined => {
+  const { downNodes = [], group, hasQuorum, health = [], isHeldBack, isSuspended, problem } = record
+  if (isHeldBack === true || isSuspended === true) return problem ?? `group ${group} is suspended`
+  if (downNodes.length === 0 || (hasQuorum !== true && 2 * downNodes.length < health.length)) return undefined
+  return `${fewOf(downNodes)} ${downNodes.length === 1 ? "is" : "are"} down; the agents go on, and coterie group show ${group} shows the progress`
+}
+
 /** The record's `ready` says only that the creation has ended. A coordinator of an earlier release omits `hasQuorum`. */
-const describeState = ({ state, voters, replicas, hasQuorum = 2 * voters > replicas }: GroupRecord): string =>
-  state === "ready" && !hasQuorum ? "unavailable" : state
+const describeState = (record: GroupRecord): string => {
+  const { isHeldBack, isSuspended, state, voters, replicas, hasQuorum = 2 * voters > replicas } = record
+  if (isSuspended === true) return "suspended"
+  if (state !== "ready") return state
+  if (!hasQuorum) return "unavailable"
+  return isHeldBack === true ? "degraded" : state
+}
 
 const sizeText = (bytes: number | undefined): string => (bytes === undefined ? "-" : formatBytes(bytes))
 

@@ -5,6 +5,7 @@ import { noSuchGroup } from "../model/errors.ts"
 import type { GroupRecord } from "../model/responses.ts"
 import { idOf } from "../operations/preconditions.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
+import { responds } from "../state/core/ClusterState.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import {
   type CoordinatedGroup,
@@ -14,6 +15,7 @@ import {
   healthOfVoters,
   workingVoters
 } from "../state/core/groupStatus.ts"
+import { holdOf } from "../state/core/holds.ts"
 import { usageOf } from "../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./core/healthRules.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
@@ -27,7 +29,12 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
   const phase = groupPhase(status, cluster)
   if (phase === "Unmanaged") return yield* noSuchGroup(group)
   const isBuilding = phase === "Bootstrapping" || phase === "Recovering"
-  const isWhole = !isBuilding && hasAllVoters(status)
+  const hold = holdOf(status)
+  const isWhole = !isBuilding && hold === undefined && hasAllVoters(status)
+  const health = healthOfVoters({ cluster, status })
+  const down = (health ?? []).flatMap(({ node }) =>
+    node === undefined || responds(cluster.nodes.get(node)) ? [] : node
+  )
   const { obstacle, step } = progressOf(status, isBuilding)
   const stalled = foundingProblem(status, { ...round, cluster: { ...round.cluster, ...cluster } })
   return {
@@ -42,11 +49,13 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     voters: workingVoters(status),
     isWhole,
     hasQuorum: groupState(status) !== "unavailable",
-    health: healthOfVoters({ cluster, status }),
+    health,
+    isHeldBack: hold === undefined ? undefined : true,
+    downNodes: down.length === 0 ? undefined : down,
     isRecovering: phase === "Recovering" ? true : undefined,
     recoveryFailure: recoveryFailureOf({ cluster, status }),
     step: isWhole ? undefined : step,
-    problem: stalled ?? problemOf(status, obstacle, round),
+    problem: stalled ?? hold ?? problemOf(status, obstacle, round),
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })

@@ -63,7 +63,8 @@ const usageFields = {
   memoryBytes: Schema.optional(Schema.Finite),
   isOverLimit: Flag,
   /** The date on which a CA of the tenant expires, if that is soon. */
-  caExpiry: Text
+  caExpiry: Text,
+  caProblem: Text
 }
 
 const NodeReport = Schema.Struct({

@@ -182,6 +182,10 @@ export const GroupRecord = Schema.Struct({
   hasQuorum: Schema.optional(Schema.Boolean),
   /** One for each voter. */
   health: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, node: Text, ...ReplicaHealth.fields }))),
+  /** The agents keep some of its replicas stopped, for its limit or for room. `problem` says what to do. */
+  isHeldBack: Schema.optional(Schema.Boolean),
+  /** The nodes of its voters whose agents do not respond. */
+  downNodes: Schema.optional(Schema.Array(Schema.String)),
   isRecovering: Schema.optional(Schema.Boolean),
   /** Why the latest recovery or restore has failed, if this coordinator ran it. */
   recoveryFailure: Text,

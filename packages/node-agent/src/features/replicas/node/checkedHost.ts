@@ -48,6 +48,7 @@ const Listed = Schema.Array(
     memoryBytes: lenient(Bytes),
     isOverLimit: lenient(Schema.Boolean),
     caExpiry: lenient(Schema.String),
+    caProblem: lenient(Schema.String),
     defragment: lenient(Schema.Boolean),
     exits: lenient(Exits),
     requireLeader: lenient(Schema.Boolean),
@@ -225,6 +226,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       call("configure", async () => host.tenants?.configure(only(replica), tenancy), timeoutsLocked),
     describeTenant: (group: string, profile: string) =>
       ask("describe", Schema.UndefinedOr(TenantFacts), async () => host.tenants?.describe(group, profile)),
+    platformCas: () => ask("platformCas", Schema.String, async () => host.tenants?.platformCas?.() ?? ""),
     allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>
       host.founder?.allowStarts?.(mayStart),
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),

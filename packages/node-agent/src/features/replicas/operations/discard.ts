@@ -15,6 +15,7 @@ import { readGroup } from "../reconciler/takeStep.ts"
 import { nodeOfMember } from "../state/core/ClusterState.ts"
 import { isInspected } from "../state/core/earlierReleases.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
+import { holdOf } from "../state/core/holds.ts"
 import { checkedSnapshot, idOf, isMeant } from "./preconditions.ts"
 import { storeIdentity } from "./storeIdentity.ts"
 
@@ -30,7 +31,8 @@ export const discardReplica = Effect.fnUntraced(function* (request: ReplicaReque
     isDone,
     sentences
   })
-  const noMajority = `so it cannot do without ${name}; start its other voters, or run coterie group recover ${group} --from NODE`
+  const remedy = holdOf(status) ?? `start its other voters, or run coterie group recover ${group} --from NODE`
+  const noMajority = `so it cannot do without ${name}; ${remedy}`
   if (identity === undefined) return yield* refuse(`group ${group} is not confirmed, ${noMajority}`)
   if (identity.discarded.includes(name))
     return outcome(true, `${name} is discarded already; coterie why replicas ${group} shows the progress`)

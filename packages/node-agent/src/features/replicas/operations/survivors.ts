@@ -10,6 +10,7 @@ import type { GroupChange } from "../model/responses.ts"
 import type { GroupTools } from "../reconciler/GroupTools.ts"
 import { healthIn, type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
+import { holdOf } from "../state/core/holds.ts"
 import { recoverFrom } from "./core/commandLines.ts"
 import { idOf, isMeant } from "./preconditions.ts"
 
@@ -74,7 +75,9 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
   const best = logs[0]
   const own = logs.find(({ name }) => name === survivor)
   const isBehind = best && own && (best.term > own.term || best.index > own.index)
+  const hold = holdOf(snapshot.status)
   return [
+    ...(hold === undefined ? [] : [`warning: a recovery does not change this: ${hold}`]),
     `group ${group} continues from a copy of ${survivor}, under a new id`,
     ...writesGivenUp([survivor], snapshot.status),
     ...damageOf(survivor, snapshot),
@@ -87,6 +90,8 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
 /** What `recover` says without `--from`. It changes nothing. */
 export const nameSurvivor = Effect.fnUntraced(function* (snapshot: GroupSnapshot, tools: GroupTools) {
   const { registered, group, replicas } = snapshot.status
+  const hold = holdOf(snapshot.status)
+  if (hold !== undefined) return yield* refuse(hold)
   const logs = yield* byRecency(snapshot, tools)
   const best = logs.find(({ name }) => damageOf(name, snapshot).length === 0) ?? logs[0]
   if (best === undefined) {

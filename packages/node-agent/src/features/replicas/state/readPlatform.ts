@@ -2,9 +2,10 @@
  * Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask
  * for that.
  */
-import { EngineReading } from "@coterie/election"
+import { type EngineMember, EngineReading } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Array as Arr, Effect, flow, Schema } from "effect"
 
 import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
@@ -13,6 +14,7 @@ import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { inspectWithin, readerOf } from "../../../runtime/engines/shareReadings.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import { Status } from "../../../runtime/status/Status.ts"
+import { holdOfReplicas } from "./core/holds.ts"
 import {
   blindNodes,
   groupsIn,
@@ -95,10 +97,32 @@ export const readPlatform = Effect.fnUntraced(function* (
       empty: [...new Set([...responding, ...blind])].filter((id) => scope.nodes?.includes(id) === true)
     })
   })
+  const withHolds = Effect.fnUntraced(function* (reading: EngineReading) {
+    if (reading.members.every(({ silence }) => silence === undefined)) return reading
+    const living = new Set(livingAgents(yield* members))
+    const explain = Effect.fnUntraced(function* (member: EngineMember) {
+      const node = nodeOfReplica(member.name, living) ?? ""
+      if (member.silence === undefined || !living.has(node)) return member
+      const { groupReports, responds } = yield* reportOf(node, (last) => ({
+        maxAgeMillis: last.responds ? 1000 : 10_000
+      }))
+      const replicas = [...groupReports.values()].flatMap((one) =>
+        one.replicas.filter(({ name }) => name === member.name)
+      )
+      const hold = responds ? holdOfReplicas(replicas) : undefined
+      return hold === undefined ? member : { ...member, hold }
+    })
+    return { ...reading, members: yield* Effect.forEach(reading.members, explain, { concurrency: 16 }) }
+  })
   yield* (yield* EngineHealth).setReader(engine.name, {
     ...readerOf(engine.session),
-    readAll: flow(readAll, Effect.map(health.withHealth)),
-    readRecent: flow(inspectInTurn(engine.session), Effect.tap(health.notice), Effect.map(health.withHealth))
+    readAll: flow(readAll, Effect.flatMap(withHolds), Effect.map(health.withHealth)),
+    readRecent: flow(
+      inspectInTurn(engine.session),
+      Effect.tap(health.notice),
+      Effect.flatMap(withHolds),
+      Effect.map(health.withHealth)
+    )
   })
 })
 

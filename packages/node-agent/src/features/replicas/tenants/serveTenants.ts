@@ -16,10 +16,11 @@ import { refuse } from "../model/errors.ts"
 import type { GroupRecord } from "../model/responses.ts"
 import { tenantCall, type TenantFacts } from "../model/tenantCalls.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import type { LastReports } from "../state/lastReports.ts"
+import { makeCheckNewCas } from "./checkNewCas.ts"
 import { checkClientCa, hashOfCa } from "./clientCaFile.ts"
 
-/** `clientCa` is the file's text here, and its hash from here on. */
-/** Null removes a setting. */
+/** `clientCa` is the file's text here, and its hash from here on. Null removes a setting. */
 interface Wanted {
   readonly clientCa?: string | null | undefined
   readonly maxBytes?: number | null | undefined
@@ -32,7 +33,9 @@ const limitMin = 2 ** 20
 export type Tenants = Effect.Success<ReturnType<typeof serveTenants>>
 
 /** Serves the other agents until the scope closes. */
-export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNode) {
+export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, reports: LastReports) {
+  const { cas, host } = node
+  const checkNewCas = yield* makeCheckNewCas(node, reports)
   const { members, self } = yield* Membership
   const calls = yield* PeerCalls
   const health = yield* EngineHealth
@@ -50,13 +53,22 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
     return { facts, unable: agents.filter((id) => !facts.some(({ agent }) => agent === id)) }
   })
   return {
-    /** Returns the settings for the coordinator, and what to tell the operator about a new group. */
-    admit: Effect.fnUntraced(function* (group: string, profile: string, { clientCa, dryRun, maxBytes }: Wanted) {
+    /**
+     * Returns the settings for the coordinator, warnings, and what to tell the operator about a new group. `currentCa`
+     * is the hash of the file that the group has now.
+     */
+    admit: Effect.fnUntraced(function* (
+      group: string,
+      profile: string,
+      { clientCa, dryRun, maxBytes }: Wanted,
+      currentCa: string | undefined
+    ) {
       const pem =
         typeof clientCa === "string" ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse) : clientCa
       const { facts, unable } = yield* askAll(group, profile)
       const refusal = refusalOf({ clientCa, maxBytes }, profile, facts, unable)
       if (refusal !== undefined) return yield* refuse(refusal)
+      const warnings = typeof pem === "string" ? yield* checkNewCas(group, pem, currentCa) : []
       if (typeof pem === "string" && dryRun !== true && !(yield* cas.share(pem)))
         return yield* refuse("too few agents could store the CA; check their disks")
       const files = [...new Set(facts.flatMap((one) => one.profile?.namedFiles ?? []))]
@@ -66,6 +78,7 @@ export const serveTenants = Effect.fnUntraced(function* ({ cas, host }: LocalNod
           ...(pem !== undefined && { clientCa: pem === null ? null : hashOfCa(pem) }),
           ...(maxBytes !== undefined && { maxBytes })
         },
+        warnings,
         sentences: [...describeAccess(group, facts, pem ?? undefined), ...(files.length === 0 ? [] : [named])]
       }
     }),

@@ -53,7 +53,7 @@ const vanishedMembers = (
 }
 
 const newProblems = (
-  { baseline, ignored, samples = [] }: RestartRequest,
+  { baseline, ignored, left, samples = [] }: RestartRequest,
   reading: EngineReading
 ): ReadonlyArray<NewFault> => {
   const ageOf = (finding: Finding) => {
@@ -61,7 +61,11 @@ const newProblems = (
     return ageIn(samples, ({ findings }) => findings.has(key))
   }
   const suspects = diagnose(reading, { ageOf }).findings.filter(
-    (finding) => isProblem(finding) && !isBesideThePoint(finding) && !isWaived(finding, ignored)
+    (finding) =>
+      isProblem(finding) &&
+      !isBesideThePoint(finding) &&
+      !isWaived(finding, ignored) &&
+      (finding.isJudgedLast !== true || left.length === 0)
   )
   if (suspects.length === 0) return []
   // A restart may fix a cause, and so uncover a consequence that was there before.

@@ -48,6 +48,11 @@ const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Fi
     () =>
       `give every machine the same flags in replicas.profiles, ${applyProfiles}; if the flags are equal already, run coterie restart NODE`
   ],
+  [
+    /\.flagOverruled$/,
+    () =>
+      `have the client undo its PRAGMA; or match it with -fk in replicas.profiles on every machine, ${applyProfiles}`
+  ],
   [/\.(noTls|peerScheme)$/, () => `give every machine the same flags in replicas.profiles, ${applyProfiles}`],
   [
     /\.(corrupt|diverged|writesFailed|databaseUnreadable)$/,
@@ -70,14 +75,27 @@ const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Fi
 const irrelevant = "etcd.removed"
 
 /** The findings as a platform's operator needs them. */
-export const withHostedRemedies = (
-  findings: ReadonlyArray<Finding>,
-  groups: EngineReading["groups"]
-): ReadonlyArray<Finding> =>
-  findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, groups))
+export const withHostedRemedies = (findings: ReadonlyArray<Finding>, reading: EngineReading): ReadonlyArray<Finding> =>
+  findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, reading))
 
-const withRemedy = (finding: Finding, groups: EngineReading["groups"]): Finding => {
-  const remedy = remedies.find(([codes]) => codes.test(finding.code))?.[1](commandsFor(finding, groups), finding)
+/** For a replica that its own host holds back, neither a start nor a recovery helps. */
+const holdBehind = ({ code, members: names }: Finding, { groups, members }: EngineReading): string | undefined => {
+  if (!/^group\.no(Quorum|Copy)$|\.isolated$|^member\.silent$/.test(code)) return undefined
+  // An isolated replica runs itself, and lacks the others.
+  const peers = code.endsWith(".isolated")
+    ? groups
+        .map(({ copies }) => copies.map(({ member }) => member))
+        .filter((all) => all.some((one) => names.includes(one)))
+    : []
+  const concerned = new Set([...names, ...peers.flat()])
+  return members.find(({ hold, name }) => hold !== undefined && concerned.has(name))?.hold
+}
+
+const withRemedy = (finding: Finding, reading: EngineReading): Finding => {
+  const { groups } = reading
+  const remedy =
+    holdBehind(finding, reading) ??
+    remedies.find(([codes]) => codes.test(finding.code))?.[1](commandsFor(finding, groups), finding)
   const { command: _command, ...rest } = finding
   return remedy === undefined ? finding : { ...rest, remedy }
 }

@@ -24,8 +24,8 @@ const problem = (member, more = {}) => ({
 })
 
 /** The step after the turn of n3. The first view is from before the restart, and the others are 20 s apart. */
-const stepAfter = ([first, ...views], ignored = []) => {
-  const request = requestOf({ ...plainTerms, ignored }, { done: ["n3"], left: ["n2"] }, first)
+const stepAfter = ([first, ...views], ignored = [], left = ["n2"]) => {
+  const request = requestOf({ ...plainTerms, ignored }, { done: ["n3"], left }, first)
   const samples = views.map((view, index) => sampleOf(view, 20_000 * index))
   return nextStep({ ...request, samples, hasTakenTurn: true }, views.at(-1))._tag
 }
@@ -65,4 +65,9 @@ const stepWith = (more) => stepAfter([viewOf(), ...lasting(viewOf([problem("n3",
 
 it("--ignore accepts a new problem, unless it concerns a replica's data", () => {
   assert.deepStrictEqual([{}, { impairs: "copy" }].map(stepWith), ["Begin", "Abort"])
+})
+
+it("a difference that a rolling change causes is judged only after the last turn", () => {
+  const views = [viewOf(), ...lasting(viewOf([problem("n3", { isJudgedLast: true })]))]
+  assert.deepStrictEqual([stepAfter(views), stepAfter(views, [], [])], ["Begin", "Abort"])
 })

@@ -1,9 +1,10 @@
 /** Flags that differ between the nodes, or that make a restart unsafe. */
+import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { describeDifference, namesOf } from "../../../raft/core/wording.ts"
 import type { RqliteView } from "../RqliteFacts.ts"
-import { differingSettings, extensionsSetting, type Harm } from "../settings.ts"
+import { differingSettings, extensionsSetting, type Harm, isOverruled, pragmaSetting } from "../settings.ts"
 
 const effects: Readonly<Record<Harm, string>> = {
   diverges: "a write can succeed on one node and fail on another",
@@ -32,6 +33,8 @@ export const settingsDiffer = rule({
         subject: harm === "cutsLinks" ? undefined : setting,
         level: harm === undefined ? "note" : "problem",
         impairs: lacking.length === 0 ? undefined : "copy",
+        // A restart that stopped halfway would leave the nodes differing for good.
+        isJudgedLast: setting === "-fk" || setting === extensionsSetting ? true : undefined,
         explains: harm === "cutsLinks" ? ["rqlite.linkDown", ...notFollowing] : [],
         difference
       }
@@ -45,6 +48,32 @@ export const settingsDiffer = rule({
       "The nodes differ in a setting that they should share. It is a problem for `-fk`, `PRAGMA foreign_keys` and the extensions, because a write can then succeed on one node and fail on another; and for the use of `-auth` and `-node-cert`. It is a note for `-auto-backup`, `-cdc-config`, `-http-verify-client`, `-raft-election-timeout` and `-raft-reap-node-timeout`, which mostly matter once another node leads.",
     seen: "Coterie compares each node's `/status`, and its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
     remedy: "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
+  }
+})
+
+export const flagOverruled = rule({
+  code: "rqlite.flagOverruled",
+  level: "note",
+  atStop: "tolerated",
+  detect: (view: RqliteView) => {
+    const overruled = view.running.filter(({ last }) => isOverruled(last) === true)
+    const differs = differingSettings(view).some(({ setting }) => setting === pragmaSetting)
+    return overruled.length === 0 || differs
+      ? []
+      : [{ members: namesOf(overruled), isOn: overruled[0]?.last.health?.hasForeignKeys === false }]
+  },
+  summary: ({ isOn, members }) =>
+    `a client's PRAGMA has turned foreign_keys ${isOn ? "on" : "off"} at ${listed(members)}, but a new or restarted node follows -fk, so their rows may come to differ`,
+  remedy: ({ isOn }) =>
+    isOn
+      ? "start all nodes with -fk, or have the client send PRAGMA foreign_keys=OFF"
+      : "have the client send PRAGMA foreign_keys=ON, or start all nodes without -fk",
+  page: {
+    meaning:
+      "The nodes agree now, but a snapshot does not hold a `PRAGMA`. So the next new or restarted node may treat foreign keys differently, and a cascading `DELETE` then leaves it with other rows.",
+    seen: "In a node's `/status`, `foreign_keys` of the connection that writes contradicts its flag `-fk`.",
+    remedy:
+      "Choose the behaviour with `-fk` on all nodes, and remove the `PRAGMA` from the client. On a platform, the flag belongs in the group's profile."
   }
 })
 

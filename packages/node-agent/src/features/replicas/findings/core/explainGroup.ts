@@ -3,12 +3,14 @@ import { listed, plural, shellLine } from "@coterie/election/rules"
 
 import { shortDuration } from "../../../../core/shortDuration.ts"
 import { describeMove, moveReasons } from "../../model/core/describeMove.ts"
+import { isSuspended } from "../../model/core/groupSettings.ts"
 import { describeHealth, isNotable } from "../../model/core/replicaHealth.ts"
 import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import { type CoordinatedGroup, groupState, workingVoters } from "../../state/core/groupStatus.ts"
+import { holdOf } from "../../state/core/holds.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { denialOf, foundingProblem } from "./registryRules.ts"
@@ -25,6 +27,8 @@ import {
 /** For `coterie why replicas`. */
 export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> => {
   const { group: name, members, outage, strays, voters, wanted } = group
+  const hold = holdOf(group)
+  if (hold !== undefined && isSuspended(group.registered)) return [hold]
   if (groupState(group) === "unavailable")
     return group.registered?.founding === undefined
       ? (explainRefusal(group, round) ?? explainOutage(group, round))
@@ -43,6 +47,7 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
     ...group.replicas.flatMap((one) =>
       one.isRunning || one.problem === undefined ? [] : `${one.name} is not running: ${one.problem}`
     ),
+    ...(hold === undefined ? [] : [hold]),
     ...members.flatMap((one) =>
       one.node === undefined ? `${one.name} is named after no node, so it is never changed` : []
     ),
@@ -87,9 +92,10 @@ const explainOutage = (group: CoordinatedGroup, { cluster }: Round): ReadonlyArr
       .toSorted()
       .map((member) => alone.find((one) => one.name === member)?.why ?? asReported(member, group, cluster)),
     ...(progress?.kind === "Unreadable" ? [progress.summary] : []),
-    alone[0] === undefined
-      ? `start its other voters; if they are gone for good, ${ownSteps}run ${recover}`
-      : remedyFor(group, alone[0].name)
+    holdOf(group) ??
+      (alone[0] === undefined
+        ? `start its other voters; if they are gone for good, ${ownSteps}run ${recover}`
+        : remedyFor(group, alone[0].name))
   ]
 }
 

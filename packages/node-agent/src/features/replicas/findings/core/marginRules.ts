@@ -50,20 +50,23 @@ export const diskFull = rule({
     return `the replicas' disk on ${subject} ${state}${first === undefined ? "" : `, and ${plural(waitingOn(node).length, "replica")} cannot start yet (${first.group}: ${first.problem})`}`
   },
   remedy: ({ node }) => {
+    if (excessOf(node) <= 0)
+      return "the replicas start again by themselves, one at a time; if they keep waiting, free more space, or enlarge the disk"
     const largest = largestOn(node)
+    const free = node.disk?.freeBytes === 0 ? "free some space (or inodes, if df -i shows none)" : "free some space"
     // A new machine cannot take the replica of a group that has lost its quorum.
     const room =
       waitingOn(node).length > 0
         ? "or enlarge the disk"
         : "enlarge the disk, or add a machine that can take its replicas"
     return largest.length === 0
-      ? `free some space, ${room}`
-      : `free some space, ${room}; of its groups, ${listed(largest)} ${largest.length === 1 ? "takes" : "take"} the most space, and coterie group delete NAME --purge gives a group up`
+      ? `${free}, ${room}`
+      : `${free}, ${room}; of its groups, ${listed(largest)} ${largest.length === 1 ? "takes" : "take"} the most space, and coterie group delete NAME --purge gives a group up`
   },
   page: {
     meaning:
       "The replicas on a node may soon be unable to write, or have been stopped because the disk was full. The agents move them away, if another node has room and their groups have a quorum. Stopped replicas start again by themselves once there is room.",
-    seen: "The node's host measures the disk of `replicas.host.directory`.",
+    seen: "The node's host measures the disk of `replicas.host.directory`. A disk without free inodes counts as full.",
     remedy:
       "Free some space, enlarge the disk, or add a machine. `coterie group delete NAME --purge` frees a group's space at once, and `coterie group discard GROUP --old` gives up the old replicas of a restore."
   }

@@ -7,11 +7,11 @@ import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { type CoordinatedGroup, groupState } from "../../state/core/groupStatus.ts"
+import { holdOf } from "../../state/core/holds.ts"
 import { usageOf } from "../../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./healthRules.ts"
 import { portProblem } from "./portRules.ts"
 import { keptReplicas } from "./remedies.ts"
-import { whySuspended } from "./tenantRules.ts"
 
 type GroupRow = Overview["groups"][number]
 
@@ -58,7 +58,8 @@ const stateOf = ({ hasTurn, isDrained, state }: NodeStatus): Overview["nodes"][n
 /** What keeps the group from its next step. */
 export const obstacleOf = (group: CoordinatedGroup): string | undefined => {
   const { progress, registered, replicas } = group
-  if (isSuspended(registered)) return whySuspended(group)
+  const hold = isSuspended(registered) || groupState(group) === "unavailable" ? holdOf(group) : undefined
+  if (hold !== undefined) return hold
   if (replicas.length === 0) return "no live node has a replica"
   if (progress?.failure !== undefined) return `cannot ${progress.summary}: ${progress.failure}`
   return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
@@ -78,9 +79,10 @@ const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
     profile: group.registered?.profile,
     port: group.registered?.port,
     ...usageOf(group),
-    state: groupState(group),
+    state: isSuspended(group.registered) ? "unavailable" : groupState(group),
     backup: backupStateOf(group, cluster),
     problem:
+      holdOf(group) ??
       group.outage ??
       whyNotRebuilt(group, round) ??
       obstacleOf(group) ??

@@ -60,6 +60,8 @@ export const stoppedVoter = (
       staysOnNode &&
       replica !== undefined &&
       replica.isBroken !== true &&
+      replica.awaitsRoom !== true &&
+      replica.isOverLimit !== true &&
       !group.conflicts.has(name)
     )
   })?.name

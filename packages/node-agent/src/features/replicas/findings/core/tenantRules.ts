@@ -7,6 +7,7 @@ import { fewOf, formatBytes, type Rule, rule, shellLine } from "@coterie/electio
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
+import { raiseLimit } from "../../state/core/holds.ts"
 import { usageOf } from "../../tenants/core/limits.ts"
 
 const eachThat = (fits: (group: CoordinatedGroup) => boolean) => (round: Round) =>
@@ -16,25 +17,19 @@ const eachThat = (fits: (group: CoordinatedGroup) => boolean) => (round: Round) 
 
 const limitOf = ({ registered }: CoordinatedGroup) => formatBytes(registered?.tenancy?.maxBytes ?? 0)
 
-const raise = ({ group }: CoordinatedGroup) => `${shellLine(["coterie", "group", "set", group])} --max-size SIZE`
-
-/** Undefined unless the group is suspended. */
-export const whySuspended = (group: CoordinatedGroup): string | undefined =>
-  isSuspended(group.registered) ? `it is suspended, because it has exceeded its limit of ${limitOf(group)}` : undefined
-
 const suspended = rule({
   code: "replicas.suspended",
   level: "problem",
   atStop: "tolerated",
   detect: eachThat(({ registered }) => isSuspended(registered)),
   summary: ({ status, subject }) => `${subject} is suspended, because it has exceeded its limit of ${limitOf(status)}`,
-  remedy: ({ status }) => `raise the limit with ${raise(status)}, or restore or delete the group`,
+  remedy: ({ status }) => `${raiseLimit(status.group)}, or restore or delete the group`,
   page: {
     meaning:
       "The group's replicas are stopped, so that it cannot fill the disks of the other groups. They keep their data and their seats, and its backups do not expire. It is neither repaired nor moved.",
     seen: "The database of one of its replicas has exceeded `--max-size`, on an engine that has no quota.",
     remedy:
-      "Raise the limit with `coterie group set`, which resumes the group. Or restore a smaller backup, or delete the group."
+      "Raise the limit with `coterie group set`, which resumes the group; the tenant can then delete data. Or restore a smaller backup, or delete the group."
   }
 })
 
@@ -47,12 +42,12 @@ const nearLimit = rule({
     return sizeBytes >= 0.8 * maxBytes && !isSuspended(group.registered)
   }),
   summary: ({ status, subject }) => `${subject} has used more than 80 % of its limit of ${limitOf(status)}`,
-  remedy: ({ status }) => `raise the limit with ${raise(status)}`,
+  remedy: ({ status }) => raiseLimit(status.group),
   page: {
     meaning: "At its limit, a group of etcd refuses writes, and one of rqlite is suspended.",
-    seen: "The host measures each replica's database file, and for rqlite also its WAL.",
+    seen: "The group's largest running replica counts: the database file of etcd, or the size that rqlite reports.",
     remedy:
-      "Raise the limit with `coterie group set`. Deleting data does not free space at once. etcd needs a compaction and a defragmentation. rqlite needs a `VACUUM`, and then a snapshot to empty its WAL. It takes a snapshot for each backup, and when the WAL reaches 4 MiB, so leave that much room under a small limit."
+      "Raise the limit with `coterie group set`. Deleting data does not free space at once. etcd needs a compaction and a defragmentation. rqlite needs a `VACUUM`."
   }
 })
 
@@ -72,6 +67,28 @@ const caExpires = rule({
     meaning: "Once the CA has expired, the group refuses its tenant's clients.",
     seen: "A certificate in the group's `--client-ca` expires within 30 days.",
     remedy: "Give the group a new CA with `coterie group set`, and run `coterie restart`."
+  }
+})
+
+const harmOf = ({ registered, replicas }: CoordinatedGroup) =>
+  replicas.find(
+    ({ caProblem, tenancy }) => caProblem !== undefined && tenancy?.clientCa === registered?.tenancy?.clientCa
+  )?.caProblem
+
+const caUnsafe = rule({
+  code: "replicas.clientCaUnsafe",
+  level: "problem",
+  atStop: "tolerated",
+  detect: eachThat((group) => harmOf(group) !== undefined),
+  summary: ({ status, subject }) => `in ${subject}, ${harmOf(status)}`,
+  remedy: ({ status }) =>
+    `give the group another CA with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
+  page: {
+    meaning:
+      "A CA that the platform's CA has signed opens every group. A CA that Go cannot parse opens none, because the host leaves it out of its replicas' file. Neither blocks a move, a restore or a recovery.",
+    seen: "The group's hosts check its `--client-ca`. An earlier release has accepted the file, or the platform's CA has changed since.",
+    remedy:
+      "Give the group another CA with `coterie group set`, and run `coterie restart`. If the platform's CA has signed the old one, replace the platform's CA too."
   }
 })
 
@@ -97,4 +114,4 @@ const caPending = rule({
   }
 })
 
-export const tenantRules: ReadonlyArray<Rule<Round>> = [suspended, nearLimit, caExpires, caPending]
+export const tenantRules: ReadonlyArray<Rule<Round>> = [suspended, nearLimit, caExpires, caUnsafe, caPending]

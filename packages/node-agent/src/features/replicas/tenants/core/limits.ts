@@ -7,31 +7,41 @@
  * failure, and the majority would keep growing. All keep their data and their seats.
  */
 import { isOutsider } from "../../model/core/groupIds.ts"
-import { withSettings } from "../../model/core/groupSettings.ts"
+import { isSuspended, withSettings } from "../../model/core/groupSettings.ts"
+import type { Tenancy } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
-const ownReplicas = ({ registered, replicas, strays, members }: CoordinatedGroup) =>
+export const ownReplicas = ({ registered, replicas, strays, members }: CoordinatedGroup) =>
   replicas.filter((one) => !isOutsider(one, registered) && (members.length === 0 || !strays.includes(one)))
 
 const largest = (sizes: ReadonlyArray<number | undefined>): number | undefined =>
   sizes.every((size) => size === undefined) ? undefined : Math.max(...sizes.map((size) => size ?? 0))
 
+/** The files of a stopped replica may be stale, or longer than its data. They count only if the group is stopped. */
+const measuredReplicas = (group: CoordinatedGroup) => {
+  const all = ownReplicas(group)
+  const running = all.filter(({ isRunning }) => isRunning)
+  return running.length === 0 || isSuspended(group.registered) || all.some(({ isOverLimit }) => isOverLimit === true)
+    ? all
+    : running
+}
+
 /** Each is that of the group's largest replica. */
 export const usageOf = (group: CoordinatedGroup) => ({
-  sizeBytes: largest(ownReplicas(group).map(({ databaseBytes }) => databaseBytes)),
+  sizeBytes: largest(measuredReplicas(group).map(({ databaseBytes }) => databaseBytes)),
   memoryBytes: largest(ownReplicas(group).map(({ memoryBytes }) => memoryBytes)),
   maxBytes: group.registered?.tenancy?.maxBytes
 })
 
 /**
- * Returns the same spec unless a replica exceeds the current limit. A report from before the limit was raised does not
- * count.
+ * Whether a replica exceeds the current limit. A report from before the limit was raised does not count, nor does one
+ * from a node that has missed the end of an earlier suspension.
  */
+export const exceedsLimit = (group: CoordinatedGroup, { maxBytes }: Tenancy = {}): boolean =>
+  maxBytes !== undefined &&
+  ownReplicas(group).some((one) => one.isOverLimit === true && !isSuspended(one) && one.tenancy?.maxBytes === maxBytes)
+
+/** Returns the same spec unless a replica exceeds its limit. */
 export const withSuspension = (spec: GroupSpec, group: CoordinatedGroup): GroupSpec =>
-  spec.tenancy?.maxBytes !== undefined &&
-  ownReplicas(group).some(
-    ({ isOverLimit, tenancy }) => isOverLimit === true && tenancy?.maxBytes === spec.tenancy?.maxBytes
-  )
-    ? withSettings(spec, { tenancy: { ...spec.tenancy, isSuspended: true } })
-    : spec
+  exceedsLimit(group, spec.tenancy) ? withSettings(spec, { tenancy: { ...spec.tenancy, isSuspended: true } }) : spec

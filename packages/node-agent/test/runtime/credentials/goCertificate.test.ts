@@ -1,0 +1,40 @@
+import { X509Certificate } from "node:crypto"
+import { readFileSync } from "node:fs"
+import { rootCertificates } from "node:tls"
+
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { whyGoRefuses } from "../../../src/runtime/credentials/core/goCertificate.ts"
+import { readableCas } from "../../../src/runtime/credentials/tenantCas.ts"
+import { tenantCa } from "../../support/tenantCa.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+
+const problemOf = (pem) => whyGoRefuses(new X509Certificate(pem).raw)
+
+it("the public CAs pass", () => assert.isEmpty(rootCertificates.flatMap((pem) => problemOf(pem) ?? [])))
+
+it.effect.each([
+  ["-set_serial -5", "serial number is negative"],
+  ["-pkeyopt ec_param_enc:explicit", "named curves"],
+  ["-addext subjectKeyIdentifier=critical,hash", "subjectKeyIdentifier is marked critical"],
+  ["-addext authorityInfoAccess=critical,OCSP;URI:http://a.test", "authorityInfoAccess is marked critical"],
+  ["-addext subjectAltName=URI:http://a..test/", "subjectAltName is malformed"],
+  ["-addext nameConstraints=permitted;DNS:a.test.", "nameConstraints is malformed"],
+  ["-addext nameConstraints=permitted;IP:10.0.0.0/255.0.255.0", "nameConstraints is malformed"],
+  ["-addext certificatePolicies=1.2.3,1.2.3", "certificatePolicies is malformed"],
+  ["-addext nameConstraints=permitted;DNS:.a.test,excluded;IP:10.0.0.0/255.128.0.0", "passes"],
+  ["-addext subjectAltName=URI:spiffe://a.test/b,IP:::1,email:a@b.test", "passes"]
+])("a CA with %s", ([options, expected]) =>
+  Effect.map(temporaryFolder, (folder) =>
+    assert.include(problemOf(readFileSync(tenantCa(`${folder}/ca`, options))) ?? "passes", expected)
+  )
+)
+
+it.effect("a replica gets only the CAs that Go can parse", () =>
+  Effect.gen(function* () {
+    const folder = yield* temporaryFolder
+    const [bad, good] = ["secp256k1", "P-384"].map((curve) => readFileSync(tenantCa(`${folder}/ca`, "", curve), "utf8"))
+    assert.strictEqual(yield* readableCas(bad + good), good)
+  })
+)
