@@ -1,4 +1,5 @@
 import { QuorumElection } from "@coterie/election"
+import { TestCluster, type TestNodeServices } from "@coterie/election/testing"
 import { HeartbeatMembership } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
@@ -7,7 +8,7 @@ import { TestClock } from "effect/testing"
 
 import { ShardLease, Shards } from "../src/index.ts"
 import { shardsContract, ShardsWorld } from "../src/testing/index.ts"
-import { finish, makeGround } from "./support/shardProcesses.ts"
+import { finish } from "./support/shardProcesses.ts"
 
 class Place extends Context.Service<Place, string>()("@coterie/rebalancer/test/Shards.contract.test/Place") {}
 
@@ -28,11 +29,11 @@ const worlds = {
   "Shards.layer": Layer.effect(
     ShardsWorld,
     Effect.gen(function* () {
-      const { ground } = yield* makeGround(["a", "b", "c"])
-      // Voters that run no shards.
-      for (const node of ["b", "c"]) yield* Layer.build(ground(node))
+      // Only a runs shards.
+      const cluster = yield* TestCluster.make({ membership: "heartbeats", layer: () => Layer.empty })
+      const services = Layer.succeedContext(yield* cluster.run("a", Effect.context<TestNodeServices>()))
       return {
-        start: (run) => shardsOf(Shards.layer({ ...space, run }).pipe(Layer.provide(ground("a")))),
+        start: (run) => shardsOf(Shards.layer({ ...space, run }).pipe(Layer.provide(services))),
         advance: TestClock.adjust
       }
     })

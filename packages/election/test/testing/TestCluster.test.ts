@@ -101,7 +101,7 @@ describe.each(["swim", "heartbeats"] as const)("a test cluster over %s", (member
   it.effect("repeats a run with its seed, and varies it with another", () =>
     quietly(function* () {
       const trace = Effect.fnUntraced(
-        function* (seed) {
+        function* (seed: number) {
           const lines = []
           const record = (self) =>
             Effect.gen(function* () {
@@ -109,7 +109,7 @@ describe.each(["swim", "heartbeats"] as const)("a test cluster over %s", (member
                 (yield* Election).changes,
                 Stream.map((yield* Membership).changes, ({ kind }) => kind)
               )
-              const note = Effect.fnUntraced(function* (change) {
+              const note = Effect.fnUntraced(function* (change: unknown) {
                 lines.push([self, change, yield* Clock.currentTimeMillis, yield* Random.next])
               })
               yield* Effect.forkScoped(Stream.runForEach(changes, note))

@@ -215,7 +215,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       yield* start(node)
     }),
     partition: Effect.fnUntraced(function* (side) {
-      for (const node of side) if (!disks.has(node)) yield* unknown(node)
+      for (const node of side) if (!disks.has(node)) return yield* unknown(node)
       for (const { from, to } of links) if (side.includes(from) !== side.includes(to)) yield* network.cut(from, to)
     }),
     heal: Effect.forEach(links, ({ from, to }) => network.heal(from, to), { discard: true })

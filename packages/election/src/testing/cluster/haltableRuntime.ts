@@ -24,6 +24,7 @@ export const makeHaltableRuntime = Effect.gen(function* () {
   // Alarms, such as SWIM's, sleep on the node's clock but not on its fibers.
   const whileHalted = Effect.callback<void>((wake) => unlessHalted(() => wake(Effect.void)))
   const clock: Clock.Clock = {
+    // oxlint-disable-next-line typescript/no-misused-spread -- a TestClock has its methods as own properties
     ...parentClock,
     sleep: (duration) => Effect.andThen(parentClock.sleep(duration), whileHalted)
   }

@@ -6,6 +6,7 @@ import {
   type Membership,
   type NodeId,
   type PeerCalls,
+  type Refusal,
   SwimHeartbeats,
   SwimMembership
 } from "@coterie/membership"
@@ -26,6 +27,8 @@ interface Members {
 }
 
 const cluster = "test"
+
+const stopped: Refusal = { _tag: "Refusal", reason: "not_serving", detail: "this node has stopped" }
 
 const swim = ({ nodes, voters }: Members) =>
   Effect.map(makeSwimMemoryNetwork, (network): TestNetwork => ({
@@ -64,8 +67,7 @@ const servedByOwnFibers = (transport: HeartbeatTransport["Service"]): HeartbeatT
     const run = yield* FiberSet.makeRuntime()
     yield* transport.serve((request) =>
       Effect.suspend(() => Fiber.join(run(Effect.exit(handler(request))))).pipe(
-        // The node has stopped, so the caller times out.
-        Effect.catchCause(() => Effect.never),
+        Effect.catchCause(() => Effect.succeed(Effect.succeed(stopped))),
         Effect.flatten
       )
     )

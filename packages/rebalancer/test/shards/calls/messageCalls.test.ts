@@ -1,8 +1,8 @@
 /** Calls with a process of an earlier release, which is played here by its messages. */
-import { HeartbeatMembership, PeerCalls } from "@coterie/membership"
-import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { TestCluster } from "@coterie/election/testing"
+import { PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, type Schema } from "effect"
+import { Effect, Layer, type Schema } from "effect"
 
 import { refuse, type Reply, type Send } from "../../../src/shards/calls/Attempt.ts"
 import { useMessageCalls } from "../../../src/shards/calls/messageCalls.ts"
@@ -12,12 +12,9 @@ import { until } from "../../support/shardProcesses.ts"
 const name = "shards.question"
 
 const startPair = Effect.fnUntraced(function* (deliver: Send) {
-  const network = yield* makeMemoryNetwork
-  const peers = ["old", "new"].map((id) => ({ id, address: id }))
-  const start = (self: string) =>
-    Layer.build(Layer.provide(HeartbeatMembership.layer({ cluster: "test", self, peers }), network.layer(self)))
-  const earlier = Context.get(yield* start("old"), PeerCalls)
-  const sendTo = yield* Effect.provide(useMessageCalls("rooms", deliver), yield* start("new"))
+  const cluster = yield* TestCluster.make({ membership: "heartbeats", nodes: ["old", "new"], layer: () => Layer.empty })
+  const earlier = yield* cluster.run("old", Effect.service(PeerCalls))
+  const sendTo = yield* cluster.run("new", useMessageCalls("rooms", deliver))
   return { earlier, send: sendTo("old") }
 })
 
