@@ -11,8 +11,8 @@ export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   workspaces: {
     ".": {
-      entry: ["*.config.ts", "examples/*.ts"],
-      project: ["*.ts", "examples/*.ts"],
+      entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts"],
+      project: ["*.ts", "examples/**/*.ts"],
       ignoreDependencies: ["@effect/language-service", "etcd3", "socket.io"],
       ignoreBinaries: ["etcd", "openssl"]
     },

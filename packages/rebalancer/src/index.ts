@@ -66,6 +66,7 @@ export {
   type ReplicaSpec
 } from "./replicas/ReplicaHost.ts"
 export { Placement, PlacementUnavailable } from "./sweep/Placement.ts"
+export { makeSnapshotNodes, type SnapshotNodesOptions } from "./sweep/snapshotNodes.ts"
 export { Planner, planShards, SnapshotInvalid } from "./Planner.ts"
 export { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
 export { Rebalancer } from "./Rebalancer.ts"

@@ -1,6 +1,6 @@
 /** An empty folder in which a new user installs packages, and runs programs that use them. */
 import { spawnSync } from "node:child_process"
-import { mkdirSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, writeFileSync } from "node:fs"
 import { basename, join } from "node:path"
 
 import { root } from "./Sources.ts"
@@ -56,4 +56,17 @@ export const compile = (folder: string, sources: ReadonlyArray<string>): Readonl
   for (const [index, source] of sources.entries()) writeFileSync(join(folder, "src", `program${index}.ts`), source)
   run(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-p", folder], folder)
   return sources.map((_, index) => join(folder, "out", `program${index}.js`))
+}
+
+/**
+ * Compiles a copy of a directory of examples as a project of its own, and returns where its JavaScript is then. It has
+ * the default `lib`, which includes the browser's globals.
+ */
+export const compileProject = (folder: string, example: string): string => {
+  const project = join(folder, basename(example))
+  const options = { lib: undefined, target: "ESNext", rootDir: ".", rewriteRelativeImportExtensions: true }
+  cpSync(join(root, example), project, { recursive: true })
+  writeFileSync(join(project, "tsconfig.json"), JSON.stringify({ compilerOptions: { ...compilerOptions, ...options } }))
+  run(process.execPath, [join(root, "node_modules/typescript/bin/tsc"), "-p", project], project)
+  return join(project, "out")
 }

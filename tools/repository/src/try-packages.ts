@@ -7,7 +7,7 @@
  * - `lead` and `runShards` in one file of esbuild, and on Bun; a custom agent in one file too.
  * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
  * - `examples/custom-agent.ts` as a daemon and a command line, installed by pnpm.
- * - `examples/kv.ts` as a cluster that loses its leader, and as agents.
+ * - `examples/kv` with the default `lib`: its test, as a cluster that loses its leader, and as agents.
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one;
@@ -45,7 +45,7 @@ import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
 import { tryKvAgents, tryKvNodes } from "./tryKv.ts"
 import { tryPage, tryShardsPage } from "./tryPage.ts"
-import { compile, installInto, run, type Written } from "./UserFolder.ts"
+import { compile, compileProject, installInto, run, type Written } from "./UserFolder.ts"
 import { withDaemon } from "./withDaemon.ts"
 
 const helpBudgetMillis = 150
@@ -230,9 +230,8 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
-  const [custom = "", kv = "", withSql = "", ...programs] = compile(folder, [
+  const [custom = "", withSql = "", ...programs] = compile(folder, [
     read("examples/custom-agent.ts"),
-    read("examples/kv.ts"),
     `import { makeAgent } from "@coterie/node-agent/compose"
      import { builtInFeatures } from "@coterie/node-agent/features"
      makeAgent(builtInFeatures).main()`,
@@ -244,7 +243,7 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
     shown.map(({ name }) => name)
   )
   console.log(`all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`)
-  await tryKv(supported, kv)
+  await tryKv(supported, compileProject(folder, "examples/kv"))
   const strict = installWithPnpm(
     tools.pnpm,
     join(home, "pnpm"),
@@ -258,10 +257,11 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
   await tryProgram(files.get("coterie") ?? "", tools)
 }
 
-const tryKv = async (node: string, program: string): Promise<void> => {
-  await tryKvNodes([node, program])
-  await tryKvAgents([node, program])
-  console.log("examples/kv.ts: every key has one owner after a kill of the leader, a join and a drain")
+const tryKv = async (node: string, folder: string): Promise<void> => {
+  run(node, [join(folder, "kv.test.js")], folder)
+  await tryKvNodes([node, join(folder, "node.js")])
+  await tryKvAgents([node, join(folder, "agent.js")])
+  console.log("examples/kv: passes its test; every key has one owner after a kill of the leader, a join and a drain")
 }
 
 /** Runs compiled agents, and the package's own program, in a folder that pnpm has installed. */

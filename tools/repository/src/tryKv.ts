@@ -1,4 +1,4 @@
-/** Runs examples/kv.ts as its guide does, from the sources or from the packed packages. */
+/** Runs examples/kv as its guide does, from the sources or from the packed packages. */
 import assert from "node:assert/strict"
 import { type ChildProcess, spawn } from "node:child_process"
 import { randomBytes } from "node:crypto"
@@ -108,7 +108,7 @@ export const tryKvNodes = (program: Program): Promise<void> =>
       const gossipPort = await freePort()
       const port = await freePort()
       seeds.push(`127.0.0.1:${gossipPort}`)
-      return start(id, port, ["node", id, String(gossipPort), String(port), ...seeds.slice(0, 2)])
+      return start(id, port, [id, String(gossipPort), String(port), ...seeds.slice(0, 2)], { KV_GRACE: "2 seconds" })
     }
     const nodes = [await add("a"), await add("b"), await add("c"), await add("d")] as const
     const [a, , , d] = nodes
@@ -117,7 +117,6 @@ export const tryKvNodes = (program: Program): Promise<void> =>
 
     // The follower must know the leader for this.
     await eventually(() => request(d, "", '{"valueLengthMax":20}'))
-    // The leader must not die with the only copy.
     for (const node of nodes) await awaitSettings(node)
     await eventually(() => assert.match(a.log, /leadership transfer \{\s+group: 'index'[^}]+'moved'/))
 
@@ -131,7 +130,10 @@ export const tryKvNodes = (program: Program): Promise<void> =>
     for (const { log } of [...nodes, e]) assert.doesNotMatch(log, /two nodes may lead/)
   })
 
-/** Throws unless two agents with the guide's configuration share the keys, show a status, and empty a drained node. */
+/**
+ * Throws unless two agents with the guide's configuration share keys and settings, show a status, and empty a drained
+ * node.
+ */
 export const tryKvAgents = (program: Program): Promise<void> =>
   withProcesses(program, async (start, folder) => {
     const [, config = ""] = /```yaml\n([^]*?)```/.exec(read("docs/developers/clustered-service.md")) ?? []
@@ -159,6 +161,8 @@ export const tryKvAgents = (program: Program): Promise<void> =>
       run(node, [...args, ...words, "--endpoint", endpoint], folder).stdout
     await writeKeys(b)
     await awaitOwners([a, b])
+    await eventually(() => request(b, "", '{"valueLengthMax":20}'))
+    await awaitSettings(a)
     command("drain", "b", "--wait")
     await awaitOwners([a, b], [a])
     assert.match(command("status"), /^members +2 alive/m)

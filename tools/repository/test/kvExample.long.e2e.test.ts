@@ -9,13 +9,14 @@ import { describe, expect, it } from "vitest"
 import { root } from "../src/Sources.ts"
 import { tryKvAgents, tryKvNodes } from "../src/tryKv.ts"
 
-const program = [process.execPath, "--conditions=@coterie/source", join(root, "examples/kv.ts")] as const
+const program = (file: string) =>
+  [process.execPath, "--conditions=@coterie/source", join(root, "examples/kv", file)] as const
 
-describe("examples/kv.ts", { timeout: 600_000 }, () => {
+describe("examples/kv", { timeout: 600_000 }, () => {
   it("has every key at one owner after its leader is killed and a node joins", async () => {
-    await expect(tryKvNodes(program)).resolves.toBeUndefined()
+    await expect(tryKvNodes(program("node.ts"))).resolves.toBeUndefined()
   })
   it("runs as agents, and empties a drained node", async () => {
-    await expect(tryKvAgents(program)).resolves.toBeUndefined()
+    await expect(tryKvAgents(program("agent.ts"))).resolves.toBeUndefined()
   })
 })

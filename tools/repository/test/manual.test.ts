@@ -1,7 +1,7 @@
 /** The manual keeps up with the code that it describes. */
 import { assert, describe, it } from "vitest"
 
-import { read } from "../src/Sources.ts"
+import { read, repositoryFiles } from "../src/Sources.ts"
 
 /** A service, or an object with a `layer` for one. */
 const isService = (value) =>
@@ -26,18 +26,23 @@ describe("the manual", () => {
   )
 })
 
-/** Without blank lines, the opening comment and the headings of the steps. */
-const codeOf = (text: string) => text.split("\n").filter((line) => !/^($|\/\*\*|\/\/ \d\.)/.test(line))
-
 describe("the guide to a clustered service", () => {
-  const example = read("examples/kv.ts")
+  const guide = read("docs/developers/clustered-service.md")
+  const files = repositoryFiles().filter((path) => path.startsWith("examples/kv/"))
 
-  it("shows the whole program that is tested", () => {
-    const blocks = read("docs/developers/clustered-service.md").matchAll(/^```typescript\n([^]*?)^```/gm)
-    assert.deepStrictEqual(codeOf([...blocks].map(([, code]) => code).join("")), codeOf(example))
+  it("shows only code of the program that is tested", () => {
+    const blocks = Array.from(guide.matchAll(/^```typescript\n([^]*?)^```/gm), ([, code]) => code)
+    assert.isNotEmpty(blocks)
+    assert.deepStrictEqual(
+      blocks.filter((code) => !files.some((path) => read(path).includes(code))),
+      []
+    )
   })
 
-  it("has a program of under 200 lines", () => {
-    assert.isBelow(example.split("\n").length, 200)
+  it("links to every file of the program", () => {
+    assert.deepStrictEqual(
+      files.filter((path) => !guide.includes(`(../../${path})`)),
+      []
+    )
   })
 })

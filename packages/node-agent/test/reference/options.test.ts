@@ -41,6 +41,8 @@ const listed = [
 
   ["`LeasedQuorumElection`", "election/src/strategies/leasedQuorum/LeasedQuorumOptions.ts", "LeasedQuorumOptions"],
   ["`LeaseElection`", "election/src/strategies/lease/LeaseElectionOptions.ts", "LeaseElectionOptions"],
+  ["`TestCluster`", "election/src/testing/cluster/TestCluster.ts", "TestClusterOptions"],
+  ["What `TestCluster.make` returns", "election/src/testing/cluster/TestCluster.ts", "TestCluster", "members"],
   ["`layerRedis`", "election/src/stores/redis/redis.ts", "RedisLeaseOptions"],
   ["`layerPostgres`", "election/src/stores/postgres/postgres.ts", "PostgresLeaseOptions"],
   ["`layerEtcd`", "election/src/stores/etcd/etcd.ts", "EtcdLeaseOptions"],

@@ -1,0 +1,165 @@
+/**
+ * A small document that every node reads locally, and that any node changes through the leader.
+ *
+ * The leader stores the value and its version in its note, and only then spreads them as a `VersionedDocument`. So a
+ * new leader continues from the last confirmed change, even if that change never reached its own copy.
+ */
+import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Effect, Schema, Stream } from "effect"
+
+import { Election } from "../Election.ts"
+import { askLeader, NoLeader } from "../leadership/askLeader.ts"
+import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
+
+/** Holds this node's copy of a document that only the leader writes. */
+export interface LeaderDocument<A> {
+  /** This node's copy. It may be a few seconds old, and is `initial` until the node has heard of a change. */
+  readonly current: Effect.Effect<A>
+  /** The values that this node adopts from now on; a slow reader loses the oldest. */
+  readonly changes: Stream.Stream<A>
+  /**
+   * Replaces the leader's value with the result of `change`, and returns it once it is stored. If another change comes
+   * first, `change` runs again on the new value. It waits up to 10 s for a leader. After `NoLeader`, the change may or
+   * may not have been stored.
+   */
+  readonly update: (change: (value: A) => A) => Effect.Effect<A, NoLeader | DocumentInvalid | DocumentTooLarge>
+}
+
+/** Give all nodes the same options. */
+export interface LeaderDocumentOptions<A> {
+  /** The name of the document: 1 to 54 lower-case letters, digits and `._:-`. */
+  readonly name: string
+  /** Encodes and checks the value, which has at most 32,000 bytes as JSON. */
+  readonly schema: Schema.Codec<A, unknown>
+  /** The value until the first change. */
+  readonly initial: A
+}
+
+interface Revision<A> {
+  readonly value: A
+  readonly version: number
+}
+
+/** Leaves room for the name and the version in a note. */
+const bytesMax = 32_000
+
+/** Includes a write to the voters' disks. */
+const writeTimeout = "3 seconds"
+
+/** Opens the note whenever this node leads. Returns a function that changes it, which only the leader can do. */
+const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.Effect<void>) {
+  const election = yield* Election
+  const { open } = yield* LeaderNote
+  let held: OpenNote | undefined
+  const lead = Effect.gen(function* () {
+    const note = yield* open
+    yield* Effect.addFinalizer(() => Effect.sync(() => (held = undefined)))
+    held = note
+    yield* Stream.runForEach(note.texts, onText)
+  })
+  yield* election.whileLeader(lead).pipe(Effect.ignore, Effect.forever, keepRunning("document"), Effect.forkScoped)
+
+  const noLeader = (detail: string) => Effect.fail(new NoLeader({ detail: `${election.self} ${detail}` }))
+  return Effect.fnUntraced(function* (next: (text: string) => Effect.Effect<string, DocumentInvalid>) {
+    if (held === undefined || !(yield* election.isLeader)) return yield* noLeader("does not lead, or is not ready yet")
+    return yield* held.change(next).pipe(
+      Effect.catchTag("LeadershipLost", () => noLeader("lost leadership; the change may have been stored")),
+      Effect.timeoutOrElse({ duration: writeTimeout, orElse: () => noLeader("has not stored the latest change yet") })
+    )
+  })
+})
+
+const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDocumentOptions<A>) {
+  const election = yield* Election
+  if (election.termsFence === false) {
+    const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
+    return yield* Effect.die(new OptionInvalid({ of: "LeaderDocument", option: "Election", detail }))
+  }
+  const calls = yield* PeerCalls
+  const copy = yield* VersionedDocument.make({ name, schema, bytesMax, initial: { value: initial, version: 0 } })
+  const adopt = ({ value, version }: Revision<A>) =>
+    Effect.catchTag(copy.replace(value, version), "VersionNotNewer", () => Effect.void)
+
+  const Revision = Schema.Struct({ value: schema, version: Schema.Natural })
+  // The name keeps a document from overwriting a note that holds something else.
+  const Stored = Schema.fromJsonString(
+    Schema.toCodecJson(Schema.Struct({ document: Schema.Literal(name), ...Revision.fields }))
+  )
+  const invalid = (what: string) =>
+    Effect.mapError(
+      ({ message }: Schema.SchemaError) => new DocumentInvalid({ document: name, detail: `${what}: ${message}` })
+    )
+  const encode = (revision: Revision<A>) =>
+    Schema.encodeEffect(Stored)({ document: name, ...revision }).pipe(invalid("the value does not fit the schema"))
+  /** The copy is newer only if the note was lost. Versions must go on rising then, or no node would adopt them. */
+  const latest = Effect.fnUntraced(function* (text: string): Effect.fn.Return<Revision<A>, DocumentInvalid> {
+    const own = yield* copy.current
+    if (text === "") return own
+    const stored = yield* Schema.decodeEffect(Stored)(text).pipe(
+      invalid("the leader's note holds another document, or a value that does not fit the schema")
+    )
+    return stored.version >= own.version ? stored : own
+  })
+
+  const changeNote = yield* holdNote((text) =>
+    Effect.flatMap(latest(text), adopt).pipe(Effect.catch(({ message }) => Effect.logError(message)))
+  )
+  /** Stores the wanted revision if it is the next one. Returns what the leader held before. */
+  const here = Effect.fnUntraced(function* (wanted: Revision<A> | null) {
+    let before: Revision<A> = yield* copy.current
+    yield* changeNote(
+      Effect.fnUntraced(function* (text) {
+        before = yield* latest(text)
+        return wanted?.version === before.version + 1 ? yield* encode(wanted) : text
+      })
+    )
+    return before
+  })
+  const call = PeerCall.make({
+    name: `leader:${name}`,
+    request: Schema.NullOr(Revision),
+    reply: Revision,
+    error: Schema.Union([NoLeader, DocumentInvalid]),
+    timeout: writeTimeout
+  })
+  yield* call.serve(calls, here, ({ message }) => Effect.fail(new DocumentInvalid({ document: name, detail: message })))
+  const read = askLeader(call, { election, calls, here, patience: "10 seconds" })(null)
+  // Never repeated: after a lost response, a repeat could not tell its own change from another node's.
+  const write = askLeader(call, { election, calls, here })
+
+  const checkValue = Effect.fnUntraced(function* (value: A) {
+    const json = yield* Schema.encodeEffect(Schema.toCodecJson(schema))(value).pipe(
+      invalid("the value does not fit the schema")
+    )
+    const bytes = Buffer.byteLength(JSON.stringify(json))
+    if (bytes > bytesMax) return yield* new DocumentTooLarge({ document: name, bytes, bytesMax })
+  })
+  const update = Effect.fn("LeaderDocument.update")(function* (change: (value: A) => A) {
+    let base = yield* read
+    for (;;) {
+      const wanted = { value: change(base.value), version: base.version + 1 }
+      yield* checkValue(wanted.value)
+      const before = yield* write(wanted)
+      if (before.version === base.version) return yield* Effect.as(adopt(wanted), wanted.value)
+      base = before
+    }
+  })
+  const document: LeaderDocument<A> = {
+    current: Effect.map(copy.current, ({ value }) => value),
+    changes: Stream.map(copy.changes, ({ value }) => value),
+    update
+  }
+  return document
+})
+
+/** Keeps a small document that only the leader writes, and that any node can change through the leader. */
+export const LeaderDocument = {
+  /**
+   * Takes part until the scope closes; every node must run it. It needs a `LeaderNote` that nothing else uses. Fails if
+   * `initial` does not fit the schema or the size limit. An election without fencing tokens is a defect
+   * (`OptionInvalid`).
+   */
+  make
+} as const
