@@ -97,7 +97,7 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
               )
             )
           )
-    memory = round.memory
+    if (snapshot.isTentative !== true) memory = round.memory
     return round.plan
   }, Semaphore.withPermit(planning))
   return Planner.of({ plan })

@@ -38,7 +38,7 @@ export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("Dispat
   detail: Schema.String,
   /** Nothing went wrong: the move was no longer wanted when its turn came. */
   isWithdrawn: Schema.optionalKey(Schema.Boolean),
-  /** The dispatcher paces its own retries, so the loop does not back off from this move. */
+  /** The dispatcher paces its own retries, so the loop does not back off from this move. Other repairs go first. */
   hasOwnBackoff: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message(): string {

@@ -6,12 +6,14 @@ import type { Planner } from "../Planner.ts"
 import type { DecidedPlan } from "../planner/core/explain/explain.ts"
 import { hasNodeToEmpty, withDrains } from "../planner/core/model/backlog.ts"
 import type { ClusterSnapshot } from "../planner/core/model/snapshot.ts"
+import { type Deferrals, isRetry } from "./core/deferrals.ts"
 import { failuresIn, noteLeavingNodes } from "./core/failures.ts"
 import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
 import { findBusyNode, isRunning, ownCpuOf, withinLimits } from "./core/sweepLimits.ts"
 import type { DispatchState } from "./dispatchMoves.ts"
 import type { ElectionGate } from "./ElectionGate.ts"
 import { Placement, PlacementUnavailable } from "./Placement.ts"
+import { planAroundDeferrals } from "./planAroundDeferrals.ts"
 import { loopMetrics, reportPlan } from "./rebalancerMetrics.ts"
 import type { RebalancerOptions } from "./RebalancerOptions.ts"
 import { overridesUnreadable, readOverrides } from "./stillWanted.ts"
@@ -69,34 +71,51 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   }
   // Each step reads all shards. Timers run between the steps, so that a large cluster does not cost the lease.
   yield* Effect.yieldNow
-  return yield* planSteps(snapshot, { running, room, isPaused: overrides.paused !== null }, options)
+  const { deferrals } = earlier.failures
+  return yield* planSteps(snapshot, { deferrals, running, room, isPaused: overrides.paused !== null }, options)
 })
 
+interface Circumstances {
+  readonly deferrals: Deferrals
+  readonly isPaused: boolean
+  /** How many steps the sweep may pass on. */
+  readonly room: number
+  readonly running: ReadonlyArray<Step>
+}
+
 const planSteps = Effect.fnUntraced(function* (
-  snapshot: ClusterSnapshot,
-  {
-    isPaused,
-    room,
-    running
-  }: { readonly isPaused: boolean; readonly room: number; readonly running: ReadonlyArray<Step> },
+  read: ClusterSnapshot,
+  { deferrals, isPaused, room, running }: Circumstances,
   options: RebalancerOptions
 ): Effect.fn.Return<SweepOutcome, never, Placement | Planner> {
-  const obstacles = yield* warnOfObstacles(snapshot)
-  const busy = yield* findPressure(snapshot, options.backpressureCpu)
+  const obstacles = yield* warnOfObstacles(read)
+  const busy = yield* findPressure(read, options.backpressureCpu)
   const isHeld = isPaused || busy !== undefined
+  // A drain must not wait for a step that is held back.
+  const snapshot: ClusterSnapshot =
+    isHeld && hasNodeToEmpty(read) ? { ...read, without: ["adds", "drops", "balancing"] } : read
+  const allowed = (steps: ReadonlyArray<Step>) => (isHeld ? onlyEmptying(steps, snapshot) : steps)
+  const movesMax = Math.max(evacuationsMin, options.maxMovesPending)
+  const { movesAtOnce = room } = snapshot
+
+  const repairs = yield* planAroundDeferrals(snapshot, { allowed, deferrals, movesMax, running })
+  const first = withinLimits(repairs.steps, { ...options, maxMovesTotal: movesAtOnce })
   const decided = yield* runPlanner(
-    // A drain must not wait for a step that is held back.
-    isHeld && hasNodeToEmpty(snapshot) ? { ...snapshot, without: ["adds", "drops", "balancing"] } : snapshot,
-    Math.max(evacuationsMin, options.maxMovesPending)
+    { ...snapshot, pending: pendingWith(snapshot, first), movesAtOnce: movesAtOnce - first.length },
+    movesMax
   )
   if (decided === undefined) return unplannable
   yield* Effect.yieldNow
   yield* reportPlan(decided)
-  const ready = readySteps(decided.snapshot, decided.plan, running)
-  if (ready.length === 0) return { ...skip(reasonToWait(decided, running, obstacles)), decided }
+  // Retries that overlap could keep a waiting repair from its room forever.
+  const mayRetry = first.length >= repairs.wanted
+  const ready = readySteps(decided.snapshot, decided.plan, [...running, ...first]).filter(
+    (step) => mayRetry || !isRetry(deferrals, step)
+  )
+  if (first.length + ready.length === 0) return { ...skip(reasonToWait(decided, running, obstacles)), decided }
   yield* Effect.yieldNow
-  const allowed = isHeld ? onlyEmptying(ready, snapshot) : ready
-  if (allowed.length > 0) return { ...limit(allowed, decided, room, options), decided }
+  const further = allowed(ready)
+  if (first.length + further.length > 0) return { ...limit({ first, further }, decided, room, options), decided }
   if (busy === undefined) return { ...skip(nothingToMove("operators paused the moves")), decided }
   yield* loopMetrics.failed("backpressure")
   return { ...skip({ _tag: "backpressure", ...busy }), decided }
@@ -125,13 +144,14 @@ const reasonToWait = (
   return rest ?? nothingToMove("the plan has no step that the dispatcher can take")
 }
 
+/** The plan counts the `first` steps as in progress, and has the `further` ones. */
 const limit = (
-  allowed: ReadonlyArray<Step>,
+  { first, further }: Readonly<Record<"first" | "further", ReadonlyArray<Step>>>,
   { plan }: DecidedPlan,
   room: number,
   { maxMovesPerGroup, maxMovesTotal }: RebalancerOptions
 ): SweepOutcome => {
-  const steps = withinLimits(allowed, { maxMovesPerGroup, maxMovesTotal: room })
+  const steps = withinLimits([...first, ...further], { maxMovesPerGroup, maxMovesTotal: room })
   if (steps.length === 0)
     return skip(
       maxMovesTotal > 0 && maxMovesPerGroup > 0 ? waiting : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0")
@@ -139,7 +159,7 @@ const limit = (
   const repairs = (plan.drops?.length ?? 0) + plan.moves.filter(({ cause }) => cause !== "balance").length
   const isCut = "remaining" in plan && plan.remaining !== 0
   // With `maxMovesTotal`, the user has chosen a pace.
-  const isRepairing = maxMovesTotal === Infinity && repairs > (isCut ? 0 : steps.length)
+  const isRepairing = maxMovesTotal === Infinity && repairs > (isCut ? 0 : steps.length - first.length)
   return { ...dispatching(steps), isRepairing }
 }
 

@@ -23,7 +23,7 @@ export interface DispatchState {
 export interface Dispatches {
   /**
    * Starts steps; one beyond the limit is refused and counted. `onCompleted` runs once all that were started have
-   * succeeded.
+   * ended, if one has succeeded and the rest were at worst deferred.
    */
   readonly start: (steps: ReadonlyArray<Step>, onCompleted: Effect.Effect<unknown>) => Effect.Effect<void>
   /** Interrupts the steps that have not ended, waits for that, and forgets all failures. */
@@ -59,19 +59,19 @@ export const makeDispatches = Effect.fnUntraced(function* (
       return reportPendingMoves(pending.size)
     })
 
-  /** Returns whether every step succeeded. */
+  /** Returns whether a step succeeded, and whether one failed. */
   const follow = Effect.fnUntraced(function* (call: Call) {
     const startedIn = failures.sweep
     const unfinished = yield* attempt(call)
     const completed = call.steps.filter(({ shard }) => !unfinished.has(shard))
     for (const step of call.steps)
       if (unfinished.get(step.shard) === "failed") noteFailure(failures, step, startedIn)
-      else if (unfinished.has(step.shard)) noteDeferral(failures, step)
+      else if (unfinished.has(step.shard)) noteDeferral(failures, step, startedIn)
     for (const step of completed) noteSuccess(failures, step)
     const moved = completed.filter(isMove).map(({ shard }) => shard)
     yield* countRepeatedMoves(noteMoves(recent, moved, yield* monotonicMillis))
     yield* countMoves("completed", completed)
-    return unfinished.size === 0
+    return { hasSuccess: completed.length > 0, hasFailure: [...unfinished.values()].includes("failed") }
   })
 
   yield* reportPendingMoves(0)
@@ -80,11 +80,15 @@ export const makeDispatches = Effect.fnUntraced(function* (
     if (steps.length > room) yield* report(steps.slice(room), "refused", `${maxPending} moves are under way already`)
     const calls = callsFor(dispatcher, steps.slice(0, room))
     let left = calls.length
+    let hasProgress = false
     for (const call of calls)
       yield* track("add", call.steps).pipe(
         Effect.andThen(follow(call)),
         Effect.ensuring(track("delete", call.steps)),
-        Effect.flatMap((hasSucceeded) => (hasSucceeded && --left === 0 ? onCompleted : Effect.void)),
+        Effect.flatMap(({ hasFailure, hasSuccess }) => {
+          hasProgress ||= hasSuccess
+          return !hasFailure && --left === 0 && hasProgress ? onCompleted : Effect.void
+        }),
         FiberSet.run(fibers)
       )
   })

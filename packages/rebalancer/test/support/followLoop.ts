@@ -59,7 +59,7 @@ export const anyScenario = fc.record({
     }),
     { maxLength: 20, size: "max" }
   ),
-  /** If set, every step that does not succeed ends in this way, which must cause no backoff. Then no node is failing. */
+  /** If set, every step that does not succeed ends in this way, which must cause no backoff. */
   deferral: fc.constantFrom(undefined, undefined, "withdrawn", "own backoff"),
   /** Every step to these nodes, and of these shards, fails until all else is placed. */
   failing: fc.option(
@@ -90,7 +90,7 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
     broken: [],
     steps: 0,
     successes: 0,
-    failingNodes: deferral ? [] : (failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? []),
+    failingNodes: failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? [],
     failingShards: failing?.shards.map((shard) => shard % input.shards.length) ?? [],
     /** Readings since its move, by shard. */
     lags: new Map(),
@@ -236,10 +236,7 @@ const findPlaceable = ({ cluster, failingNodes, failingShards }, { methods }) =>
 /** Sweeps until the loop has placed all that the failing nodes and shards allow. */
 const awaitPlaceable = (world, scenario, wait) =>
   Effect.gen(function* () {
-    // Only a backoff makes the loop plan around a step. One that is deferred for good merely goes to the end of the line, which is not always enough.
-    const mayBeHeldUp = scenario.deferral && world.failingShards.length > 0 && !scenario.turnsSuffice
     for (let stalled = 0, sweeps = 0; findPlaceable(world, scenario) >= 0; sweeps++) {
-      if (mayBeHeldUp && stalled >= quietSweeps) break
       demand(
         stalled < stalledSweepsMax && sweeps < sweepsMax,
         () => `shard ${findPlaceable(world, scenario)} could be placed, but is not`

@@ -55,6 +55,7 @@ export const makeSteadyPlanner = (
   const settings = withDefaults(changes)
   let memory: Memory | undefined
   return (snapshot) => {
+    if (snapshot.isTentative === true) return planRound(snapshot, settings, structuredClone(memory)).plan
     const round = planRound(snapshot, settings, memory)
     memory = round.memory
     return round.plan

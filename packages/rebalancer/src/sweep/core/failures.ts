@@ -15,7 +15,8 @@
 import { fewOf } from "@coterie/election/rules"
 
 import { accepts, type ClusterSnapshot, mustBeEmptied } from "../../planner/core/model/snapshot.ts"
-import { renumber, type Step, targetOf } from "./steps.ts"
+import { addDeferral, type Deferrals } from "./deferrals.ts"
+import { keyOf, renumber, type Step, targetOf } from "./steps.ts"
 
 /** Failures since the last success. */
 interface Streak {
@@ -32,6 +33,7 @@ export interface Failures {
   /** The oldest failure first. `targets` are those that the shard has tried since its last backoff ended. */
   readonly shards: Map<number | string, Streak & { readonly targets: ReadonlyArray<string> }>
   readonly targets: Map<string, Streak & { readonly hasSeveralShards: boolean }>
+  readonly deferrals: Deferrals
 }
 
 const backoffSweepsMax = 32
@@ -43,10 +45,9 @@ export const noFailures = (): Failures => ({
   sweep: 0,
   leaving: new Set(),
   shards: new Map(),
-  targets: new Map()
+  targets: new Map(),
+  deferrals: { shards: new Map(), targets: new Map() }
 })
-
-const keyOf = ({ name, shard }: Step): number | string => name ?? shard
 
 /** Whether this part of the streak's backoff is still running. A single failure causes none. */
 const isWaiting = ({ count, lastSweep }: Streak, sweep: number, part = 1): boolean =>
@@ -54,11 +55,12 @@ const isWaiting = ({ count, lastSweep }: Streak, sweep: number, part = 1): boole
 
 export const noteSweep = (failures: Failures): void => {
   failures.sweep += 1
-  const forgetOld = <Key>(streaks: Map<Key, Streak>): void => {
+  const forgetOld = <Key>(streaks: Map<Key, Pick<Streak, "lastSweep">>): void => {
     for (const [key, { lastSweep }] of streaks) if (failures.sweep - lastSweep > rememberedSweeps) streaks.delete(key)
   }
   forgetOld(failures.shards)
   forgetOld(failures.targets)
+  forgetOld(failures.deferrals.shards)
 }
 
 /**
@@ -71,13 +73,16 @@ export const noteLeavingNodes = (failures: Failures, { nodes }: ClusterSnapshot)
   failures.leaving = new Set(leaving)
 }
 
-export const noteSuccess = ({ shards, targets }: Failures, step: Step): void => {
-  shards.delete(keyOf(step))
-  targets.delete(targetOf(step) ?? "")
+export const noteSuccess = (failures: Failures, step: Step): void => {
+  for (const { shards, targets } of [failures, failures.deferrals]) {
+    shards.delete(keyOf(step))
+    targets.delete(targetOf(step) ?? "")
+  }
 }
 
-/** The step did not finish, but causes no backoff. Its shard only goes to the end of the line. */
-export const noteDeferral = ({ shards, sweep }: Failures, step: Step): void => {
+/** The step did not finish, but causes no backoff. Its shard goes to the end of the line. */
+export const noteDeferral = ({ deferrals, shards, sweep }: Failures, step: Step, startedIn: number): void => {
+  addDeferral(deferrals, step, startedIn, sweep)
   const streak = shards.get(keyOf(step)) ?? { count: 0, lastSweep: sweep, lastStep: step, targets: [] }
   shards.delete(keyOf(step))
   shards.set(keyOf(step), streak)

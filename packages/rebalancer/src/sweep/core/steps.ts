@@ -17,6 +17,9 @@ export const isMove = (step: Step): step is PlannedMove => "target" in step
 
 export const isChange = (step: Step): step is ReplicaChange => !isMove(step)
 
+/** Identifies the step's shard across sweeps. */
+export const keyOf = ({ name, shard }: Step): number | string => name ?? shard
+
 /** The node that gives something up. Undefined for an addition. */
 const sourceOf = (step: Step): string | undefined =>
   isMove(step) ? step.source : step.kind === "drop" ? step.node : undefined

@@ -55,6 +55,7 @@ export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (decided: De
           Effect.tapError(({ message }) => fail({ step: "plan", detail: message })),
           Effect.tap((plan) =>
             Effect.sync(() => {
+              if (snapshot.isTentative === true) return
               last = { snapshot, plan }
               failure = undefined
               onPlan(last)

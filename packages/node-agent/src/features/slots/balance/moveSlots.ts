@@ -60,7 +60,7 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
       plan: (snapshot) =>
         planner.plan(snapshot).pipe(
           Effect.map((plan) => (isPaused ? onlyOrders(plan) : plan)),
-          Effect.tap((plan) => watchPlan(snapshot, plan))
+          Effect.tap((plan) => (snapshot.isTentative === true ? Effect.void : watchPlan(snapshot, plan)))
         )
     }))
   ).pipe(Layer.provide(Planner.layer(slotPlanning)))

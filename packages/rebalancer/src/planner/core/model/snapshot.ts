@@ -149,6 +149,8 @@ export interface ClusterSnapshot {
    * those moves are an improvement by themselves. The loop sets it.
    */
   readonly movesAtOnce?: number
+  /** Another snapshot of the same reading follows, so a planner with a memory must not count this one. The loop sets it. */
+  readonly isTentative?: boolean
 }
 
 /** A shard for `makeSnapshot`. */
