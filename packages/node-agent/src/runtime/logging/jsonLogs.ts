@@ -19,6 +19,10 @@ const standardError = 2
 /** Names under which a secret could reach a line; their values are replaced, two levels deep. */
 const secretNames = ["password", "secret", "token", "authorization", "auth"]
 
+/** A `token` that is a number is a fencing token, which is no secret. */
+const censor = (value: unknown, path: ReadonlyArray<string>): unknown =>
+  path.at(-1) === "token" && (typeof value === "number" || typeof value === "bigint") ? value : "***"
+
 const pinoLevels: Readonly<Record<LogLevel.LogLevel, Level>> = {
   All: "trace",
   Trace: "trace",
@@ -92,7 +96,7 @@ const makePino = ({ telemetry }: RuntimeConfig, output: DestinationStream): Pino
       timestamp: stdTimeFunctions.isoTime,
       serializers: { err: (described: unknown) => described },
       formatters: { level: (label) => ({ level: label }) },
-      redact: { paths: secretNames.flatMap((name) => [name, `*.${name}`, `*.*.${name}`]), censor: "***" }
+      redact: { paths: secretNames.flatMap((name) => [name, `*.${name}`, `*.*.${name}`]), censor }
     },
     output
   )

@@ -57,6 +57,25 @@ describe("jsonLogs", () => {
       assert.include(JSON.stringify(lines), "***")
     })
   )
+  it.effect("shows a token only if it is a number, as fencing tokens are", () =>
+    Effect.gen(function* () {
+      const fields = {
+        token: 7,
+        password: 1234,
+        a: { token: 8n, b: { token: 0 } },
+        c: { token: "9" },
+        d: { token: [1] }
+      }
+      const [line] = yield* linesOf("info", Effect.logInfo("elected", fields))
+      assert.deepInclude(line, {
+        token: 7,
+        password: "***",
+        a: { token: 8, b: { token: 0 } },
+        c: { token: "***" },
+        d: { token: "***" }
+      })
+    })
+  )
   it.effect("goes on after a value that cannot be printed", () =>
     Effect.gen(function* () {
       const odd = [Object.create(null)]
