@@ -2,7 +2,7 @@
  * Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and
  * code all decode through it.
  */
-import { Record, Schema, type SchemaAST, type Types } from "effect"
+import { Record, Schema, SchemaAST, type Types } from "effect"
 
 import type { Feature, TypesOf } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
@@ -18,6 +18,7 @@ import {
 } from "./runtimeConfig.ts"
 import { backendKeys } from "./sections/backendSchema.ts"
 import { maySet } from "./sources/decodeConfig.ts"
+import { hasRedacted } from "./sources/schemaKeys.ts"
 
 type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 
@@ -53,6 +54,10 @@ export type ConfigSchema<F> = Schema.Struct<
 
 export type ConfigOf<F> = ConfigSchema<F>["Type"]
 
+/** `Schema.Redacted` decodes only a value that is wrapped already, which no file or variable can hold. */
+const writable = (keys: Schema.Struct.Fields): Schema.Struct.Fields =>
+  Record.map(keys, (key) => (hasRedacted(SchemaAST.toEncoded(key.ast)) ? Schema.toCodecJson(key) : key))
+
 /** Throws if two features claim the same key, kind of engine or strategy. */
 export function configSchema<const List extends readonly [Feature, ...Array<Feature>]>(
   features: List
@@ -66,7 +71,7 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
       typeof finds === "boolean" ? finds : maySet(options, finds.ifSet)
     )
   const backends = backendKeys(
-    Record.map(engines, ({ keys }) => keys),
+    Record.map(engines, ({ keys }) => writable(keys)),
     (engine, options) => engines[engine.kind]?.check?.(engine, { findsGroups: findsGroups(options) }) ?? [],
     Record.map(engines, ({ title }) => title)
   )
@@ -80,7 +85,7 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   const sections = [...names].map((name) => {
     if (name in reserved) throw new Error(`the section ${name} belongs to the runtime; choose another name`)
     const keys = tableOf(owners, name, ({ config }) => config?.[name])
-    return [name, withDefault(section(keys), {}, `The keys of \`${name}\`.`)] as const
+    return [name, withDefault(section(writable(keys)), {}, `The keys of \`${name}\`.`)] as const
   })
   const check = (config: RuntimeConfig) => [
     ...crossFieldProblems(config),

@@ -163,8 +163,8 @@ const pathOf = (content: "any" | "pem") =>
   )
 
 /**
- * The path of a file or directory, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is
- * read into `x`.
+ * The path of a file or directory, relative to the configuration file. A key `x_file` beside a secret named `x` is read
+ * into `x`.
  */
 export const FilePath = pathOf("any")
 
@@ -180,7 +180,10 @@ export const secretOf = (lengthMin: number) =>
     })
   )
 
-/** Holds a secret. It encodes to `***`, so a printed configuration never shows it. */
+/**
+ * Text that decodes to a `Redacted`. The agent prints it as `***`, refuses it in a file that other users may read, and
+ * reads it from the file that a `FilePath` named `x_file` beside it gives. Any other `Redacted` schema gets the same.
+ */
 export const Secret = secretOf(0)
 
 /** One of a few words. */

@@ -1,9 +1,10 @@
 /** A configuration as text: each value with where it came from, secrets as `***`. */
 import { dirname, resolve, sep } from "node:path"
 
-import { Schema } from "effect"
+import type { Schema } from "effect"
 
 import type { LoadedConfig } from "./loadConfig.ts"
+import { withoutSecrets } from "./secrets.ts"
 import { formatOrigin, originOf, type Origin, type Path, pathKey } from "./sources/SourceTree.ts"
 
 export interface DescribedValue {
@@ -20,8 +21,7 @@ export const describeConfig = <Config>(
   schema: Schema.Codec<Config, unknown>,
   { config, origins }: LoadedConfig<Config>
 ): ReadonlyArray<DescribedValue> =>
-  // Unchecked: a secret that was read from its file now stands beside the file's name, which the rules forbid.
-  leaves(Schema.encodeSync(schema, { disableChecks: true })(config), []).map(({ path, value }) => {
+  leaves(withoutSecrets(schema, config), []).map(({ path, value }) => {
     const origin = ownOrigin(origins, path)
     return {
       path: path.map(String).join("."),

@@ -2,12 +2,13 @@
 import { resolve } from "node:path"
 
 import { swimKeysMax } from "@coterie/membership"
-import { Effect, FileSystem, Predicate, Redacted, Result, type Schema } from "effect"
+import { Effect, FileSystem, Option, Redacted, Result, Schema } from "effect"
 
 import { type ConfigInvalid, invalid } from "../ConfigInvalid.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
+import { holdsSecret, isSecret, isSection } from "../secrets.ts"
 import { isSwimKey, noSwimKey } from "../sections/swimKey.ts"
-import { fileContentAt, secretLengthAt } from "../sources/schemaKeys.ts"
+import { codecsAt, fileContentAt, secretLengthAt } from "../sources/schemaKeys.ts"
 import { type Origin, originOf, type Path, pathKey } from "../sources/SourceTree.ts"
 import { parseTokens } from "./apiTokens.ts"
 import { lineBreak } from "./decodeText.ts"
@@ -37,15 +38,14 @@ export const readNamedFiles = Effect.fnUntraced(function* <Config extends Runtim
 type Read<A> = Effect.Effect<A, ConfigInvalid, FileSystem.FileSystem>
 
 const readValue = (value: unknown, path: Path, source: Source): Read<unknown> => {
-  if (Redacted.isRedacted(value)) return Effect.as(refuseSharedSecret(path, source.origins), value)
+  if (isSecret(source.schema, path, value)) return Effect.as(refuseSharedSecret(path, source), value)
   if (Array.isArray(value))
-    return Effect.forEach(value, (item: unknown, index) =>
-      Redacted.isRedacted(item) ? Effect.succeed(item) : readValue(item, [...path, index], source)
-    )
-  if (!Predicate.isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return Effect.succeed(value)
+    return Effect.forEach(value, (item: unknown, index) => readValue(item, [...path, index], source))
+  if (!isSection(value)) return Effect.succeed(value)
   return Effect.map(
     Effect.forEach(Object.entries(value), ([key, inner]) => readKey(inner, [...path, key], source)),
-    (entries) => Object.fromEntries(entries.flat())
+    // A secret from a file replaces the key's own value or default, whichever key comes first.
+    (entries) => Object.fromEntries([...entries.flat(), ...entries.flatMap((ofKey) => ofKey.slice(1))])
   )
 }
 
@@ -66,14 +66,19 @@ const readKey = Effect.fnUntraced(function* (
   if (lengthMin === undefined) return [[key, file]]
   const secret = yield* secretIn(file, path, origins)
   if (Redacted.value(secret).length < lengthMin) return yield* refuse(`needs ${lengthMin} characters or more`)
+  const twin = key.replace(/_file$/, "")
+  const decoded = Option.firstSomeOf(
+    codecsAt(schema, [...path.slice(0, -1), twin]).map((codec) => Schema.decodeOption(codec)(Redacted.value(secret)))
+  )
+  if (Option.isNone(decoded)) return yield* refuse(`does not hold a valid value for ${twin}`)
+  // A union may take the text as a plain value, but all that such a file holds is secret.
   return [
     [key, file],
-    [key.replace(/_file$/, ""), secret]
+    [twin, holdsSecret(decoded.value) ? decoded.value : secret]
   ]
 })
 
 const readSwimKeys = Effect.fnUntraced(function* (membership: RuntimeConfig["membership"], origins: Origins) {
-  yield* refuseSharedSecret(["membership", "keys"], origins)
   const file = membership.keys_file
   if (file === undefined) return membership
   const path = ["membership", "keys_file"]
@@ -107,7 +112,9 @@ const refuseFile = (file: string, detail: string, path: Path, origins: Origins) 
   invalid([{ origin: originOf(origins, path), path, message: `${file} ${detail}` }])
 
 /** A secret written in the configuration itself is refused when other users of the machine can read the file. */
-const refuseSharedSecret = Effect.fnUntraced(function* (path: Path, origins: Origins) {
+const refuseSharedSecret = Effect.fnUntraced(function* (secret: Path, { origins, schema }: Source) {
+  // A list of secrets is reported by its key.
+  const path = secret.slice(0, secret.findLastIndex((segment) => typeof segment === "string") + 1)
   const origin = origins.get(pathKey(path))
   if (origin?._tag !== "File") return
   const files = yield* FileSystem.FileSystem
@@ -119,6 +126,8 @@ const refuseSharedSecret = Effect.fnUntraced(function* (path: Path, origins: Ori
       )
     )
   if ((mode & 0o077) === 0) return
-  const message = `is in a file that other users may read; use ${String(path.at(-1))}_file, or chmod 600 this one`
-  return yield* invalid([{ origin, path, message }])
+  const fileKey = `${String(path.at(-1))}_file`
+  const hasFileKey = fileContentAt(schema, [...path.slice(0, -1), fileKey]) !== undefined
+  const remedy = hasFileKey ? `use ${fileKey}, or chmod 600 this one` : "chmod 600 it"
+  return yield* invalid([{ origin, path, message: `is in a file that other users may read; ${remedy}` }])
 })

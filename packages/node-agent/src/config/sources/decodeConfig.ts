@@ -4,6 +4,7 @@ import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
 import { missingFeature } from "../missingFeature.ts"
+import { mayBeSecretAt } from "./schemaKeys.ts"
 import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
@@ -41,7 +42,7 @@ export const decodeConfig = <Config>(
           {
             origin: originOf(tree.origins, path),
             path,
-            message: `${message}${got(tree, path, message)}${featureFor(tree, path, message)}`
+            message: `${message}${got(schema, tree, path, message)}${featureFor(tree, path, message)}`
           }
         ]
       const remedy = missingFeature(path)
@@ -72,11 +73,12 @@ const featureFor = (tree: SourceTree, path: Path, message: string): string => {
 const secretName = /password|secret|token|keys?$/i
 
 /** The value as written, if it helps and is not a secret. */
-const got = (tree: SourceTree, path: Path, message: string): string => {
+const got = (schema: Schema.Top, tree: SourceTree, path: Path, message: string): string => {
   if (!message.startsWith("expected") || path.some((segment) => secretName.test(String(segment)))) return ""
   const value = writtenAt(tree, path)
   if (value === undefined || value === null) return ""
   if (typeof value === "object") return `, got ${Array.isArray(value) ? "a list" : "keys"}`
+  if (mayBeSecretAt(schema, path)) return ""
   const shown = JSON.stringify(value).replace(/\/\/[^/@\s]*@/, "//***@")
   return `, got ${shown.length > 60 ? `${shown.slice(0, 60)}...` : shown}${inPlainLetters(value, message)}`
 }

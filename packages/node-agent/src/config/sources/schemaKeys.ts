@@ -1,5 +1,5 @@
 /** What the schema allows at a path: which keys, and what shape of value. */
-import { Schema, SchemaAST } from "effect"
+import { Predicate, Schema, SchemaAST } from "effect"
 
 import { isDurationText } from "../configValues.ts"
 import type { Path } from "./SourceTree.ts"
@@ -15,22 +15,49 @@ const propertiesOf = (ast: SchemaAST.AST) =>
 
 /** A value that may also be null or undefined has the shape of the value. */
 const withoutEmpty = (ast: SchemaAST.AST | undefined): SchemaAST.AST | undefined => {
+  if (ast !== undefined && SchemaAST.isSuspend(ast)) return withoutEmpty(ast.thunk())
   if (ast === undefined || !SchemaAST.isUnion(ast)) return ast
   const filled = ast.types.filter((type) => !SchemaAST.isUndefined(type) && !SchemaAST.isNull(type))
   return filled.length === 1 ? withoutEmpty(filled[0]) : ast
 }
 
+/** What each case or member of a union takes at the segment. */
+const children = (ast: SchemaAST.AST, segment: PropertyKey): ReadonlyArray<SchemaAST.AST> => {
+  if (SchemaAST.isUnion(ast)) return ast.types.flatMap((type) => children(type, segment))
+  if (SchemaAST.isSuspend(ast)) return children(ast.thunk(), segment)
+  if (SchemaAST.isArrays(ast)) {
+    const element = ast.elements[Number(segment)]
+    return element === undefined ? ast.rest : [element]
+  }
+  const named = propertiesOf(ast).flatMap(({ name, type }) => (name === segment ? [type] : []))
+  return named.length === 0 && SchemaAST.isObjects(ast) ? ast.indexSignatures.map(({ type }) => type) : named
+}
+
+/** The members of a union must agree on the kind of value, because the text is read before a member is chosen. */
 const child = (ast: SchemaAST.AST, segment: PropertyKey): SchemaAST.AST | undefined => {
-  if (SchemaAST.isArrays(ast)) return ast.elements[Number(segment)] ?? ast.rest[0]
-  const open = SchemaAST.isObjects(ast) ? ast.indexSignatures[0]?.type : undefined
-  return propertiesOf(ast).find(({ name }) => name === segment)?.type ?? open
+  const [first, ...others] = children(ast, segment).map(withoutEmpty)
+  const agrees = (other: SchemaAST.AST | undefined): boolean =>
+    other === first ||
+    (other?._tag === "String" &&
+      first?._tag === "String" &&
+      other.annotations?.["content"] === first.annotations?.["content"])
+  return !SchemaAST.isUnion(ast) || others.every(agrees) ? first : undefined
 }
 
 const schemaAt = (schema: Schema.Top, path: Path): SchemaAST.AST | undefined => {
   let ast: SchemaAST.AST | undefined = Schema.toEncoded(schema).ast
-  for (const segment of path) ast = ast && withoutEmpty(child(ast, segment))
+  for (const segment of path) ast = ast && child(ast, segment)
   return ast
 }
+
+/** The schemas that may decode the value at the path: one for each case or member of a union above it. */
+export const codecsAt = (schema: Schema.Top, path: Path): ReadonlyArray<Schema.Codec<unknown>> =>
+  path
+    .reduce<ReadonlyArray<SchemaAST.AST>>(
+      (asts, segment) => asts.flatMap((ast) => children(ast, segment)),
+      [schema.ast]
+    )
+    .map((ast) => Schema.make<Schema.Codec<unknown>>(ast))
 
 /** The keys allowed below the path; empty where any or none is. */
 export const keysAt = (schema: Schema.Top, path: Path): ReadonlyArray<string> => {
@@ -81,11 +108,45 @@ export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
 
 /**
  * The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a
- * `Secret` named `x`.
+ * secret `x` that is written as text.
  */
 export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
   if (secret === undefined) return undefined
-  const lengthMin = schemaAt(schema, [...path.slice(0, -1), secret])?.annotations?.["lengthMin"]
-  return typeof lengthMin === "number" ? lengthMin : undefined
+  const twin = [...path.slice(0, -1), secret]
+  if (shapeAt(schema, twin) !== "text" || !codecsAt(schema, twin).some(({ ast }) => hasRedacted(ast))) return undefined
+  const lengthMin = schemaAt(schema, twin)?.annotations?.["lengthMin"]
+  return typeof lengthMin === "number" ? lengthMin : 0
+}
+
+/** Whether the text at the path may be a secret or a part of one, even if it is not valid. */
+export const mayBeSecretAt = (schema: Schema.Top, path: Path): boolean => {
+  const levels = path.map((_, depth) => codecsAt(schema, path.slice(0, depth + 1)).map(({ ast }) => ast))
+  // Text in place of a whole section is more likely a slip than one of the section's secrets.
+  const isSection = path.length < 2 || shapeAt(schema, path) === "section"
+  const deepest = levels.findLast(({ length }) => length > 0) ?? []
+  return levels.flat().some(isRedacted) || (!isSection && deepest.some(hasRedacted))
+}
+
+const isRedacted = ({ annotations }: SchemaAST.AST): boolean => {
+  const representation = annotations?.["representation"]
+  return Predicate.hasProperty(representation, "id") && representation.id === "effect/schema/Redacted"
+}
+
+/** Whether the type is a `Redacted`, or has one at any depth. */
+export const hasRedacted = (ast: SchemaAST.AST): boolean => {
+  const found = new Set([ast])
+  for (const inner of found) {
+    if (isRedacted(inner)) return true
+    for (const part of partsOf(inner)) found.add(part)
+  }
+  return false
+}
+
+const partsOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> => {
+  if (SchemaAST.isObjects(ast)) return [...ast.propertySignatures, ...ast.indexSignatures].map(({ type }) => type)
+  if (SchemaAST.isArrays(ast)) return [...ast.elements, ...ast.rest]
+  if (SchemaAST.isUnion(ast)) return ast.types
+  if (SchemaAST.isSuspend(ast)) return [ast.thunk()]
+  return SchemaAST.isDeclaration(ast) ? ast.typeParameters : []
 }

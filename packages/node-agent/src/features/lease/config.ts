@@ -5,13 +5,9 @@ import { FilePath, optional, Secret } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { strategyName } from "../../config/strategyNames.ts"
 
-/**
- * An address is a secret only if it may hold a password. `lengthMin` makes `store_file` its twin, as for a plain
- * `Secret`.
- */
+/** An address is a secret only if it may hold a password. */
 const Store = Schema.Union([Schema.String.check(Schema.isPattern(/^(?![^]*(@|password))/i)), Secret]).annotate({
-  message: "expected text",
-  lengthMin: 0
+  message: "expected text"
 })
 
 export const leaseSections = {

@@ -1,8 +1,9 @@
 /** A configuration as a flat table of settings, so that two can be compared key by key. */
-import { Effect, Equal, Predicate, Redacted, Schema } from "effect"
+import { Effect, Equal, Predicate, Redacted, type Schema } from "effect"
 
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { withoutSecrets } from "../../config/secrets.ts"
 import { fileContentAt, mayHoldSecretsAt } from "../../config/sources/schemaKeys.ts"
 import type { Path } from "../../config/sources/SourceTree.ts"
 
@@ -33,7 +34,7 @@ export const settingsOf = Effect.fnUntraced(function* (
   config: RuntimeConfig
 ) {
   const settings = new Map<string, Setting>()
-  for (const { path, shown, value } of leaves(asWritten(schema, config), config, [])) {
+  for (const { path, shown, value } of leaves(withoutSecrets(schema, config), config, [])) {
     const key = path.join(".")
     const setting = { value, shown: Array.isArray(value) && mayHoldSecretsAt(schema, path) ? "***" : shown }
     const isPem = /^backends?\./.test(key) && fileContentAt(schema, path) === "pem"
@@ -42,10 +43,6 @@ export const settingsOf = Effect.fnUntraced(function* (
   }
   return settings
 })
-
-/** Unchecked: a secret that was read from its file stands beside the file's name, which the rules forbid. */
-const asWritten = (schema: Schema.Codec<RuntimeConfig, unknown>, config: RuntimeConfig): unknown =>
-  Schema.encodeSync(schema, { disableChecks: true })(config)
 
 /** A list is one setting, except the list of engines. */
 const leaves = (written: unknown, value: unknown, path: Path): Array<Setting & { readonly path: Path }> => {

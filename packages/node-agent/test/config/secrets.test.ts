@@ -1,0 +1,179 @@
+/** A feature's secret is treated like a built-in one, whichever schema declares it. */
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, layer } from "@effect/vitest"
+import { Effect, FileSystem, Redacted, Schema, SchemaGetter } from "effect"
+
+import { defineFeature, FilePath, optional, Secret, withDefault } from "../../src/compose.ts"
+import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
+import { configSchema } from "../../src/config/configSchema.ts"
+import { describeConfig } from "../../src/config/describeConfig.ts"
+import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
+import { configFromCode, readConfig } from "../../src/config/loadConfig.ts"
+import { changesBetween, settingsOf } from "../../src/runtime/reload/settings.ts"
+
+const schemaOf = (keys) => configSchema([defineFeature({ name: "hook", config: { hook: keys } })])
+
+/** Loads a file with this section `hook`. The file `secret` beside it holds `inFile`. */
+const load = Effect.fnUntraced(function* (schema, hook, { environment = {}, inFile = "", mode = 0o600 } = {}) {
+  const files = yield* FileSystem.FileSystem
+  const folder = yield* files.makeTempDirectoryScoped()
+  const file = `${folder}/coterie.yaml`
+  yield* files.writeFileString(file, `cluster: c\nnode: { id: a, stateFolder: /state }\nhook: ${hook}\n`)
+  yield* files.writeFileString(`${folder}/secret`, inFile)
+  for (const name of [file, `${folder}/secret`]) yield* files.chmod(name, mode)
+  return yield* readConfig(schema, { file, environment })
+})
+
+const problemsOf = (...given) => Effect.map(Effect.flip(load(...given)), ({ problems }) => problems.join("\n"))
+
+const shown = (schema, loaded) =>
+  describeConfig(schema, loaded).flatMap(({ path, value }) => (path.startsWith("hook.") ? [`${path}=${value}`] : []))
+
+const text = Schema.String.check(Schema.isMaxLength(12, { message: "expected at most 12 characters" }))
+
+const secrets = {
+  Secret: Secret.check(
+    Schema.makeFilter((one) => Redacted.value(one).length <= 12 || "expected at most 12 characters")
+  ),
+  RedactedFromValue: Schema.RedactedFromValue(text),
+  "RedactedFromValue that cannot be encoded": Schema.RedactedFromValue(text, { label: "l", disallowEncode: true }),
+  Redacted: Schema.Redacted(text),
+  "Redacted with a label": Schema.Redacted(text, { label: "l", disallowJsonEncode: true })
+}
+
+/** Where the secret stands, how that is written with `$` for the secret, and what is shown. */
+const placesOf = (secret) => {
+  const Login = Schema.Struct({ user: Schema.String, pin: secret })
+  const Chain = Schema.Struct({
+    pin: Schema.optionalKey(secret),
+    next: Schema.optionalKey(Schema.suspend(() => Chain))
+  })
+  class Account extends Schema.Class("Account")({ pin: secret }) {}
+  return {
+    alone: [secret, "$", ["=***"]],
+    nullable: [Schema.NullOr(secret), "$", ["=***"]],
+    option: [Schema.OptionFromNullOr(secret), "$", ["=***"]],
+    struct: [Login, "{ user: u, pin: $ }", [".user=u", ".pin=***"]],
+    union: [Schema.Union([Schema.Boolean, secret]), "$", ["=***"]],
+    "union of structs": [
+      Schema.Union([Schema.Struct({ port: Schema.Int }), Login]),
+      "{ user: u, pin: $ }",
+      [".user=u", ".pin=***"]
+    ],
+    array: [Schema.Array(secret), "[$]", [".0=***"]],
+    tuple: [Schema.Tuple([Schema.Int, secret]), "[1, $]", [".0=1", ".1=***"]],
+    record: [
+      Schema.Record(Schema.String, Schema.Array(Login)),
+      "{ a: [{ user: u, pin: $ }] }",
+      [".a.0.user=u", ".a.0.pin=***"]
+    ],
+    recursion: [Chain, "{ next: { pin: $ } }", [".next.pin=***"]],
+    "renamed key": [Login.pipe(Schema.encodeKeys({ pin: "code" })), "{ user: u, code: $ }", ["=***"]],
+    "beside an absent option": [
+      Schema.Struct({ pin: secret, port: Schema.OptionFromOptionalKey(Schema.Int) }),
+      "{ pin: $ }",
+      [".pin=***"]
+    ],
+    class: [Account, "{ pin: $ }", ["=***"]]
+  }
+}
+
+layer(NodeServices.layer)("a feature's secret", (it) => {
+  for (const [name, secret] of Object.entries(secrets))
+    describe(name, () => {
+      for (const [place, [declared, written, lines]] of Object.entries(placesOf(secret)))
+        it.effect(`is never shown, and needs a private file (${place})`, () =>
+          Effect.gen(function* () {
+            const schema = schemaOf({ value: optional(declared, "") })
+            const withSecret = (one) => `{ value: ${written.replace("$", one)} }`
+            const loaded = yield* load(schema, withSecret("swordfish"))
+            assert.deepStrictEqual(
+              shown(schema, loaded),
+              lines.map((line) => `hook.value${line}`)
+            )
+
+            const before = yield* settingsOf(schema, loaded.config)
+            const changesTo = (one) =>
+              load(schema, withSecret(one)).pipe(
+                Effect.flatMap(({ config }) => settingsOf(schema, config)),
+                Effect.map((after) => changesBetween(before, after))
+              )
+            assert.isEmpty(yield* changesTo("swordfish"))
+            const changes = yield* changesTo("swordfish2")
+            assert.lengthOf(changes, 1)
+            assert.notInclude(JSON.stringify(changes), "swordfish")
+
+            assert.notInclude(yield* problemsOf(schema, withSecret("swordfish-too-long")), "swordfish")
+            assert.include(
+              yield* problemsOf(schema, withSecret("swordfish"), { mode: 0o644 }),
+              "may read; chmod 600 it"
+            )
+          })
+        )
+
+      const schema = schemaOf({ pin_file: optional(FilePath, ""), pin: optional(secret, "") })
+      const pinIn = (config) => Redacted.value(config.hook.pin)
+
+      it.effect("comes from digits, a variable or code", () =>
+        Effect.gen(function* () {
+          assert.strictEqual(pinIn((yield* load(schema, "{ pin: 0123 }")).config), "0123")
+          const environment = { COTERIE_HOOK__PIN: "a: b" }
+          assert.strictEqual(pinIn((yield* load(schema, "{}", { environment, mode: 0o644 })).config), "a: b")
+          assert.strictEqual(
+            pinIn(yield* configFromCode(schema, { cluster: "c", hook: { pin: Redacted.make("x") } })),
+            "x"
+          )
+          assert.include(JSON.parse(jsonSchemaText(schema)).properties.hook.properties.pin.type, "string")
+        })
+      )
+
+      it.effect("comes from a file of its own, which is checked", () =>
+        Effect.gen(function* () {
+          const loaded = yield* load(schema, "{ pin_file: secret }", { inFile: " swordfish\n" })
+          assert.strictEqual(pinIn(loaded.config), " swordfish")
+          assert.include(shown(schema, loaded), "hook.pin=***")
+          assert.include((yield* secretFileNotices(schema, loaded)).join(), "white space before the secret")
+          assert.match(
+            yield* problemsOf(schema, "{ pin_file: secret }", { inFile: "swordfish-too-long" }),
+            /secret does not hold a valid value for pin$/
+          )
+          assert.include(yield* problemsOf(schema, "{ pin: x }", { mode: 0o644 }), "use pin_file, or chmod 600")
+        })
+      )
+    })
+
+  it.effect("from a file replaces its default", () =>
+    Effect.gen(function* () {
+      const pin = withDefault(secrets.Redacted, Redacted.make("none"), "")
+      const schema = schemaOf({ pin_file: optional(FilePath, ""), pin })
+      assert.strictEqual(Redacted.value((yield* load(schema, "{}", { mode: 0o644 })).config.hook.pin), "none")
+      const { config } = yield* load(schema, "{ pin_file: secret }", { inFile: "swordfish" })
+      assert.strictEqual(Redacted.value(config.hook.pin), "swordfish")
+    })
+  )
+
+  it.effect("is hidden with all the text that it is a part of", () =>
+    Effect.gen(function* () {
+      const login = Schema.String.pipe(
+        Schema.decodeTo(Schema.Struct({ user: Schema.String, pin: Schema.Redacted(Schema.String) }), {
+          decode: SchemaGetter.transform((both) => ({
+            user: both.split(":")[0],
+            pin: Redacted.make(both.split(":")[1])
+          })),
+          encode: SchemaGetter.transform(({ pin, user }) => `${user}:${Redacted.value(pin)}`)
+        })
+      )
+      const schema = schemaOf({ login: optional(login, "") })
+      assert.deepStrictEqual(shown(schema, yield* load(schema, '{ login: "u:swordfish" }')), ["hook.login=***"])
+      assert.include(yield* problemsOf(schema, '{ login: "u:swordfish" }', { mode: 0o644 }), "other users may read")
+    })
+  )
+
+  it.effect("may be a whole section", () =>
+    Effect.gen(function* () {
+      const schema = schemaOf({ login: optional(Schema.RedactedFromValue(Schema.Struct({ pin: text })), "") })
+      assert.deepStrictEqual(shown(schema, yield* load(schema, "{ login: { pin: 1 } }")), ["hook.login=***"])
+      assert.match(yield* problemsOf(schema, "{ login: { pin: swordfish-too-long } }"), /12 characters$/)
+    })
+  )
+})
