@@ -19,13 +19,13 @@ const many = (count, nodes, load) => Array.from({ length: count }, () => on(node
 const pass = (seconds) =>
   Effect.andThen(TestClock.adjust(seconds * 1000), Effect.repeat(Effect.yieldNow, { times: 20 }))
 
-/** Node x is dead. A step takes `seconds` for its shard, and a sweep follows every 10 s. */
+/** Node x is dead. A step takes `seconds()`, and a sweep follows every 10 s. */
 const loopOver = Effect.fnUntraced(function* ({
   defers = ({ shard }) => shard === 0,
   flag = "hasOwnBackoff",
   nodes,
   options = {},
-  seconds = (_shard) => 0,
+  seconds = () => 0,
   settings = {},
   ...input
 }) {
@@ -33,7 +33,8 @@ const loopOver = Effect.fnUntraced(function* ({
   const tries = []
   const step = Effect.fnUntraced(function* (shard, source, target) {
     tries.push({ shard, target })
-    if (seconds(shard) > 0) yield* Effect.sleep(seconds(shard) * 1000)
+    const millis = seconds() * 1000
+    if (millis > 0) yield* Effect.sleep(millis)
     const move = { shard, group: shard, source: source ?? target, target: target ?? source }
     if (defers({ shard, target })) return yield* new DispatchFailed({ move, detail: "not now", [flag]: true })
     const others = shards[shard].replicas.filter((id) => id !== source && id !== target)
@@ -90,12 +91,6 @@ describe.each(["hasOwnBackoff", "isWithdrawn"])("a step that keeps ending with %
       shards: [on("", 13, { wanted: 1 }), on("", 20, { wanted: 1 })],
       prefersRuns: true,
       options: { maxMovesPending: 1 }
-    },
-    "the room that it holds in turn with another slow step": {
-      nodes: [{ id: "a", limit: [20] }],
-      shards: [on("x", 10), on("x", 11), on("x", 10)],
-      defers: ({ shard }) => shard !== 1,
-      seconds: (shard) => [15, 0, 25][shard]
     }
   }
   for (const [kept, cluster] of Object.entries(cases))
@@ -153,6 +148,27 @@ describe("a step that keeps being deferred", () => {
       working = 2
       yield* sweep(3)
       assert.deepStrictEqual(homeless(), [0, 1])
+    })
+  )
+
+  it.effect("does not start while a repair is waiting for its room and that of another slow retry", () =>
+    Effect.gen(function* () {
+      const nodes = [
+        { id: "a", limit: [20] },
+        { id: "b", condition: "suspect" }
+      ]
+      // After this first try, one of the two is running at each sweep.
+      const firstTry = [25]
+      const { sweep, triesOf } = yield* loopOver({
+        nodes,
+        shards: [on("x", 10), on("x", 10), on("b", 11)],
+        defers: ({ shard }) => shard < 2,
+        seconds: () => firstTry.pop() ?? 15
+      })
+      yield* sweep(10)
+      nodes[1].condition = "dead"
+      yield* sweep(3)
+      assert.strictEqual(triesOf(2), 1)
     })
   )
 
