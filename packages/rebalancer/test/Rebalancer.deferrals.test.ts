@@ -195,13 +195,14 @@ describe("a step that keeps being deferred", () => {
   )
 })
 
+const readingOf = (hot) =>
+  makeSnapshot({
+    dimensions: ["load"],
+    nodes: pair,
+    shards: [...many(20, "a", hot ? 200 : 100), ...many(20, "b", 100)]
+  })
+
 describe("a planner does not count a tentative snapshot as a reading", () => {
-  const readingOf = (hot) =>
-    makeSnapshot({
-      dimensions: ["load"],
-      nodes: pair,
-      shards: [...many(20, "a", hot ? 200 : 100), ...many(20, "b", 100)]
-    })
   const layers = {
     "Planner.layer": Planner.layer(),
     makeSteadyPlanner: Layer.sync(Planner, () => {
@@ -212,10 +213,10 @@ describe("a planner does not count a tentative snapshot as a reading", () => {
   for (const [name, layer] of Object.entries(layers))
     it.effect(name, () =>
       Effect.gen(function* () {
-        const { plan } = yield* Planner
-        for (let round = 0; round < 24; round++) yield* plan(readingOf(false))
-        for (let round = 0; round < 3; round++) yield* plan({ ...readingOf(true), isTentative: true })
-        assert.isEmpty((yield* plan(readingOf(true))).moves)
+        const planner = yield* Planner
+        for (let round = 0; round < 24; round++) yield* planner.plan(readingOf(false))
+        for (let round = 0; round < 3; round++) yield* planner.plan({ ...readingOf(true), isTentative: true })
+        assert.isEmpty((yield* planner.plan(readingOf(true))).moves)
       }).pipe(Effect.provide(layer))
     )
 })

@@ -27,7 +27,13 @@ const load = Effect.fnUntraced(function* (schema, hook, { environment = {}, inFi
 const problemsOf = (...given) => Effect.map(Effect.flip(load(...given)), ({ problems }) => problems.join("\n"))
 
 const shown = (schema, loaded) =>
-  describeConfig(schema, loaded).flatMap(({ path, value }) => (path.startsWith("hook.") ? [`${path}=${value}`] : []))
+  describeConfig(schema, loaded).flatMap(({ path, value }) =>
+    path.startsWith("hook.") ? [`${path}=${String(value)}`] : []
+  )
+
+const pinIn = (config) => Redacted.value(config.hook.pin)
+
+const withSecret = (written, secret) => `{ value: ${written.replace("$", secret)} }`
 
 const text = Schema.String.check(Schema.isMaxLength(12, { message: "expected at most 12 characters" }))
 
@@ -80,13 +86,12 @@ const placesOf = (secret) => {
 
 layer(NodeServices.layer)("a feature's secret", (it) => {
   for (const [name, secret] of Object.entries(secrets))
-    describe(name, () => {
+    describe(`declared by ${name}`, () => {
       for (const [place, [declared, written, lines]] of Object.entries(placesOf(secret)))
         it.effect(`is never shown, and needs a private file (${place})`, () =>
           Effect.gen(function* () {
             const schema = schemaOf({ value: optional(declared, "") })
-            const withSecret = (one) => `{ value: ${written.replace("$", one)} }`
-            const loaded = yield* load(schema, withSecret("swordfish"))
+            const loaded = yield* load(schema, withSecret(written, "swordfish"))
             assert.deepStrictEqual(
               shown(schema, loaded),
               lines.map((line) => `hook.value${line}`)
@@ -94,7 +99,7 @@ layer(NodeServices.layer)("a feature's secret", (it) => {
 
             const before = yield* settingsOf(schema, loaded.config)
             const changesTo = (one) =>
-              load(schema, withSecret(one)).pipe(
+              load(schema, withSecret(written, one)).pipe(
                 Effect.flatMap(({ config }) => settingsOf(schema, config)),
                 Effect.map((after) => changesBetween(before, after))
               )
@@ -103,16 +108,15 @@ layer(NodeServices.layer)("a feature's secret", (it) => {
             assert.lengthOf(changes, 1)
             assert.notInclude(JSON.stringify(changes), "swordfish")
 
-            assert.notInclude(yield* problemsOf(schema, withSecret("swordfish-too-long")), "swordfish")
+            assert.notInclude(yield* problemsOf(schema, withSecret(written, "swordfish-too-long")), "swordfish")
             assert.include(
-              yield* problemsOf(schema, withSecret("swordfish"), { mode: 0o644 }),
+              yield* problemsOf(schema, withSecret(written, "swordfish"), { mode: 0o644 }),
               "may read; chmod 600 it"
             )
           })
         )
 
       const schema = schemaOf({ pin_file: optional(FilePath, ""), pin: optional(secret, "") })
-      const pinIn = (config) => Redacted.value(config.hook.pin)
 
       it.effect("comes from digits, a variable or code", () =>
         Effect.gen(function* () {
