@@ -1,3 +1,5 @@
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Layer, Option, Schema, Scope, Stream } from "effect"
 
@@ -8,7 +10,7 @@ import { finish, makeGround, until } from "./support/shardProcesses.ts"
 class RoomFull extends Schema.TaggedError<RoomFull>()("RoomFull", { seats: Schema.Int }) {}
 
 const Rooms = ShardKind.make({ name: "rooms", shards: 4, request: Schema.Int, reply: Schema.String, error: RoomFull })
-const Users = ShardKind.make({ name: "users", shards: 4, reply: ShardKind.unchecked<string>() })
+const Users = ShardKind.make({ name: "users", shards: 4, reply: ShardKind.unchecked<string>(), error: RoomFull })
 
 const roomsAnswering = (handler) => Effect.provide(Rooms.layerLocal({ run: () => Rooms.answer(handler) }))
 
@@ -31,7 +33,14 @@ describe("kinds of shards", () => {
     Effect.gen(function* () {
       assert.deepStrictEqual([yield* Rooms.call("key", 0), yield* Users.call("key", 0)], ["room", "user"])
       assert.deepStrictEqual([(yield* Rooms).name, (yield* Users).name], ["rooms", "users"])
-    }).pipe(Effect.provide(Layer.mergeAll(Rooms.layerLocal(rooms), Users.layerLocal(users))))
+    }).pipe(
+      Effect.provide(
+        Layer.mergeAll(
+          Rooms.layerLocal({ run: () => Rooms.answer(() => Effect.succeed("room")) }),
+          Users.layerLocal({ run: () => Users.answer(() => Effect.succeed("user")) })
+        )
+      )
+    )
   )
 
   it.effect("call each other in both directions", () =>
@@ -42,8 +51,11 @@ describe("kinds of shards", () => {
 
   it.effect("call their own kind, and one that is built later, as soon as their work starts", () =>
     Effect.gen(function* () {
-      const heard = yield* Deferred.make()
-      const run = (shard) => (shard > 0 ? rooms.run() : Deferred.into(Rooms.call(keyOfShard(1, 4), 1), heard))
+      const heard = yield* Deferred.make<string, unknown>()
+      const run = Effect.fnUntraced(function* (shard: number) {
+        if (shard > 0) yield* rooms.run()
+        else yield* Deferred.into(Rooms.call(keyOfShard(1, 4), 1), heard)
+      })
       yield* Layer.build(ShardKind.merge(Rooms.layerLocal({ run }), Users.layerLocal(users)))
       assert.strictEqual((yield* finish(Deferred.await(heard)))[1], "room user")
     })
@@ -51,7 +63,9 @@ describe("kinds of shards", () => {
 
   it.effect("are refused twice in one merge, and when one is invalid the others end", () =>
     Effect.gen(function* () {
-      const twice = yield* Effect.exit(Layer.build(ShardKind.merge(Rooms.layerLocal(rooms), Rooms.layerLocal(rooms))))
+      const twice = yield* Effect.exit(
+        Layer.build(ShardKind.merge(Rooms.layerLocal(rooms), Users.layerLocal(users), Rooms.layerLocal(rooms)))
+      )
       assert.include(String(twice), "two layers are for shards called rooms")
       const callsAtEnd = Rooms.layerLocal({ run: () => Effect.addFinalizer(() => Effect.exit(Users.call("key", 0))) })
       const invalid = Users.layerLocal({ state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) } })
@@ -147,10 +161,14 @@ const makeNodes = Effect.gen(function* () {
   const { ground } = yield* makeGround(["a", "b", "c"])
   const scope = yield* Scope.make("parallel")
   yield* Effect.addFinalizer(() => finish(Scope.close(scope, Exit.void)))
-  return Effect.fnUntraced(function* (self, layer) {
+  return Effect.fnUntraced(function* <A>(
+    self: string,
+    layer: Layer.Layer<A, never, Election | Membership | PeerCalls>
+  ) {
     const own = yield* Scope.fork(scope, "sequential")
     const context = yield* Scope.provide(Layer.build(Layer.provide(layer, ground(self))), own)
-    const run = (effect) => Effect.map(finish(Effect.provide(effect, context)), ([, result]) => result)
+    const run = <X, E>(effect: Effect.Effect<X, E, A>) =>
+      Effect.map(finish(Effect.provide(effect, context)), ([, result]) => result)
     return { context, run, stop: Scope.close(own, Exit.void) }
   })
 })
@@ -160,7 +178,7 @@ describe("a kind in a cluster", () => {
     Effect.gen(function* () {
       const Visit = Schema.Struct({ at: Schema.Date, by: Schema.NonEmptyString })
       const Visits = ShardKind.make({ name: "visits", shards: 4, request: Visit, reply: Visit, error: RoomFull })
-      const calls = ShardCalls.make()
+      const calls = ShardCalls.make<unknown, unknown, RoomFull>()
       const handler =
         (by) =>
         ({ question }) =>
@@ -175,24 +193,15 @@ describe("a kind in a cluster", () => {
       const keys = [0, 1, 2, 3].map((shard) => keyOfShard(shard, 4))
       const owners = yield* client.run(Effect.forEach(keys, (key) => Visits.use(({ ownerOf }) => ownerOf(key))))
       assert.deepStrictEqual(new Set(owners.map(({ owner }) => owner)), new Set(["a", "b"]))
-      for (const [node, api] of [
-        [old, calls],
-        [typed, Visits],
-        [client, Visits]
-      ]) {
-        const replies = yield* node.run(Effect.forEach(keys, (key) => api.call(key, { at, by: "ann" })))
-        assert.deepStrictEqual(
-          replies,
-          owners.map(({ owner }) => ({ at, by: owner }))
-        )
-        for (const key of keys) {
-          const failure = yield* node.run(Effect.flip(api.call(key, { at, by: "crowd" })))
-          assert.instanceOf(api === calls ? failure.error : failure, api === calls ? Error : RoomFull)
-          assert.deepInclude(api === calls ? failure.error : failure, {
-            name: "RoomFull",
-            _tag: "RoomFull",
-            seats: 8
-          })
+      for (const [index, key] of keys.entries()) {
+        const reply = { at, by: owners[index].owner }
+        assert.deepStrictEqual(yield* old.run(calls.call(key, { at, by: "ann" })), reply)
+        const { error } = yield* old.run(Effect.flip(calls.call(key, { at, by: "crowd" })))
+        assert.instanceOf(error, Error)
+        assert.deepInclude(error, { name: "RoomFull", _tag: "RoomFull", seats: 8 })
+        for (const node of [typed, client]) {
+          assert.deepStrictEqual(yield* node.run(Visits.call(key, { at, by: "ann" })), reply)
+          assert.instanceOf(yield* node.run(Effect.flip(Visits.call(key, { at, by: "crowd" }))), RoomFull)
         }
       }
       const checked = keys[owners.findIndex(({ owner }) => owner === "b")]
@@ -203,9 +212,9 @@ describe("a kind in a cluster", () => {
   )
 
   it.effect.each([
-    ["its own shard", () => Rooms.call(keyOfShard(0, 4), 0), "room"],
-    ["another kind", () => Users.call("key", 0), "user"]
-  ])("lets a handler call %s while its process is stopping", ([, call, expected]) =>
+    ["its own shard", "room"],
+    ["another kind", "user"]
+  ])("lets a handler call %s while its process is stopping", ([, expected]) =>
     Effect.gen(function* () {
       let isWaiting = false
       const run = () =>
@@ -214,25 +223,26 @@ describe("a kind in a cluster", () => {
             if (question === 0) return "room"
             isWaiting = true
             yield* Effect.andThen(ShardLease.leaving, Effect.sleep("1 second"))
-            return yield* call()
+            return expected === "room" ? yield* Rooms.call(keyOfShard(0, 4), 0) : yield* Users.call("key", 0)
           })
         )
       const start = yield* makeNodes
       const layer = ShardKind.merge(Rooms.layer({ run }), Users.layer(users))
-      const nodes = { a: yield* start("a", layer), b: yield* start("b", layer), c: yield* start("c", layer) }
-      yield* nodes.a.run(Rooms.use(({ ready }) => ready))
-      const { owner } = yield* Context.get(nodes.a.context, Rooms).ownerOf(keyOfShard(0, 4))
-      const caller = owner === "a" ? nodes.b : nodes.a
+      const names = ["a", "b", "c"]
+      const nodes = yield* Effect.forEach(names, (self) => start(self, layer))
+      yield* nodes[0].run(Rooms.use(({ ready }) => ready))
+      const { owner } = yield* Context.get(nodes[0].context, Rooms).ownerOf(keyOfShard(0, 4))
+      const caller = nodes[owner === "a" ? 1 : 0]
       const calling = yield* Effect.forkChild(Context.get(caller.context, Rooms).call(keyOfShard(0, 4), 1))
       yield* until(() => isWaiting, "the handler runs")
-      yield* finish(nodes[owner].stop)
+      yield* finish(nodes[names.indexOf(owner)].stop)
       assert.strictEqual(yield* Fiber.join(calling), expected)
     })
   )
 })
 
 describe("the work of Shards", () => {
-  const calls = ShardCalls.make()
+  const calls = ShardCalls.make<unknown, unknown, unknown>()
   const streams = ShardStreams.make()
   const relay = (name) =>
     Shards.layerLocal({

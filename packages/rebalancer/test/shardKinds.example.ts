@@ -1,4 +1,5 @@
 /** What the types of kinds of shards accept and refuse. `packages:try` compiles this file against the packed types. */
+// @effect-diagnostics missingEffectContext:off missingEffectError:off
 import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
 import { testShards } from "@coterie/rebalancer/testShards"
 import { Console, Context, Effect, Layer, Schema, Stream } from "effect"
