@@ -12,7 +12,7 @@ export default {
   workspaces: {
     ".": {
       entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts"],
-      project: ["*.ts", "examples/**/*.ts"],
+      project: ["*.ts", "examples/*.ts", "examples/kv/*.ts"],
       ignoreDependencies: ["@effect/language-service", "etcd3", "socket.io"],
       ignoreBinaries: ["etcd", "openssl"]
     },
