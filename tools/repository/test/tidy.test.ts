@@ -56,6 +56,20 @@ describe("repository", () => {
     assert.deepStrictEqual(impure, [])
   })
 
+  it("lets each directory of the planner import only those of earlier phases", () => {
+    const phases = "model loads repair balance runs schedule explain leaders".split(" ")
+    const wrong = phases.flatMap((phase, index) =>
+      sources
+        .filter((path) => path.includes(`/planner/core/${phase}/`))
+        .flatMap((path) =>
+          Array.from(read(path).matchAll(/from "\.\.\/(\w+)/g), ([, target]) => target)
+            .filter((target) => !phases.slice(0, index).includes(target))
+            .map((target) => `${path} imports ${target}`)
+        )
+    )
+    assert.deepStrictEqual(wrong, [])
+  })
+
   it("names a kind of engine only in that engine's folder of the agent", () => {
     // A `feature.ts` lists its engines, only one engine has slots, `compat` has the typed client, and a stored operation has a field that is named after one.
     const exempt =

@@ -27,7 +27,7 @@ export const writePlan = (findings: Findings): ExplainedPlan => {
   const stranded = findStranded(layout, snapshot)
   return order.length + (drops?.length ?? 0) === 0
     ? describeRest(findings, { remaining: 0, stranded })
-    : describePlan(findings, { ...draft, drops, remaining: moves.count - order.length, stranded })
+    : describePlan(findings, { ...draft, remaining: moves.count - order.length, stranded }, drops)
 }
 
 /** The plan of a cluster in which nothing moves. */

@@ -1,47 +1,44 @@
 /**
- * The planner's phases. Each works on one copy of the placement (`layout.ts`), and leaves it usable, so the search can
- * stop when its effort runs out.
+ * The planner's phases. Each works on one copy of the placement (`model/layout.ts`), and leaves it usable, so the
+ * search can stop when its effort runs out.
  *
  * The goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the
  * fullest node, and make few moves. A node is rated by its fullest kind of load; different kinds are never added up.
  *
- * 1. Drop surplus copies (`dropSurplus.ts`). Moves in progress count as done.
- * 2. Repair (`repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure domains and
- *    limits.
- * 3. Balance, if a node is still out of balance beyond doubt (`trigger.ts`). Equal copies are simply counted
- *    (`evenCounts.ts`).
- * 4. Redirect the repairs that would queue at one node (`spreadRepairs.ts`).
- * 5. Turn the difference from the start into moves and waves (`netMoves.ts`, `schedule.ts`), and cut them to the allowed
- *    number.
+ * 1. Drop surplus copies (`repair/dropSurplus.ts`). Moves in progress count as done.
+ * 2. Repair (`repair/repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure
+ *    domains and limits.
+ * 3. Balance, if a node is still out of balance beyond doubt (`balance/trigger.ts`). Equal copies are simply counted
+ *    (`balance/evenCounts.ts`).
+ * 4. Redirect the repairs that would queue at one node (`repair/spreadRepairs.ts`).
+ * 5. Turn the difference from the start into moves and waves (`schedule/`), and cut them to the allowed number.
  *
- * The order matters. Suppose that n1 is draining, n2 is hot and n3 is empty. Balancing first would move n2's shards to
- * n3, and the drain would then overfill n3 or need the same shards to move again. Only the last phase makes moves, so a
- * copy that the search takes from n1 to n2 and on to n3 moves once.
+ * The directories are `model`, `loads`, `repair`, `balance`, `runs`, `schedule`, `explain` and `leaders`. Each imports
+ * only those before it.
+ *
+ * The order of the phases matters. Suppose that n1 is draining, n2 is hot and n3 is empty. Balancing first would move
+ * n2's shards to n3, and the drain would then overfill n3 or need the same shards to move again. Only the last phase
+ * makes moves, so a copy that the search takes from n1 to n2 and on to n3 moves once.
  *
  * Every plan must be an improvement by itself. If the cut leaves half of an exchange, the next plan would undo it, and
- * the two would alternate forever. So `draft.ts` checks what is left after the cut, and otherwise falls back to moves
- * that each help.
+ * the two would alternate forever. So `schedule/draft.ts` checks what is left after the cut, and otherwise falls back
+ * to moves that each help.
  */
+import { balance } from "./balance/balance.ts"
 import { evenCounts, isCounted } from "./balance/evenCounts.ts"
-import { fillEmpty } from "./balance/fill.ts"
-import { spreadGiants } from "./balance/giants.ts"
-import { handOverLeads } from "./balance/leads.ts"
 import { imbalanceIn } from "./balance/progress.ts"
-import { prune } from "./balance/prune.ts"
-import { relieve } from "./balance/relieve.ts"
-import { shed } from "./balance/shed.ts"
-import { isOutOfBalance, unease } from "./balance/trigger.ts"
+import { relieveByChains } from "./balance/relieve.ts"
+import { isOutOfBalance } from "./balance/trigger.ts"
 import { describePlan, describeRest } from "./explain/describePlan.ts"
 import { type Bounds, lowerBounds } from "./model/bounds.ts"
-import { isEmptying } from "./model/isEmptying.ts"
-import { firstStanding, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
+import { firstStanding, fullness, isEmptying, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
 import { indexPenalty, type PenaltyOf } from "./model/penalty.ts"
 import type { ExplainedPlan } from "./model/plan.ts"
 import { type Search, startSearch } from "./model/search.ts"
 import { type PlannerSettings, withDefaults } from "./model/settings.ts"
 import { show } from "./model/shapes.ts"
 import type { ClusterSnapshot } from "./model/snapshot.ts"
-import { findOverLimit } from "./model/unmet.ts"
+import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
 import { type Mended, repair } from "./repair/repair.ts"
@@ -89,10 +86,10 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const mayBalance = prepared.layout.rules.onlyEmpties !== true
   const hasCounts = mayBalance && isCounted(prepared.layout)
   const isHot = (layout: Layout): boolean => isOutOfBalance(layout, { crowding }, settings)
-  const isHotBeyondDoubt = (layout: Layout): boolean =>
+  const isCertainlyHot = (layout: Layout): boolean =>
     doubt === undefined ? isHot(layout) : isOutOfBalance(layout, { crowding, doubt }, settings)
   const findings = { snapshot, layout: prepared.layout, bounds, settings, hasCounts }
-  const isAtRest = (layout: Layout): boolean => !hasCounts && findOverLimit(layout) < 0 && !isHotBeyondDoubt(layout)
+  const isAtRest = (layout: Layout): boolean => !hasCounts && findOverLimit(layout) < 0 && !isCertainlyHot(layout)
   if (isMended === true && isAtRest(prepared.layout)) {
     return describeRest({
       ...findings,
@@ -107,22 +104,25 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const outcome = searchFor(snapshot, hasCounts)(
     search,
     settings,
-    () => mayBalance && !isStuck && isHotBeyondDoubt(layout)
+    () => mayBalance && !isStuck && isCertainlyHot(layout)
   )
   if (search.effort <= 0) prepared.onExhausted?.()
   const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
   const task = { snapshot, layout, before, settings, unsettled: findUnsettled(snapshot, before, drops) }
   if (!outcome.hasRuns) spreadRepairs(task)
-  const balanceSingly = (again: Search): void => {
-    if (hasCounts) evenCounts(again)
-    else if (outcome.wasHot) balance(again, settings, singleSteps)
-  }
-  const decided = draftPlan({ ...task, imbalance: imbalanceIn(layout, settings, hasCounts), balanceSingly }, outcome)
+  const mayRedraft = !hasCounts && outcome.wasHot
+  const decided = draftPlan(
+    {
+      ...task,
+      imbalance: imbalanceIn(layout, settings, hasCounts),
+      balanceSingly: (again) => (hasCounts ? evenCounts(again) : mayRedraft && balance(again, settings, true)),
+      balanceByChain: (again) => mayRedraft && relieveByChains(again, 1 + settings.start, 1)
+    },
+    outcome
+  )
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }
   const isEmpty = decided.scheduled.order.length + (drops?.length ?? 0) === 0
-  const plan = isEmpty
-    ? describeRest({ ...found, layout: before }, decided)
-    : describePlan(found, { drops, ...decided })
+  const plan = isEmpty ? describeRest({ ...found, layout: before }, decided) : describePlan(found, decided, drops)
   restore(layout, initial)
   return plan
 }
@@ -145,11 +145,38 @@ const searchCounts = (search: Search): Outcome => {
   return { mended, wasHot: true, hasRuns: false }
 }
 
+/** Only where a node holds few copies can the order of the repairs decide whether all of them fit. */
+const retriedCopiesMax = 1000
+const retriesMax = 6
+
+/** If the repairs run out of room or leave a node hot, a small cluster is searched again in other orders. */
 const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {
-  const mended = repair(search)
-  const wasHot = isHot()
-  if (wasHot) balance(search, settings)
-  return { mended, wasHot, hasRuns: false }
+  const { layout } = search
+  const searchOnce = (one: Search): Outcome => {
+    const mended = repair(one)
+    const wasHot = isHot()
+    if (wasHot) balance(one, settings)
+    return { mended, wasHot, hasRuns: false }
+  }
+  const { limits, onlyEmpties = false } = layout.rules
+  if (limits === undefined || onlyEmpties || layout.home.length > retriedCopiesMax) return searchOnce(search)
+  const rate = (outcome: Outcome) => {
+    const fullest = isHot()
+      ? Math.max(...Array.from(layout.open, (isOpen, node) => isOpen * fullness(layout, node)))
+      : 0
+    return { outcome, standing: standingOf(layout), cost: 1000 * amountUnmet(layout) + fullest }
+  }
+  const initial = standingOf(layout)
+  const retries = amountUnmet(layout) > 0 ? retriesMax : 0
+  let best = rate(searchOnce(search))
+  const retry = { ...search, isRetry: true }
+  for (let count = 0; count < retries && best.cost > 0; count++) {
+    restore(layout, initial)
+    const next = rate(searchOnce(retry))
+    if (next.cost < best.cost - 0.01) best = next
+  }
+  restore(layout, best.standing)
+  return best.outcome
 }
 
 /** New nodes are filled first. Balance goes on from there only if a node is still hot. */
@@ -168,30 +195,4 @@ const searchRuns = (search: Search, settings: PlannerSettings, isHot: () => bool
     wasHot,
     hasRuns: hasGrown || isGathered
   }
-}
-
-/** A balance that removes less than this part of the unfairness is not worth its moves. */
-const improvementMin = 0.02
-
-const balance = (search: Search, settings: PlannerSettings, relieveHot = allSteps): void => {
-  const { layout } = search
-  const before = standingOf(layout)
-  const uneaseBefore = unease(layout, settings)
-  relieveHot(search)
-  fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
-  prune(search, 1 - settings.start)
-  if (unease(layout, settings) > uneaseBefore * (1 - improvementMin)) restore(layout, before)
-}
-
-const allSteps = (search: Search): void => {
-  spreadGiants(search)
-  handOverLeads(search)
-  shed(search)
-  relieve(search)
-}
-
-/** None of these needs another move to make room, or to make up for it. */
-const singleSteps = (search: Search): void => {
-  handOverLeads(search)
-  relieve(search, false)
 }

@@ -2,7 +2,7 @@
  * This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently
  * moved shards alone.
  */
-import { unease } from "./balance/trigger.ts"
+import { totalDeviation } from "./balance/trigger.ts"
 import { findHotNodes } from "./explain/hotNodes.ts"
 import { findMoved, type Owners, renumberOwners } from "./loads/arrivals.ts"
 import { beginHistory, believeLoads, catchingUpIn, type LoadHistories, renumberHistory } from "./loads/believedLoads.ts"
@@ -83,7 +83,7 @@ export const planRound = (snapshot: ClusterSnapshot, settings: PlannerSettings, 
   // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
   const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
   const caution = takers.length > 0 ? 1 : cautionOf(memory)
-  const standing = stuckIn(snapshot, unease(layout, settings))
+  const standing = stuckIn(snapshot, totalDeviation(layout, settings))
   if (memory.stuck && !hasSameObstacles(memory.stuck, standing)) memory.stuck = undefined
   let isExhausted = false
   const plan = planLayout(

@@ -38,6 +38,7 @@ describe("the move of slot 7 from a to b", () => {
 describe("a cluster in which only a has room", () => {
   const snapshot = makeSnapshot({
     dimensions: ["memory"],
+    prefersRuns: true,
     nodes: [
       { id: "a", limit: [100] },
       { id: "b", limit: [30] },

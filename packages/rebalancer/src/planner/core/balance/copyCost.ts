@@ -12,8 +12,8 @@ const gainPerData = 0.1
  * that must be emptied.
  */
 export const gainNeeded = (layout: Layout, row: number, from = layout.home[row]!): number => {
-  const { copies, cost, dimensions, home, nodes, perShare, rules } = layout
-  let data = cost === undefined ? 0 : ((cost[Math.floor(row / copies)]! - 1) * nodes) / home.length
+  const { copies, cost, dataPerCost, dimensions, perShare, rules } = layout
+  let data = cost === undefined ? 0 : (cost[Math.floor(row / copies)]! - 1) * dataPerCost
   for (let d = 0; d < dimensions; d++) {
     if (rules.isAmount?.[d] !== true) continue
     data = Math.max(data, loadsOf(layout, row)[firstLoadOf(layout, row) + d]! * perShare[from * dimensions + d]!)

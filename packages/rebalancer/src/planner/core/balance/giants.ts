@@ -9,18 +9,20 @@ import { relieve } from "./relieve.ts"
 /** A copy is a giant from this part of a fair share on. */
 const giantFrom = 0.15
 
-/** Spreads the giants when together they put a node above the goal. */
-export const spreadGiants = (search: Search): void => {
+/** Spreads the giants when together they put a node above the goal. Returns the shards that it moved. */
+export const spreadGiants = (search: Search): ReadonlyArray<number> => {
   const { layout } = search
   const giants = findGiants(layout)
   search.effort -= layout.lead.length
-  if (giants.length === 0) return
+  if (giants.length === 0) return []
   const alone = onlyThese(layout, giants)
   const giantSearch: Search = { ...search, layout: alone }
   relieve(giantSearch)
   search.effort = giantSearch.effort
   search.seed = giantSearch.seed
-  for (const row of giants) if (alone.home[row] !== layout.home[row]) place(layout, row, alone.home[row]!)
+  const moved = giants.filter((row) => alone.home[row] !== layout.home[row])
+  for (const row of moved) place(layout, row, alone.home[row]!)
+  return moved.map((row) => Math.floor(row / layout.copies))
 }
 
 const findGiants = (layout: Layout): ReadonlyArray<number> => {

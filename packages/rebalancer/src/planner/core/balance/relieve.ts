@@ -6,6 +6,7 @@
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "../model/layout.ts"
 import { mayBalance } from "../model/rules.ts"
 import { candidates, findRoomy, randomBelow, type Search } from "../model/search.ts"
+import { makeChains } from "../repair/chains.ts"
 import { gainNeeded, isWorthCopying } from "./copyCost.ts"
 
 /** A step must lower the fullness by this much of a fair share: less is not worth a move. */
@@ -37,6 +38,25 @@ export const relieve = (search: Search, mayExchange = true): void => {
       hasImproved = false
     } else return
   }
+}
+
+/** A chain takes several moves, so it must lower the fullest node by this part. */
+const chainGainMin = 0.02
+
+/** Goes on with up to `most` chains of steps while a node stays above `hotFrom`. Returns how many it found. */
+export const relieveByChains = (search: Search, hotFrom: number, most = Infinity): number => {
+  const { layout } = search
+  const chains = makeChains(layout)
+  const stuck = new Uint8Array(layout.nodes)
+  let found = 0
+  while (found < most && search.effort > 0 && chains.hasTriesLeft()) {
+    const node = fullestNode(search, stuck)
+    const ratio = node < 0 ? 0 : fullness(layout, node)
+    if (ratio <= hotFrom) break
+    if (chains.lower(node, ratio * (1 - chainGainMin), (row, from) => gainNeeded(layout, row, from))) found++
+    else stuck[node] = 1
+  }
+  return found
 }
 
 const fullestNode = (search: Search, stuck: Uint8Array): number => {

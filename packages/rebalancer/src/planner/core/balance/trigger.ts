@@ -41,7 +41,7 @@ const isTooFull = (layout: Layout, node: number, { crowding, doubt }: Evidence, 
     const index = node * dimensions + d
     const ratio = load[index]! * perShare[index]! * (1 - (doubt?.[index] ?? 0))
     const allowed = Math.max(1, crowding[d]!) * (1 + start) + rounding
-    // One large shard may fill the node alone; only what comes on top of it can leave.
+    // One shard may fill even the largest node alone. Only what comes on top of it can leave.
     if (ratio > allowed && ratio > largestRatio(layout, node, d) * (1 + start) + rounding) return true
   }
   return false
@@ -53,17 +53,19 @@ const largestRatio = (layout: Layout, node: number, d: number): number => {
     const load = loadsOf(layout, row)[firstLoadOf(layout, row) + d]!
     if (load > largest) largest = load
   }
-  return largest * layout.perShare[node * layout.dimensions + d]!
+  return largest * layout.leastPerShare[d]!
 }
 
-/** How far the cluster is from where balance ends: the sum of what nodes carry beyond the goal, or lack below the floor. */
-export const unease = (layout: Layout, settings: PlannerSettings): number => {
-  let sum = 0
-  for (let node = 0; node < layout.nodes; node++)
-    if (layout.open[node] === 1) sum += uneaseAt(fullness(layout, node), settings)
-  return sum
-}
+/** By node, the largest first: what it carries beyond the goal, or lacks below the floor, in fair shares. */
+export const deviations = (layout: Layout, { settle, start }: PlannerSettings): ReadonlyArray<number> =>
+  Array.from(layout.open, (isOpen, node) => {
+    const ratio = fullness(layout, node)
+    return isOpen === 1 ? Math.max(0, ratio - 1 - settle) + Math.max(0, 1 - 2 * start - ratio) : 0
+  }).toSorted((a, b) => b - a)
 
-/** What a node of this fullness adds to `unease`. */
-export const uneaseAt = (ratio: number, { settle, start }: PlannerSettings): number =>
-  Math.max(0, ratio - 1 - settle) + Math.max(0, 1 - 2 * start - ratio)
+/** How far the cluster is from where balancing ends. */
+export const totalDeviation = (layout: Layout, settings: PlannerSettings): number =>
+  deviations(layout, settings).reduce((sum, deviation) => sum + deviation, 0)
+
+/** @deprecated Use `totalDeviation`. */
+export const unease = (layout: Layout, settings: PlannerSettings): number => totalDeviation(layout, settings)

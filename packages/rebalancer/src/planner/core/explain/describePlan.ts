@@ -1,11 +1,11 @@
 /** Turns the result of the search into a plan: the moves with their reasons, what they achieve, and what stays as it is. */
 import type { Bounds } from "../model/bounds.ts"
 import type { Layout } from "../model/layout.ts"
-import type { ExplainedPlan, MoveCause, PlannedShardMove, ShardDrop } from "../model/plan.ts"
+import type { ExplainedPlan, PlannedShardMove, ShardDrop } from "../model/plan.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import { type ClusterSnapshot, nameOf } from "../model/snapshot.ts"
-import { sayUnmet, sayUnreadable } from "../model/unmet.ts"
-import type { Schedule } from "../schedule/schedule.ts"
+import { sayOverLimit, sayUnmet, sayUnreadable } from "../model/unmet.ts"
+import type { Decided } from "../schedule/draft.ts"
 import { findHotNodes } from "./hotNodes.ts"
 import { planId } from "./planId.ts"
 import { sayHotNode } from "./sentences.ts"
@@ -24,17 +24,11 @@ export interface Findings {
   readonly isUncertain: boolean
 }
 
-/** What a plan does, and what it leaves. */
-export interface Decided extends Pick<ExplainedPlan, "remaining" | "stranded"> {
-  readonly drops: ReadonlyArray<ShardDrop> | undefined
-  readonly scheduled: Schedule
-  readonly causeOf: (shard: number, from: number) => MoveCause
-}
-
 /** The plan that leads to the layout found, or towards it. */
 export const describePlan = (
   findings: Findings,
-  { causeOf, drops, remaining, scheduled, stranded }: Decided
+  { causeOf, remaining, scheduled, stranded }: Decided,
+  drops: ReadonlyArray<ShardDrop> | undefined
 ): ExplainedPlan => {
   const achieved = achievementOf(findings, scheduled.load, remaining > 0)
   return {
@@ -135,7 +129,7 @@ const fullestRatio = ({ dimensions, nodes, open, perShare }: Layout, load: Float
 }
 
 const reasonToRest = (
-  { layout, settings }: Pick<Findings, "layout" | "settings">,
+  { layout, settings, snapshot }: Findings,
   { balance, hot }: Achievement,
   unmet: string | undefined
 ): ExplainedPlan["rest"] => {
@@ -145,7 +139,8 @@ const reasonToRest = (
   // An unmet constraint says more than a hot node for which no particular reason is known.
   const isUnmetFirst = unmet === waiting || (unmet !== undefined && hottest?.reason._tag === "noBetterHome")
   const detail = hottest === undefined || isUnmetFirst ? unmet : sayHotNode(hottest)
-  if (detail !== undefined) return { _tag: "nothingToMove", detail }
+  const reasons = new Set([detail, unmet === waiting ? undefined : sayOverLimit(layout, snapshot)])
+  if (detail !== undefined) return { _tag: "nothingToMove", detail: [...reasons].filter(Boolean).join("; ") }
   if (fullest === 0) return { _tag: "idle" }
   return { _tag: "balanced", spread: fullest - 1, allowed: Math.max(settings.start, fullest - 1) }
 }

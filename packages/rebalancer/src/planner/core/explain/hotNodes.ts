@@ -66,7 +66,8 @@ const reasonToStay = (layout: Layout, { d, node, ratio }: Place, isCut: boolean)
   // The plan's own end state is within bounds: only the limit on moves keeps this node hot for now.
   if (isCut && rows.reduce((sum, row) => sum + shareOf(row), 0) < ratio * 0.99) return { _tag: "laterPlan" }
   if (restingShare > ratio / 2) return { _tag: "shardsRest", shards: restingShards }
-  if (largest >= 0 && shareOf(largest) > ratio / 2) {
+  const isTooLarge = (shareOf(largest) * layout.leastPerShare[d]!) / layout.perShare[node * layout.dimensions + d]! > 1
+  if (isTooLarge && shareOf(largest) > ratio / 2) {
     return { _tag: "oneShard", shard: Math.floor(largest / layout.copies), share: shareOf(largest) }
   }
   return { _tag: "noBetterHome" }

@@ -7,8 +7,8 @@
  */
 import { takersIn } from "./backoff.ts"
 import type { Layout } from "./layoutModel.ts"
-import { afterPending } from "./pending.ts"
-import { makeRules } from "./rules.ts"
+import { afterPending, countCopies } from "./pending.ts"
+import { copyOn, makeRules } from "./rules.ts"
 import { capacitiesIn, type ClusterSnapshot, mustBeEmptied, type ShardColumns, type SnapshotNode } from "./snapshot.ts"
 
 export type { Layout } from "./layoutModel.ts"
@@ -19,6 +19,9 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
   const replicas = afterPending(snapshot)
   const unreadable = new Uint8Array(nodes.length)
   const lead = readable(shards, shards.load, unreadable)
+  const cost = costsOf(shards)
+  const open = Uint8Array.from(takersIn(snapshot), (takes, n) => (takes && unreadable[n] === 0 ? 1 : 0))
+  const data = cost?.reduce((sum, one, shard) => sum + (one - 1) * countCopies(replicas, shards.copies, shard), 0) ?? 0
   const layout: Layout = {
     shards: shards.count,
     nodes: nodes.length,
@@ -28,12 +31,13 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
     start: replicas,
     lead,
     follow: shards.followerLoad === undefined ? lead : readable(shards, shards.followerLoad, unreadable),
-    cost: costsOf(shards),
+    cost,
+    dataPerCost: data > 0 ? open.reduce((sum, flag) => sum + flag, 0) / data : 0,
     load: new Float64Array(nodes.length * dimensions.length),
     perShare: new Float64Array(nodes.length * dimensions.length),
     shareOfAll: new Float64Array(dimensions.length),
     leastPerShare: new Float64Array(dimensions.length),
-    open: Uint8Array.from(takersIn(snapshot), (takes, n) => (takes && unreadable[n] === 0 ? 1 : 0)),
+    open,
     unreadable,
     closing: Uint8Array.from(nodes, ({ condition }) => (mustBeEmptied(condition) ? 1 : 0)),
     held: new Int32Array(nodes.length),
@@ -188,11 +192,11 @@ export const loadsOf = ({ copies, follow, lead }: Layout, row: number): Float64A
 export const firstLoadOf = ({ copies, dimensions }: Layout, row: number): number =>
   Math.floor(row / copies) * dimensions
 
+/** The loads of the nodes, as they are or as they will be. */
+export type Loads = Pick<Layout, "dimensions" | "load" | "perShare">
+
 /** A node's largest ratio of any dimension. */
-export const fullness = (
-  { dimensions, load, perShare }: Pick<Layout, "dimensions" | "load" | "perShare">,
-  node: number
-): number => {
+export const fullness = ({ dimensions, load, perShare }: Loads, node: number): number => {
   let largest = 0
   for (let index = node * dimensions; index < (node + 1) * dimensions; index++) {
     const ratio = load[index]! * perShare[index]!
@@ -273,6 +277,13 @@ export const handLead = (layout: Layout, row: number): void => {
   place(layout, row, from)
 }
 
+/** Takes the step that `mayStep` describes. */
+export const takeStep = (layout: Layout, row: number, node: number): void => {
+  const heir = node < 0 ? -1 : copyOn(layout, row, node)
+  if (heir >= 0) handLead(layout, heir)
+  else place(layout, row, node)
+}
+
 /** Takes a copy away for good. If it leads, another copy takes over, on an open node if there is one. */
 export const dropCopy = (layout: Layout, row: number): void => {
   const { copies, home, open } = layout
@@ -281,6 +292,10 @@ export const dropCopy = (layout: Layout, row: number): void => {
   if (heir !== undefined) handLead(layout, heir)
   place(layout, heir ?? row, -1)
 }
+
+/** Whether a shard has left a node that must be emptied. */
+export const isEmptying = ({ closing, home, start }: Layout): boolean =>
+  start.some((node, row) => closing[node] === 1 && home[row] !== node)
 
 /** Rows of the copies that the node has now. */
 export const copiesAt = ({ firstResident, guests, home, residents }: Layout, node: number): Int32Array => {

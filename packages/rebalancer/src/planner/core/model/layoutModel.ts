@@ -19,6 +19,8 @@ export interface Layout {
   readonly follow: Float64Array
   /** S: what it costs to move a copy, 1 and its part of the mean size; undefined where all cost the same. */
   readonly cost: Float64Array | undefined
+  /** A copy's part of the mean size times this is its part of a node's fair share of all data. */
+  readonly dataPerCost: number
   /** N x D */
   readonly load: Float64Array
   /** N: copies; they decide between nodes that are equally loaded. */
@@ -93,6 +95,8 @@ export interface Tenants {
   readonly ofShard: Int32Array
   /** T x N: 1 where the node has the attributes that the tenant asks for. */
   readonly suits: Uint8Array
+  /** T x N: 1 where one of the tenant's shards is pinned to a node that can take it. */
+  readonly isPinned?: Uint8Array
   /** T */
   readonly perNodeMax: Float64Array
   readonly nodesMax: Float64Array

@@ -117,9 +117,28 @@ export const mayBalance = (layout: Layout, row: number, node: number, from = lay
   return penalty(layout, { row, from, to: node, isRepair }) === 0
 }
 
-/** What the caller has against repairing the copy by a move to the node, or with -1 by dropping it. */
+/**
+ * Whether the copy's load may go to the node. That is a handover if the node has a copy of the shard already, and
+ * otherwise a move or an addition.
+ */
+export const mayStep = (layout: Layout, row: number, node: number, isRepair: boolean): boolean => {
+  const heir = copyOn(layout, row, node)
+  if (heir >= 0) return row % layout.copies === 0 && heir !== row && mayLead(layout, heir)
+  return isRepair ? mayHold(layout, row, node) : mayBalance(layout, row, node)
+}
+
+/** The row of the same shard's copy on the node, or -1. */
+export const copyOn = ({ copies, home }: Layout, row: number, node: number): number => {
+  const first = row - (row % copies)
+  for (let other = first; other < first + copies; other++) if (home[other] === node) return other
+  return -1
+}
+
+/** What the caller has against repairing the copy by a move to the node, or with -1 by dropping it. A handover is free. */
 export const repairPenalty = (layout: Layout, row: number, to: number): number =>
-  layout.rules.penalty?.(layout, { row, from: layout.home[row]!, to, isRepair: true }) ?? 0
+  layout.rules.penalty === undefined || (to >= 0 && copyOn(layout, row, to) >= 0)
+    ? 0
+    : layout.rules.penalty(layout, { row, from: layout.home[row]!, to, isRepair: true })
 
 /** Whether the copy may take the lead: its node is open, and neither it nor the leader's node goes over a limit. */
 export const mayLead = (layout: Layout, row: number): boolean => {
@@ -157,8 +176,7 @@ const obeysRules = (layout: Layout, row: number, node: number): boolean => {
   if (limits !== undefined && exceeds(layout, limits, row, node)) return false
   if (!tenantAllows(layout, row, node)) return false
   if (layout.copies === 1) return true
-  const first = row - (row % layout.copies)
-  for (let other = first; other < first + layout.copies; other++) if (layout.home[other] === node) return false
+  if (copyOn(layout, row, node) >= 0) return false
   for (const level of levels) if (!spreadsNoWorse(layout, level, row, node)) return false
   return true
 }

@@ -10,6 +10,8 @@ export interface Search {
   readonly goal: number
   /** Loads that may still be compared; below 0 every phase ends. */
   effort: number
+  /** Whether an earlier search has run out of room. Large copies then go first, and room is made for them at once. */
+  readonly isRetry?: boolean
   /** State of the random numbers. */
   seed: number
   /** Open nodes below their fair share, as of the last look; where homes are looked for in a large cluster. */
@@ -92,12 +94,13 @@ const burdenOf = (layout: Layout, row: number, node: number): number => {
   for (let d = 0; d < dimensions; d++) {
     const before = load[to + d]! * perShare[to + d]!
     const after = before + loads[from + d]! * perShare[to + d]!
-    burden += eighth(after) - eighth(before)
+    burden += eighthPower(after) - eighthPower(before)
   }
   return burden
 }
 
-const eighth = (ratio: number): number => {
+/** Unlike `**`, multiplication gives the same bits on every machine. */
+export const eighthPower = (ratio: number): number => {
   const square = ratio * ratio
   const fourth = square * square
   return fourth * fourth

@@ -1,16 +1,23 @@
 /** Checks whether a node meets the requirements of a shard's tenant. */
 import type { Layout, Tenants } from "./layoutModel.ts"
-import type { ClusterSnapshot, SnapshotNode, Tenant } from "./snapshot.ts"
+import { accepts, type ClusterSnapshot, type SnapshotNode, type Tenant } from "./snapshot.ts"
 
 export type { Tenants } from "./layoutModel.ts"
 
 /** Indexes the tenants; undefined when there are none. */
-export const makeTenants = ({ nodes, shards, tenants = [] }: ClusterSnapshot): Tenants | undefined => {
+export const makeTenants = ({ nodes, pins = [], shards, tenants = [] }: ClusterSnapshot): Tenants | undefined => {
   if (tenants.length === 0) return undefined
   const ofShard = new Int32Array(shards.count).fill(-1)
   for (const [index, tenant] of tenants.entries()) for (const shard of tenant.shards) ofShard[shard] = index
+  const isPinned = new Uint8Array(tenants.length * nodes.length)
+  for (const { node: id, shard } of pins) {
+    const tenant = tenants[ofShard[shard]!]
+    const node = tenant ? nodes.findIndex((one) => one.id === id && accepts(one.condition) && suits(tenant, one)) : -1
+    if (node >= 0) isPinned[ofShard[shard]! * nodes.length + node] = 1
+  }
   return {
     ofShard,
+    isPinned,
     suits: Uint8Array.from(tenants.flatMap((tenant) => nodes.map((node) => (suits(tenant, node) ? 1 : 0)))),
     perNodeMax: Float64Array.from(tenants, ({ perNodeMax }) => perNodeMax ?? Infinity),
     nodesMax: Float64Array.from(tenants, ({ nodesMax }) => nodesMax ?? Infinity)
@@ -36,19 +43,21 @@ export const tenantAllows = (layout: Layout, row: number, node: number): boolean
 }
 
 /**
- * Nodes that hold more of the tenant's other copies than this one. A tenant on too many nodes gathers where most of it
- * is.
+ * Nodes that hold more of the tenant's other copies than this one. A tenant on too many nodes gathers at its pins, and
+ * then where most of it is.
  */
 const nodesAhead = (
-  { closing, home, nodes, tenantCopies }: Layout,
+  { closing, home, nodes, rules, tenantCopies }: Layout,
   tenant: number,
   { node, others, row }: { readonly row: number; readonly node: number; readonly others: number }
 ): number => {
+  const pinned = (one: number): number => rules.tenants!.isPinned?.[tenant * nodes + one] ?? 0
   let ahead = 0
   for (let rival = 0; rival < nodes; rival++) {
     if (rival === node || closing[rival] === 1) continue
     const there = tenantCopies[tenant * nodes + rival]! - (home[row] === rival ? 1 : 0)
-    if (there > others || (there === others && there > 0 && rival < node)) ahead++
+    const hasMore = there > others || (there === others && there > 0 && rival < node)
+    if (pinned(rival) === pinned(node) ? hasMore : pinned(rival) === 1) ahead++
   }
   return ahead
 }

@@ -38,6 +38,18 @@ export const countMisplaced = (layout: Layout): number => {
   return count
 }
 
+/** The load above limits, in fair shares. */
+export const excessOf = ({ perShare, rules }: Layout, load: Layout["load"]): number =>
+  rules.limits?.reduce((sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!, 0) ?? 0
+
+/** How much is left to repair: the copies that are missing or misplaced, and the fair shares above limits. */
+export const amountUnmet = (layout: Layout): number => {
+  let amount = countMisplaced(layout) + excessOf(layout, layout.load)
+  for (let shard = 0; shard < layout.shards; shard++)
+    amount += Math.max(missingCopies(layout, shard), layout.home[shard * layout.copies]! < 0 ? 1 : 0)
+  return amount + layout.home.filter((node) => layout.closing[node] === 1).length
+}
+
 /** The first load above its limit, as an index into `load`; -1 for none. */
 export const findOverLimit = ({ load, rules }: Layout): number =>
   rules.limits?.findIndex((limit, index) => load[index]! > limit) ?? -1
@@ -54,25 +66,37 @@ export const sayUnreadable = ({ dimensions, shards }: ClusterSnapshot): string |
   return undefined
 }
 
+/** Names the nodes that stay over their limits. Undefined if there are none. */
+export const sayOverLimit = ({ load, rules }: Layout, { dimensions, nodes }: ClusterSnapshot): string | undefined => {
+  const isOver = (node: number, d: number) =>
+    load[node * dimensions.length + d]! > rules.limits![node * dimensions.length + d]!
+  const over = rules.limits ? [...nodes.keys()].filter((node) => dimensions.some((_, d) => isOver(node, d))) : []
+  const ids =
+    over
+      .slice(0, 10)
+      .map((node) => nodes[node]!.id)
+      .join(", ") + (over.length > 10 ? ` and ${over.length - 10} more` : "")
+  if (over.length > 1) return `${ids} are over their limits, and none of their shards can move`
+  const dimension = over.length > 0 ? dimensions.find((_, d) => isOver(over[0]!, d)) : undefined
+  return dimension === undefined
+    ? undefined
+    : `${ids} is over its limit of ${dimension}, and none of its shards can move`
+}
+
 /** Says what keeps a cluster without moves from being balanced, apart from hot nodes. Undefined if nothing does. */
 export const sayUnmet = (
   layout: Layout,
   snapshot: ClusterSnapshot,
   [stranded]: ExplainedPlan["stranded"]
 ): string | undefined => {
-  const { copies, dimensions, home, rules } = layout
+  const { copies, home, rules } = layout
   const named = (shard: number): string => `shard ${snapshot.shards.names?.[shard] ?? shard}`
   const idOf = (node: number): string | undefined => snapshot.nodes[node]?.id
   if (stranded !== undefined) {
     const replica = stranded.node === undefined ? "a missing replica" : `the replica on ${stranded.node}`
     return `no node can take ${replica} of ${named(stranded.shard)}`
   }
-  const over = findOverLimit(layout)
-  if (over >= 0) {
-    const node = idOf(Math.floor(over / dimensions))
-    const dimension = snapshot.dimensions[over % dimensions]
-    return `${node} is over its limit of ${dimension}, and none of its shards can move`
-  }
+  if (findOverLimit(layout) >= 0) return sayOverLimit(layout, snapshot)
   for (const [shard, node] of rules.pins)
     if (home[shard * copies] !== node) return `${named(shard)} is pinned to ${idOf(node)}, which cannot take it`
   for (const level of rules.levels) {

@@ -3,21 +3,21 @@
  * pins, tenants, failure domains and limits. It moves only copies that violate a constraint. What it cannot fix stays
  * in place and is reported.
  */
-import { isEmptying } from "../model/isEmptying.ts"
 import {
   copiesAt,
   firstLoadOf,
   fullnessWith,
   handLead,
+  isEmptying,
   type Layout,
   loadsOf,
   missingCopies,
-  place
+  takeStep
 } from "../model/layout.ts"
-import { type DomainLevel, isAtPin, isCrowded, keepsDomains, mayHold, mayLead, repairPenalty } from "../model/rules.ts"
-import { bestHome, candidates, findRoomy, type Search } from "../model/search.ts"
+import { copyOn, isAtPin, isCrowded, keepsDomains, mayHold, mayLead, mayStep, repairPenalty } from "../model/rules.ts"
+import { bestHome, findRoomy, randomBelow, type Search } from "../model/search.ts"
 import { tenantAllows } from "../model/tenants.ts"
-import { displaceForStranded } from "./displace.ts"
+import { depthMax, makeChains } from "./chains.ts"
 
 /** Homes tried for each copy in a large cluster. */
 const repairSamples = 48
@@ -25,23 +25,25 @@ const repairSamples = 48
 /** Shards that moved because of a constraint, with the first one that they broke. */
 export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 
-/** One kind of repair. It returns the copies that it moved, if their node or pin does not show why. */
+/** Takes the copy's load to a node that `accepts` it, by default one without a copy. Returns whether there was one. */
+type Move = (row: number, accepts?: (node: number) => boolean) => boolean
+
+/** One kind of repair. It has a `cause` if neither the node nor a pin shows why a copy moves. */
 interface Repair {
   readonly cause?: "tenant" | "domain" | "limit"
   /** Whether it runs without `balancing` too. */
   readonly isUrgent?: boolean
-  readonly run: (search: Search) => ReadonlyArray<number> | void
+  readonly run: (search: Search, move: Move) => void
 }
 
 /** The most urgent first. */
 export const repairs: ReadonlyArray<Repair> = [
-  { isUrgent: true, run: (search) => rehome(search) },
-  { isUrgent: true, run: (search) => addMissing(search) },
-  { run: (search) => followPins(search) },
-  { cause: "tenant", run: (search) => obeyTenants(search) },
-  { cause: "domain", run: (search) => spreadOverDomains(search) },
-  { cause: "limit", run: (search) => respectLimits(search) },
-  { run: displaceForStranded }
+  { isUrgent: true, run: (search, move) => rehome(search, Infinity, move) },
+  { isUrgent: true, run: (search, move) => addMissing(search, move) },
+  { run: (search, move) => followPins(search, move) },
+  { cause: "tenant", run: (search, move) => obeyTenants(search, move) },
+  { cause: "domain", run: (search, move) => spreadOverDomains(search, move) },
+  { cause: "limit", run: (search, move) => respectLimits(search, move) }
 ]
 
 /** The repairs that give a home to copies that have none, or must leave theirs. */
@@ -49,28 +51,45 @@ export const urgentRepairs = repairs.filter(({ isUrgent }) => isUrgent === true)
 
 /**
  * Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied, and no
- * copy is displaced.
+ * room is made.
  */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
-  findRoomy(search)
-  const mended = new Map<number, "tenant" | "domain" | "limit">()
-  const allowed = kinds.filter(({ isUrgent = false }) => isUrgent || search.layout.rules.onlyEmpties !== true)
-  for (const { cause, run } of allowed) {
-    if (cause === "limit" && isDrainAlone && isEmptying(search.layout)) continue
-    if (run === displaceForStranded && isDrainAlone) continue
-    for (const row of run(search) ?? []) {
-      const shard = Math.floor(row / search.layout.copies)
-      if (cause !== undefined && !mended.has(shard)) mended.set(shard, cause)
-    }
+  const { isRetry = false, layout } = search
+  const causes = new Map<number, "tenant" | "domain" | "limit">()
+  const chains = makeChains(layout)
+  /** Runs one kind of repair, with chains up to this depth. Returns whether a copy found no home. */
+  const isBlocked = ({ cause, run }: Repair, depth: number): boolean => {
+    let hasFailed = false
+    run(search, (row, accepts) => {
+      const shard = Math.floor(row / layout.copies)
+      if (depth > 0 && !isRetry && !chains.hasTriesLeft()) return false
+      const hasMoved = findHome(search, row, accepts) || (depth > 0 && chains.repair(row, depth, accepts))
+      if (hasMoved && cause !== undefined && !causes.has(shard)) causes.set(shard, cause)
+      hasFailed ||= !hasMoved
+      return hasMoved
+    })
+    return hasFailed
   }
-  return mended
+  findRoomy(search)
+  const onlyEmpties = layout.rules.onlyEmpties === true
+  let blocked = kinds.filter(
+    (kind) =>
+      (kind.isUrgent === true || !onlyEmpties) &&
+      !(kind.cause === "limit" && isDrainAlone && isEmptying(layout)) &&
+      isBlocked(kind, isRetry ? 1 : 0)
+  )
+  if (isDrainAlone || onlyEmpties || (layout.rules.limits ?? layout.rules.tenants) === undefined) return causes
+  // The shortest chains come first. A plan may hold only a part of a chain, and the next plan must continue it.
+  for (let depth = 1; depth <= depthMax && chains.hasTriesLeft(); depth++)
+    blocked = blocked.filter((kind) => isBlocked(kind, depth))
+  return causes
 }
 
 /**
  * Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before
  * small, up to `most`.
  */
-export const rehome = (search: Search, most = Infinity): void => {
+export const rehome = (search: Search, most = Infinity, move: Move = (row) => findHome(search, row)): void => {
   const { layout } = search
   for (const [count, row] of findHomeless(search).slice(0, most).entries()) {
     if (count % 1024 === 1023) findRoomy(search)
@@ -79,25 +98,24 @@ export const rehome = (search: Search, most = Infinity): void => {
     const heir = row % layout.copies === 0 ? leastFullHeir(search, row) : -1
     if (heir >= 0) handLead(layout, heir)
     if (heir >= 0 && isOrphan) continue
-    const moving = heir >= 0 ? heir : row
-    findHome(search, moving)
+    move(heir >= 0 ? heir : row)
   }
 }
 
-/** Moves the copy to its best home, if it has one. When the sampled nodes are all ruled out, it tries every node. */
-const findHome = (search: Search, row: number): void => {
-  let home = homeForRepair(search, row)
-  if (home < 0 && search.effort > 0) home = bestHome(search, row, Infinity)
-  if (home >= 0) place(search.layout, row, home)
+/**
+ * Moves the copy to its best home, if it has one. It takes a home that costs the shard a domain only if it finds no
+ * other. When the sampled nodes are all ruled out, it tries every node.
+ */
+const findHome = (search: Search, row: number, accepts?: (node: number) => boolean): boolean => {
+  const { layout } = search
+  const allows: typeof mayHold = accepts ? (_, __, node) => accepts(node) && mayStep(layout, row, node, true) : mayHold
+  const spreads: typeof mayHold = (_, __, node) => allows(layout, row, node) && keepsDomains(layout, row, node)
+  let home = layout.rules.levels.length > 0 ? mildestHome(search, row, spreads) : -1
+  if (home < 0) home = mildestHome(search, row, allows)
+  if (home < 0 && search.effort > 0) home = bestHome(search, row, Infinity, allows)
+  if (home >= 0) takeStep(layout, row, home)
+  return home >= 0
 }
-
-/** A repair takes a home that costs the shard a domain only if it finds no other. */
-const homeForRepair = (search: Search, row: number): number => {
-  const spread = search.layout.rules.levels.length > 0 ? mildestHome(search, row, maySpread) : -1
-  return spread >= 0 ? spread : mildestHome(search, row, mayHold)
-}
-
-const maySpread: typeof mayHold = (layout, row, node) => mayHold(layout, row, node) && keepsDomains(layout, row, node)
 
 /** The best of the allowed homes that have the lowest penalty. */
 const mildestHome = (search: Search, row: number, allows: typeof mayHold): number => {
@@ -114,7 +132,7 @@ const mildestHome = (search: Search, row: number, allows: typeof mayHold): numbe
  * Adds copies to the shards that have fewer than they want. The first copy leads, so a shard whose leader has no home
  * gets none.
  */
-const addMissing = (search: Search): void => {
+const addMissing = (search: Search, move: Move): void => {
   const { layout } = search
   if (layout.rules.wanted === undefined) return
   let added = 0
@@ -122,7 +140,7 @@ const addMissing = (search: Search): void => {
     if (layout.home[row]! >= 0 || missingCopies(layout, Math.floor(row / layout.copies)) <= 0) continue
     if (layout.home[row - (row % layout.copies)]! < 0) continue
     if (added++ % 1024 === 0) findRoomy(search)
-    findHome(search, row)
+    move(row)
   }
 }
 
@@ -165,97 +183,76 @@ const leastFullHeir = ({ layout }: Search, leading: number): number => {
 }
 
 /** Brings the leading copies of pinned shards to their nodes. */
-const followPins = ({ layout }: Search): void => {
+const followPins = ({ layout }: Search, move: Move): void => {
   const { copies, home, open, rules } = layout
-  for (const [shard, node] of rules.pins) {
+  for (const [shard, pin] of rules.pins) {
     const leading = shard * copies
-    if (node < 0 || open[node] === 0 || home[leading] === node) continue
+    if (pin < 0 || open[pin] === 0 || home[leading] === pin) continue
     if (home[leading]! < 0 && rules.leavesOrphans === true) continue
-    const there = home.subarray(leading, leading + copies).indexOf(node)
-    if (there > 0 && mayLead(layout, leading + there)) handLead(layout, leading + there)
-    else if (mayHold(layout, leading, node)) place(layout, leading, node)
+    const bring = (row: number): boolean => {
+      if (!mayStep(layout, row, pin, true)) return move(row, (node) => node === pin)
+      takeStep(layout, row, pin)
+      return true
+    }
+    // If a follower fills the pin's failure domain, that copy moves, and then takes the lead.
+    const level = rules.levels.findLast((one) => isCrowded(layout, one, leading, pin))
+    const rival = home
+      .subarray(leading, leading + copies)
+      .findLastIndex((node) => level !== undefined && level.domainOf[node] === level.domainOf[pin])
+    if (rival <= 0 || copyOn(layout, leading, pin) >= 0 || bring(leading + rival)) bring(leading)
   }
 }
 
-/** Moves copies off nodes where their tenant does not allow them; returns which. */
-const obeyTenants = (search: Search): ReadonlyArray<number> => {
+/** Moves copies off nodes where their tenant does not allow them. */
+const obeyTenants = (search: Search, move: Move): void => {
   const { layout } = search
   const { home, rules } = layout
-  if (rules.tenants === undefined) return []
-  const moved: Array<number> = []
+  if (rules.tenants === undefined) return
   search.effort -= home.length
-  for (let row = 0; row < home.length; row++) {
-    if (home[row]! < 0 || tenantAllows(layout, row, home[row]!)) continue
-    const better = homeForRepair(search, row)
-    if (better < 0) continue
-    place(layout, row, better)
-    moved.push(row)
-  }
-  return moved
+  for (let row = 0; row < home.length; row++) if (home[row]! >= 0 && !tenantAllows(layout, row, home[row]!)) move(row)
 }
 
-/**
- * Moves copies out of domains that hold more of a shard than they should, where a better domain has a node for them;
- * returns which.
- */
-const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
+/** Moves copies out of domains that hold more of a shard than they should. */
+const spreadOverDomains = (search: Search, move: Move): void => {
   const { layout } = search
   const { home, rules } = layout
-  const moved: Array<number> = []
   for (const level of rules.levels) {
     search.effort -= home.length * layout.copies
     for (let row = 0; row < home.length; row++) {
-      const node = home[row]!
-      if (node < 0 || !isCrowded(layout, level, row, node) || isAtPin(layout, row)) continue
-      const better = leastCrowded(search, level, row)
-      if (better < 0) continue
-      place(layout, row, better)
-      moved.push(row)
+      if (home[row]! < 0 || !isCrowded(layout, level, row, home[row]!) || isAtPin(layout, row)) continue
+      move(row, (node) => copyOn(layout, row, node) < 0 && !isCrowded(layout, level, row, node))
     }
   }
-  return moved
-}
-
-const leastCrowded = (search: Search, level: DomainLevel, row: number): number => {
-  const { layout } = search
-  if (layout.rules.penalty !== undefined)
-    return mildestHome(search, row, (_, __, node) => !isCrowded(layout, level, row, node) && mayHold(layout, row, node))
-  let best = -1
-  let least = Infinity
-  for (const node of candidates(search, repairSamples)) {
-    if (isCrowded(layout, level, row, node) || !mayHold(layout, row, node)) continue
-    const ratio = fullnessWith(layout, node, row, 1)
-    if (ratio >= least) continue
-    least = ratio
-    best = node
-  }
-  return best
 }
 
 /**
- * Takes copies off nodes that carry more than their limit, small ones first: what is over a limit is seldom much.
- * Returns which.
+ * Takes load off nodes that carry more than their limit. Small copies go first, because what is over a limit is seldom
+ * much. A leader may hand over instead, if following costs less.
  */
-const respectLimits = (search: Search): ReadonlyArray<number> => {
-  const { layout } = search
-  const { dimensions, load, nodes, rules } = layout
+const respectLimits = (search: Search, move: Move): void => {
+  const { isRetry = false, layout } = search
+  const { dimensions, follow, home, load, rules, shareOfAll } = layout
   const { limits } = rules
-  const moved: Array<number> = []
-  if (limits === undefined) return moved
-  for (let node = 0; node < nodes; node++) {
-    for (let d = 0; d < dimensions; d++) {
-      const index = node * dimensions + d
-      if (load[index]! <= limits[index]!) continue
-      const loadIn = (row: number): number => loadsOf(layout, row)[firstLoadOf(layout, row) + d]!
-      const rows = copiesAt(layout, node).toSorted((a, b) => loadIn(a) - loadIn(b) || a - b)
-      for (const row of rows) {
-        if (load[index]! <= limits[index]!) break
-        const home = loadIn(row) > 0 && !isAtPin(layout, row) ? homeForRepair(search, row) : -1
-        if (home < 0) continue
-        place(layout, row, home)
-        moved.push(row)
-      }
-    }
+  if (limits === undefined) return
+  /** The copy's load in the dimensions in which the node is over its limit. */
+  const excessBy = (row: number, node: number, loads = loadsOf(layout, row)): number => {
+    let sum = 0
+    for (let d = 0, index = node * dimensions; d < dimensions; d++, index++)
+      if (load[index]! > limits[index]!) sum += loads[firstLoadOf(layout, row) + d]! * shareOfAll[d]!
+    return sum
   }
-  return moved
+  const over = new Set(
+    [...limits.keys()].filter((at) => load[at]! > limits[at]!).map((at) => Math.floor(at / dimensions))
+  )
+  const ranked = [...over].flatMap((node) =>
+    Array.from(copiesAt(layout, node), (row) => ({
+      row,
+      node,
+      rank: excessBy(row, node) * (isRetry ? -(1000 + randomBelow(search, 1000)) : 1)
+    }))
+  )
+  for (const { node, row } of ranked.toSorted((a, b) => a.rank - b.rank || a.row - b.row)) {
+    if (home[row] !== node || excessBy(row, node) === 0 || isAtPin(layout, row)) continue
+    move(row, (to) => copyOn(layout, row, to) < 0 || excessBy(row, node) > excessBy(row, node, follow))
+  }
 }

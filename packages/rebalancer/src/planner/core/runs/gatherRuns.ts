@@ -6,16 +6,14 @@
  * shards carry it.
  */
 import { fillEmpty } from "../balance/fill.ts"
-import { excessOf } from "../balance/progress.ts"
 import { relieve } from "../balance/relieve.ts"
 import { shed } from "../balance/shed.ts"
-import { unease } from "../balance/trigger.ts"
-import { isEmptying } from "../model/isEmptying.ts"
-import { type Layout, place, restore, type Standing, standingOf } from "../model/layout.ts"
+import { totalDeviation } from "../balance/trigger.ts"
+import { isEmptying, type Layout, place, restore, type Standing, standingOf } from "../model/layout.ts"
 import { mayHold } from "../model/rules.ts"
 import { bestHome, type Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
-import { countMisplaced } from "../model/unmet.ts"
+import { countMisplaced, excessOf } from "../model/unmet.ts"
 import { type Mended, repair } from "../repair/repair.ts"
 import { bestRun, type Flow } from "./bestRun.ts"
 
@@ -188,7 +186,7 @@ const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean)
     ? added + Math.max(0, after - Math.max(before, usualRangesPerNode * nodes)) ** 2 / nodes
     : added * (1 + Math.max(0, added) / (cheapRangesPerNode * nodes))
   const moves = home.reduce((sum, node, shard) => (node === start[shard] ? sum : sum + (cost?.[shard] ?? 1)), 0)
-  return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + excessOf(layout, load)))
+  return moves + rangeCost * (ranges + rangesPerShare * (totalDeviation(layout, settings) + excessOf(layout, load)))
 }
 
 const countRanges = (homes: Layout["home"]): number =>

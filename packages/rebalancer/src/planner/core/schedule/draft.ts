@@ -2,18 +2,17 @@
  * Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller
  * steps that do.
  */
-import { type Imbalance, isProgress, rounding } from "../balance/progress.ts"
-import type { Decided } from "../explain/describePlan.ts"
+import { type Imbalance, rounding } from "../balance/progress.ts"
 import { type Layout, restore, standingOf } from "../model/layout.ts"
-import type { MoveCause } from "../model/plan.ts"
+import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import type { ClusterSnapshot } from "../model/snapshot.ts"
-import { countMisplaced, findStranded } from "../model/unmet.ts"
+import { countMisplaced, excessOf, findStranded } from "../model/unmet.ts"
 import type { Unsettled } from "../model/unsettled.ts"
 import { type Mended, repair, repairs, urgentRepairs } from "../repair/repair.ts"
 import { netMoves } from "./netMoves.ts"
-import { type Allowance, loadAfter, schedule } from "./schedule.ts"
+import { type Allowance, loadAfter, type Schedule, schedule } from "./schedule.ts"
 
 /** What the drafts of one plan share. Searches change `layout`, and `before` stays as the drops leave it. */
 export interface Task {
@@ -25,6 +24,8 @@ export interface Task {
   readonly imbalance: Imbalance
   /** Balances with steps that need no other step. */
   readonly balanceSingly: (search: Search) => void
+  /** Finds one chain of steps that lowers the fullest node. */
+  readonly balanceByChain: (search: Search) => void
 }
 
 /** Why the search moved the copies, and whether it gathered them into runs. */
@@ -33,10 +34,17 @@ interface SearchOutcome {
   readonly hasRuns?: boolean
 }
 
-type Draft = Pick<Decided, "causeOf" | "scheduled">
+/** The moves of one plan. */
+interface Draft {
+  readonly scheduled: Schedule
+  readonly causeOf: (shard: number, from: number) => MoveCause
+}
+
+/** What a plan does, and what it leaves. */
+export type Decided = Draft & Pick<ExplainedPlan, "remaining" | "stranded">
 
 /** The moves towards `layout`, as the search has left it. It may change `layout` again. */
-export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
+export const draftPlan = (task: Task, searched: SearchOutcome): Decided => {
   const { layout, snapshot } = task
   if ((snapshot.failed?.length ?? 0) === 0) return draftInOrder(task, searched)
   const found = standingOf(layout)
@@ -47,7 +55,7 @@ export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "d
   return draftInOrder({ ...task, snapshot: { ...snapshot, failed: [] } }, searched)
 }
 
-const draftInOrder = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
+const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
   const { before, layout, snapshot, unsettled } = task
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
@@ -62,7 +70,7 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Omit<Decided, "drops
     : { ...draft, remaining: Math.max(0, count - made), stranded }
 }
 
-type Drafted = Omit<Task, "balanceSingly" | "imbalance">
+type Drafted = Omit<Task, "balanceByChain" | "balanceSingly" | "imbalance">
 
 /** The moves towards `layout` that are possible and that one plan may hold. */
 export const draftOf = (
@@ -100,6 +108,16 @@ const causesIn =
     return cause === undefined || cause === "limit" ? "balance" : cause
   }
 
+/** Whether the moves give a copy a home that it needs, take load from above a limit, or improve the balance. */
+const isProgress = (before: Layout, { load, moves, order }: Schedule, imbalance: Imbalance): boolean => {
+  if (order.some((index) => before.closing[moves.from[index]!] !== 0)) return true
+  if (excessOf(before, load) < excessOf(before, before.load) - rounding) return true
+  const after = { ...before, load }
+  let gain = 0
+  for (let node = 0; node < before.nodes; node++) gain += imbalance(before, node) - imbalance(after, node)
+  return gain > rounding
+}
+
 /** A whole plan that puts copies where they belong is useful, whatever it does to the balance. */
 const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
   isProgress(before, scheduled, imbalance) ||
@@ -130,7 +148,7 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
   return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
-/** One kind of repair alone, or else moves that each improve the balance. */
+/** One kind of repair alone, or else moves that each improve the balance, or else one chain that does. */
 const draftStepwise = (task: Task): Draft => {
   const { balanceSingly, before, imbalance, layout, settings } = task
   for (const kind of repairs) {
@@ -143,10 +161,16 @@ const draftStepwise = (task: Task): Draft => {
   // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its third will go to the
   // empty node d, balancing must not fill d meanwhile.
   if (task.unsettled.shards.size > 0) repair(search, false, urgentRepairs)
+  const repaired = standingOf(layout)
   balanceSingly(search)
-  return draftOf(
+  const singles = draftOf(
     task,
     { mended: new Map() },
     (from, to, nodes) => nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
   )
+  if (singles.scheduled.order.length > 0) return singles
+  restore(layout, repaired)
+  task.balanceByChain(search)
+  const chain = draftOf(task, { mended: new Map() })
+  return isProgress(before, chain.scheduled, imbalance) && startsWell(task, chain) ? chain : singles
 }

@@ -2,8 +2,8 @@
  * Checks tenants, failure domains and penalties for each move of a plan. The search has checked its own steps, but a
  * plan merges and reorders them.
  */
-import { handLead, type Layout, place, standingOf } from "../model/layout.ts"
-import { mayBalance, mayHold } from "../model/rules.ts"
+import { type Layout, standingOf, takeStep } from "../model/layout.ts"
+import { mayStep } from "../model/rules.ts"
 import type { NetMoves } from "./netMoves.ts"
 
 export interface Rehearsal {
@@ -24,21 +24,9 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
     guests: guests.map(() => []),
     rules: { ...rules, limits: undefined }
   }
-  /** The copy that moves, or that takes the lead. */
-  const rowOf = (index: number): number => {
-    const node = moves.isHandOver[index] === 1 ? moves.to[index]! : moves.from[index]!
-    return layout.home.indexOf(node, moves.shard[index]! * copies)
-  }
+  const rowOf = (index: number): number => layout.home.indexOf(moves.from[index]!, moves.shard[index]! * copies)
   return {
-    allows: (index, isRepair) => {
-      if (moves.isHandOver[index] === 1) return true
-      const row = rowOf(index)
-      const to = moves.to[index]!
-      return isRepair ? mayHold(layout, row, to) : mayBalance(layout, row, to)
-    },
-    make: (index) => {
-      if (moves.isHandOver[index] === 1) handLead(layout, rowOf(index))
-      else place(layout, rowOf(index), moves.to[index]!)
-    }
+    allows: (index, isRepair) => mayStep(layout, rowOf(index), moves.to[index]!, isRepair),
+    make: (index) => takeStep(layout, rowOf(index), moves.to[index]!)
   }
 }

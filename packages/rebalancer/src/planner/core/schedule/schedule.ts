@@ -2,7 +2,7 @@
  * Orders the moves. Repairs come first, and then whatever relieves the node that is fullest at that moment, so that a
  * truncated plan is still a good one. The moves of one wave may run concurrently.
  */
-import { fullness, type Layout } from "../model/layout.ts"
+import { fullness, type Layout, type Loads } from "../model/layout.ts"
 import { largestFirst } from "../model/ranking.ts"
 import type { Unsettled } from "../model/unsettled.ts"
 import { arrange, type NetMoves } from "./netMoves.ts"
@@ -44,9 +44,6 @@ export interface Allowance {
   /** Whether a shard moves off this node for another reason than balance: such moves come first. */
   readonly isRepair: (shard: number, from: number) => boolean
 }
-
-/** A plan in the making: loads as they are once the moves so far are done. */
-export type Loads = Pick<Layout, "dimensions" | "load" | "perShare">
 
 const copyOf = ({ dimensions, load, perShare }: Loads): Loads => ({
   dimensions,
@@ -160,7 +157,11 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
  * Repairs, with their handovers first. Then moves by how full their source still is when their turn comes; each source
  * gives its largest first.
  */
-const inOrder = (progress: Loads, moves: NetMoves, { failed = [], hasRuns, isRepair }: Allowance): Uint32Array => {
+const inOrder = (
+  progress: Loads,
+  moves: NetMoves,
+  { before, failed = [], hasRuns, isRepair }: Allowance
+): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)
@@ -170,11 +171,13 @@ const inOrder = (progress: Loads, moves: NetMoves, { failed = [], hasRuns, isRep
     urgencies[rank] = fullnessAt(progress, moves.from[first]!)
     takeOff(progress, moves, first)
   }
+  // Under limits, large repairs go first: small ones would scatter the room that they need.
+  const isBySize = hasRuns !== true && before?.rules.limits !== undefined
   const most = urgencies.reduce((a, b) => Math.max(a, b), 0)
   for (let rank = 0; rank < firsts.length; rank++) {
     const first = firsts[rank]!
     if (isRepair(moves.shard[first]!, moves.from[first]!))
-      urgencies[rank] = (2 * most + 1) * (1 + moves.isHandOver[first]!)
+      urgencies[rank] = (2 * most + 1 + (isBySize ? Math.min(1, sizes[rank]!) / 2 : 0)) * (1 + moves.isHandOver[first]!)
   }
   const ordered = new Uint32Array(moves.count)
   let count = 0

@@ -1,0 +1,180 @@
+/**
+ * Makes room where no single step helps. Any number of copies may leave a node for one that has to arrive, and each of
+ * them may need room in turn.
+ *
+ * Suppose that all limits are 117. n7 holds 65 and 74, n8 holds 41 and many tiny shards, and the other nodes have room
+ * only for tiny ones. Then tiny shards leave n8 until the 65 fit there. Balancing uses the same search, with a ceiling
+ * that every node of the chain must end below.
+ *
+ * Each step is allowed at its turn, and no shard takes two. A limit holds at every moment, so the room is made before
+ * the copy arrives. A ceiling holds only in the end, so copies may also go back to the node that the large one has
+ * left.
+ */
+import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, takeStep } from "../model/layout.ts"
+import { copyOn, mayStep, repairPenalty } from "../model/rules.ts"
+
+/** How many nodes in a row may make room for each other. */
+export const depthMax = 3
+
+/** A cluster that is really full repeats this search in every plan, so the search has a small budget of its own. */
+const triesMax = 30_000
+
+/** A chain for balance is of use only as a whole, so it must fit into the plan of a small cluster. */
+const balancingStepsMax = 10
+
+/** Each search either succeeds, or leaves the layout as it was. */
+export const makeChains = (layout: Layout) => {
+  const { copies, dimensions, follow, guests, home, load, nodes, perShare, rules, start, tenantCopies } = layout
+  const { limits, tenants } = rules
+  /** The same rules without those that making room can satisfy. */
+  const roomy: Layout = {
+    ...layout,
+    rules: {
+      ...rules,
+      limits: undefined,
+      tenants: tenants && { ...tenants, perNodeMax: tenants.perNodeMax.map(() => Infinity) }
+    }
+  }
+  /** `listed` has the numbers of guests of both nodes before the step. */
+  const steps: Array<{ row: number; from: number; to: number; isCopy: boolean; listed: readonly [number, number] }> = []
+  /** The shards that are waiting for their room. */
+  const waiting = new Set<number>()
+  let tries = triesMax
+  let ceiling = Infinity
+
+  const shardOf = (row: number): number => Math.floor(row / copies)
+  const tenantOf = (row: number): number => tenants?.ofShard[shardOf(row)] ?? -1
+
+  /** The load that a step shifts. A handover leaves the load of a follower behind. */
+  const shifted = (row: number, d: number, isCopy: boolean): number => {
+    const index = firstLoadOf(layout, row) + d
+    return loadsOf(layout, row)[index]! - (isCopy ? 0 : follow[index]!)
+  }
+
+  /**
+   * What must leave the node, in fair shares, so that it has room for `row` or, with -1, is below the ceiling. A copy
+   * too many of the row's tenant counts as 1. With `gone`, it is what would be left without that copy.
+   */
+  const lackAt = (node: number, row: number, gone = -1): number => {
+    const isCopy = row >= 0 && copyOn(layout, row, node) < 0
+    const tenant = isCopy ? tenantOf(row) : -1
+    const seats = tenant < 0 ? 1 : tenants!.perNodeMax[tenant]! - tenantCopies[tenant * nodes + node]!
+    let lack = Math.max(0, 1 - seats - (gone >= 0 && tenantOf(gone) === tenant ? 1 : 0))
+    for (let d = 0, index = node * dimensions; d < dimensions; d++, index++) {
+      const added = row < 0 ? 0 : shifted(row, d, isCopy)
+      const left = load[index]! + added - (gone < 0 ? 0 : shifted(gone, d, true))
+      if (row < 0) lack += Math.max(0, left * perShare[index]! - ceiling)
+      else if (limits && added > 0) lack += Math.max(0, left - limits[index]!) * perShare[index]!
+    }
+    return lack
+  }
+
+  /** How full the step would make the node. */
+  const fullnessAfter = (row: number, node: number): number => {
+    const isCopy = copyOn(layout, row, node) < 0
+    let most = 0
+    for (let d = 0, index = node * dimensions; d < dimensions; d++, index++)
+      most = Math.max(most, (load[index]! + shifted(row, d, isCopy)) * perShare[index]!)
+    return most
+  }
+
+  const undoTo = (count: number): false => {
+    for (const { from, listed, row, to } of steps.splice(count).toReversed()) {
+      takeStep(layout, row, from)
+      guests[to]!.length = listed[1]
+      if (from >= 0) guests[from]!.length = listed[0]
+    }
+    return false
+  }
+
+  /** A resting copy gives way only if this plan moves it anyway. */
+  const mayGiveWay = (row: number): boolean => {
+    const shard = shardOf(row)
+    return (
+      !rules.pins.has(shard) &&
+      // Such a move would change which nodes the tenant's other copies may use.
+      (tenants?.nodesMax[tenantOf(row)] ?? Infinity) === Infinity &&
+      (rules.resting[shard] === 0 || !start.subarray(shard * copies, (shard + 1) * copies).includes(home[row]!)) &&
+      !waiting.has(shard) &&
+      steps.every((step) => shardOf(step.row) !== shard)
+    )
+  }
+
+  /** Takes the copy's load to a node that `accepts` it. Without `accepts`, the step only gives way. */
+  const settle = (row: number, depth: number, accepts?: (node: number) => boolean): boolean => {
+    if ((tries -= nodes) <= 0 || (ceiling < Infinity && steps.length + waiting.size >= balancingStepsMax)) return false
+    const isRepair = accepts !== undefined
+    const targets = []
+    for (let node = 0; node < nodes; node++) {
+      const after = fullnessAfter(row, node)
+      const lack = lackAt(node, row) + Math.max(0, after - ceiling)
+      if ((lack > 0 && depth === 0) || accepts?.(node) === false || !mayStep(roomy, row, node, isRepair)) continue
+      targets.push({ node, lack, after, penalty: isRepair ? repairPenalty(layout, row, node) : 0 })
+    }
+    if (targets.length === 0) return false
+    const count = steps.length
+    waiting.add(shardOf(row))
+    const hasSettled = targets
+      .toSorted((a, b) => a.penalty - b.penalty || a.lack - b.lack || a.after - b.after)
+      .some(({ node }) => {
+        if (!clear(node, row, depth - 1)) return false
+        if (!mayStep(layout, row, node, isRepair)) return undoTo(count)
+        const from = home[row]!
+        const isCopy = copyOn(layout, row, node) < 0
+        steps.push({ row, from, to: node, isCopy, listed: [guests[from]?.length ?? 0, guests[node]!.length] })
+        takeStep(layout, row, node)
+        return clear(node, -1, depth - 1) || undoTo(count)
+      })
+    waiting.delete(shardOf(row))
+    return hasSettled
+  }
+
+  /** Makes room for `row` on the node or, with -1, brings the node below the ceiling. Short chains come first. */
+  const clear = (node: number, row: number, depth: number): boolean => {
+    for (let reach = 0; reach <= depth; reach++) if (sendAway(node, row, reach)) return true
+    return lackAt(node, row) === 0
+  }
+
+  /** The copies that help most leave first, and of those the smallest. */
+  const sendAway = (node: number, row: number, depth: number): boolean => {
+    const count = steps.length
+    for (let lack = lackAt(node, row); lack > 0; lack = lackAt(node, row)) {
+      const helpers = []
+      let possible = 0
+      for (const other of tries <= 0 ? [] : copiesAt(layout, node)) {
+        const help = lack - lackAt(node, row, other)
+        tries--
+        if (help <= 0 || !mayGiveWay(other)) continue
+        helpers.push({ other, help, left: fullnessWith(layout, node, other, -1) })
+        possible += help
+      }
+      helpers.sort((a, b) => b.help - a.help || b.left - a.left)
+      const before = steps.length
+      const hasHelped =
+        possible >= lack * (1 - 1e-9) &&
+        helpers.some(({ other }) => settle(other, depth) && (lackAt(node, row) < lack || undoTo(before)))
+      if (!hasHelped) return undoTo(count)
+    }
+    return true
+  }
+
+  return {
+    hasTriesLeft: (): boolean => tries > 0,
+    /** Takes the copy's load to a node that `accepts` it, by default one without a copy. */
+    repair: (row: number, depth: number, accepts = (node: number) => copyOn(layout, row, node) < 0): boolean => {
+      steps.length = 0
+      return settle(row, depth, accepts)
+    },
+    /** Brings the node down to `ratio`, if that gains at least what `priceOf` asks for the moved copies together. */
+    lower: (node: number, ratio: number, priceOf: (row: number, from: number) => number): boolean => {
+      const before = fullness(layout, node)
+      steps.length = 0
+      ceiling = ratio
+      if (!clear(node, -1, depthMax - 1)) return false
+      const gain = before - Math.max(...steps.flatMap(({ from, to }) => [fullness(layout, from), fullness(layout, to)]))
+      return (
+        gain >= steps.reduce((sum, { from, isCopy, row }) => sum + (isCopy ? priceOf(row, from) : 0), 0) || undoTo(0)
+      )
+    }
+  }
+}
