@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system
- * NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
- * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--seed N] [--scenario NAME]...
+ * [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints
+ * its tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
 
@@ -10,7 +10,7 @@ import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
 
 import { benchmarks } from "./benchmarks.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--seed N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -23,6 +23,7 @@ const readCommand = () => {
         full: { type: "boolean", default: false },
         idle: { type: "boolean", default: false },
         rounds: { type: "string" },
+        seed: { type: "string" },
         seconds: { type: "string" },
         scenario: { type: "string", multiple: true, default: [] },
         system: { type: "string", multiple: true, default: [] },
@@ -36,12 +37,13 @@ const readCommand = () => {
     const name = positionals.join(" ")
     const benchmark = benchmarks[name]
     if (benchmark === undefined) return `no benchmark "${name}"`
-    const { checkout, full, groups, idle, json, nodes, rounds, scenario, seconds, system } = values
+    const { checkout, full, groups, idle, json, nodes, rounds, scenario, seconds, seed, system } = values
     const options = {
       full,
       idle,
       rounds: rounds === undefined ? undefined : wholeNumber("rounds", rounds),
       seconds: seconds === undefined ? undefined : wholeNumber("seconds", seconds),
+      seed: seed === undefined ? undefined : wholeNumber("seed", seed),
       scenarios: scenario,
       systems: system,
       checkouts: checkout,

@@ -13,6 +13,7 @@ import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
 import { timingTable } from "./harness/timingTable.ts"
 import { idleBenchmark, idleTable } from "./idle/idleBenchmark.ts"
 import { importBenchmark } from "./imports/importBenchmark.ts"
+import { judgeBenchmark } from "./judge/judgeBenchmark.ts"
 import { leadBenchmark } from "./lead/leadBenchmark.ts"
 import { localityBenchmark } from "./locality/localityBenchmark.ts"
 import { localityTables } from "./locality/localityTables.ts"
@@ -39,6 +40,8 @@ export interface BenchmarkOptions {
   readonly rounds: number | undefined
   /** Length of a window of rest in s, where there is one; undefined for as long as `full` says. */
   readonly seconds: number | undefined
+  /** The first seed, where the inputs are random. */
+  readonly seed?: number | undefined
   /** Names of scenarios, where there are some; none for all. */
   readonly scenarios: ReadonlyArray<string>
   /** Names of the systems to compare, where they can be chosen; none for all. */
@@ -84,6 +87,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   },
   executable: ({ rounds = 15, seconds = 20 }) => executableBenchmark(rounds, seconds),
   import: ({ checkouts, rounds = 11 }) => importBenchmark(rounds, checkouts),
+  judge: ({ checkouts, rounds = 1000, seed = 1 }) => judgeBenchmark(rounds, seed, checkouts),
   lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),
   locality: ({ full }) => {
     const { broken, ...data } = localityBenchmark(full)

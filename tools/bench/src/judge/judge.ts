@@ -1,0 +1,69 @@
+/** Lets a planner plan until it rests, checks each plan, and compares the result with an exact solver's. */
+import type * as Rebalancer from "@coterie/rebalancer"
+
+import { checkReasons } from "./checkReasons.ts"
+import { checkSteps, type Demand } from "./checkSteps.ts"
+import { brokenRules, type Cluster, fullest, penaltyOf } from "./Cluster.ts"
+import { type Option, randomCluster } from "./randomCluster.ts"
+import { solve } from "./solve.ts"
+
+export type Planner = Pick<typeof Rebalancer, "makeSnapshot" | "planShards">
+
+export interface Verdict {
+  readonly seed: number
+  readonly options: ReadonlyArray<Option>
+  /** `nothing` if no placement keeps all rules, or if the solver has not decided. */
+  readonly judged: "balance" | "rules" | "nothing"
+  /** What the solver does better. */
+  readonly miss?: string
+  /** The sentences of the manual that did not hold. */
+  readonly findings: ReadonlyArray<string>
+  readonly moves: number
+}
+
+const plansMax = 100
+
+/** The fullest node may be this much above its fair share, or above the solver's fullest node. */
+const tolerance = 1.1
+
+export const judge = (planner: Planner, seed: number): Verdict => {
+  const { cluster: start, options } = randomCluster(seed)
+  const findings = new Set<string>()
+  const { cluster, moves } = planUntilRest(planner, start, seed, (holds, otherwise) => holds || findings.add(otherwise))
+  const verdict = { seed, options, findings: [...findings], moves }
+  const broken = brokenRules(cluster)
+  const judged = options.includes("sizes") || options.includes("penalties") ? "rules" : "balance"
+  const ratio = fullest(cluster)
+  if (broken.length === 0 && (judged === "rules" || ratio <= tolerance)) return { ...verdict, judged }
+  const solved = solve(start, broken.length > 0 ? Infinity : ratio / tolerance - 1e-6)
+  if (typeof solved === "string")
+    return { ...verdict, judged: solved === "impossible" && broken.length === 0 ? judged : "nothing" }
+  if (brokenRules(solved).length > 0) throw new Error(`seed ${seed}: the solver's placement breaks a rule`)
+  if (broken.length > 0) return { ...verdict, judged, miss: `stays broken: ${broken.join(", ")}` }
+  // Load that leaves a suspect node changes the fair shares, so the solver's placement is measured again.
+  if (ratio <= tolerance * fullest(solved)) return { ...verdict, judged }
+  return { ...verdict, judged, miss: `the fullest node has ${ratio.toFixed(2)}, not ${fullest(solved).toFixed(2)}` }
+}
+
+export const planUntilRest = ({ makeSnapshot, planShards }: Planner, start: Cluster, seed: number, demand: Demand) => {
+  const limits = { maxMoves: 10, movesPerNode: seed % 4 === 0 ? 2 : 256 }
+  const settings: Parameters<typeof planShards>[1] = {
+    ...limits,
+    penaltyOf: start.shards[0]?.penalties && (({ shard, to }) => penaltyOf(start, shard, to))
+  }
+  let cluster = start
+  let moves = 0
+  for (let round = 0; round < plansMax; round++) {
+    const plan = planShards(makeSnapshot(cluster), settings)
+    if (round === 0)
+      demand(plan.id === planShards(makeSnapshot(cluster), settings).id, "two plans for one input differ")
+    if (plan.moves.length + (plan.drops?.length ?? 0) === 0) {
+      checkReasons(cluster, plan, demand)
+      return { cluster, moves }
+    }
+    cluster = checkSteps(cluster, plan, limits, demand)
+    moves += plan.moves.length
+  }
+  demand(false, "the plans do not come to an end")
+  return { cluster, moves }
+}

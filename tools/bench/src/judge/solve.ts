@@ -1,0 +1,100 @@
+/**
+ * Asks HiGHS for a placement that keeps every rule. The solver chooses only the end state, so it may find one that no
+ * series of legal steps reaches. That counts against the planner too.
+ *
+ * `x_S_N` is 1 if shard S has a replica on node N, and `l_S_N` if that replica leads.
+ */
+import loadHighs, { type Highs } from "highs"
+
+import {
+  activeIn,
+  at,
+  type Cluster,
+  fairShare,
+  faultsOf,
+  isLeaving,
+  isOverLimit,
+  levelsOf,
+  penaltyOf,
+  perDomainMax,
+  pinOf,
+  suits,
+  wantedOf
+} from "./Cluster.ts"
+
+// The package's declarations describe its CommonJS form, in which the loader is one level deeper.
+const highs = await (loadHighs as unknown as () => Promise<Highs>)()
+
+/** A number of branches ends the search at the same point on every machine, which a time would not. */
+const branchesMax = 300
+
+/** A placement in which no active node is above `ratioMax` fair shares, or why there is none. */
+export const solve = (cluster: Cluster, ratioMax = Infinity): Cluster | "impossible" | "undecided" => {
+  const { nodes, shards } = cluster
+  const rows = [...shardRows(cluster), ...tenantRows(cluster), ...loadRows(cluster, ratioMax)]
+  const names = new Set(rows.join(" ").match(/\b[xlu]_\w+/g))
+  const model = `Minimize\n 0 x_0_n0\nSubject To\n${rows.join("\n")}\nBinary\n${[...names].join("\n")}\nEnd`
+  const solution = highs.solve(model, { mip_max_nodes: branchesMax })
+  if (solution.Status === "Infeasible") return "impossible"
+  if (solution.Status !== "Optimal") return "undecided"
+  const chosen = (kind: string, shard: number) =>
+    nodes.map(({ id }) => id).filter((id) => (solution.Columns[`${kind}_${shard}_${id}`]?.Primal ?? 0) > 0.5)
+  const replicasOf = (shard: number) => [...new Set([...chosen("l", shard), ...chosen("x", shard)])]
+  return { ...cluster, shards: shards.map((shard, index) => Object.assign({}, shard, { replicas: replicasOf(index) })) }
+}
+
+const total = (kind: string, shards: ReadonlyArray<number>, nodes: ReadonlyArray<{ readonly id: string }>): string =>
+  shards.flatMap((shard) => nodes.map(({ id }) => `${kind}_${shard}_${id}`)).join(" + ")
+
+function* shardRows(cluster: Cluster) {
+  for (const [index, shard] of cluster.shards.entries()) {
+    const faults = faultsOf(cluster, index)
+    const pin = pinOf(cluster, index)
+    yield `${total("x", [index], cluster.nodes)} = ${wantedOf(shard)}`
+    yield `${total("l", [index], cluster.nodes)} = 1`
+    if (pin !== undefined) yield `l_${index}_${pin} = 1`
+    for (const level of levelsOf(cluster))
+      for (const domain of level) yield `${total("x", [index], domain)} <= ${perDomainMax(level, wantedOf(shard))}`
+    for (const node of cluster.nodes) {
+      const holds = `x_${index}_${node.id}`
+      const leads = `l_${index}_${node.id}`
+      const isThere = shard.replicas.includes(node.id)
+      const isActive = node.condition === "active"
+      // Only a repair may pay a penalty, move a pinned shard, or take a replica from a suspect or joining node.
+      const needsRepair = faults.length > 0 || shard.replicas.some((id) => isOverLimit(cluster, id))
+      const mayArrive = isActive && penaltyOf(cluster, index, node.id) <= (needsRepair ? Number.MAX_VALUE : 0)
+      const isBarred = isLeaving(node) || !suits(cluster, index, node) || (!isThere && !mayArrive)
+      const mustStay = isThere && faults.length === 0 && !isOverLimit(cluster, node.id)
+      yield `${leads} - ${holds} <= 0`
+      if (isBarred) yield `${holds} = 0`
+      else if (mustStay && (!isActive || pin !== undefined)) yield `${holds} = 1`
+      if (isActive) continue
+      if (shard.replicas[0] !== node.id) yield `${leads} = 0`
+      else if (mustStay) yield `${leads} = 1`
+    }
+  }
+}
+
+function* tenantRows({ nodes, tenants }: Cluster) {
+  for (const [index, { nodesMax, perNodeMax, shards }] of tenants.entries()) {
+    if (perNodeMax !== undefined) for (const node of nodes) yield `${total("x", shards, [node])} <= ${perNodeMax}`
+    if (nodesMax === undefined) continue
+    yield `${total("u", [index], nodes)} <= ${nodesMax}`
+    for (const shard of shards) for (const { id } of nodes) yield `x_${shard}_${id} - u_${index}_${id} <= 0`
+  }
+}
+
+function* loadRows(cluster: Cluster, ratioMax: number) {
+  for (const node of cluster.nodes) {
+    for (const d of cluster.dimensions.keys()) {
+      const share = activeIn(cluster).includes(node) ? ratioMax * fairShare(cluster, node.id, d) : Infinity
+      const most = Math.min(node.limit?.[d] ?? Infinity, share)
+      const terms = cluster.shards.map(({ followerLoad, load }, shard) => {
+        const following = at(followerLoad ?? load, d)
+        return `${following} x_${shard}_${node.id} + ${at(load, d) - following} l_${shard}_${node.id}`
+      })
+      // Loads are whole numbers.
+      if (most < Infinity) yield `${terms.join(" + ")} <= ${Math.floor(most)}`
+    }
+  }
+}

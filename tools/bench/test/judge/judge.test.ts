@@ -1,0 +1,45 @@
+import * as planner from "@coterie/rebalancer"
+import { assert, describe, it } from "vitest"
+
+import { judge } from "../../src/judge/judge.ts"
+
+/** The planner, with each snapshot or plan changed. */
+const spoiled = ({ input = (snapshot) => snapshot, output = (plan) => plan }) => ({
+  ...planner,
+  planShards: (snapshot, settings) => output(planner.planShards(input(snapshot), settings))
+})
+
+const inOneWave = (plan) => ({ ...plan, moves: plan.moves.map((move) => Object.assign({}, move, { wave: 0 })) })
+
+describe("the planner", () => {
+  // 1.6 misses all but the first three.
+  it.each([1, 2, 3, 21, 43, 50, 53, 63, 81, 94, 107, 138, 139, 220])(
+    "keeps the manual's word, and is not beaten by the solver, with seed %i",
+    (seed) => {
+      const { findings, judged, miss } = judge(planner, seed)
+      assert.deepStrictEqual({ findings, miss }, { findings: [], miss: undefined })
+      assert.notStrictEqual(judged, "nothing")
+    }
+  )
+})
+
+describe("the judge", () => {
+  it("reports a planner that does not balance", () => {
+    const { findings, miss } = judge(spoiled({ input: (snapshot) => ({ ...snapshot, without: ["balancing"] }) }), 220)
+    assert.isDefined(miss)
+    assert.match(findings.join(), /one step would cool it/)
+  })
+
+  it("reports a planner that does not see pins", () => {
+    const { findings, miss } = judge(spoiled({ input: (snapshot) => ({ ...snapshot, pins: [] }) }), 50)
+    assert.strictEqual(miss, "stays broken: pin")
+    assert.include(findings, "rest is balanced")
+  })
+
+  it("reports moves that run together although one needs the other's room", () => {
+    assert.include(
+      judge(spoiled({ output: inOneWave }), 81).findings,
+      "a wave takes a node over its limit while it runs"
+    )
+  })
+})
