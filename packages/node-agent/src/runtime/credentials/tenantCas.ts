@@ -1,7 +1,7 @@
 /** Finds the certificates in a tenant's CA file that would open other groups, or stop a replica. */
 import type { X509Certificate } from "node:crypto"
 
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"
 import { certificatesIn, chainOf } from "./certificates.ts"
@@ -16,17 +16,28 @@ export const casIn = (pem: string): Effect.Effect<Cas> =>
 export const titleOfCa = ({ subject = "" }: Partial<X509Certificate>): string =>
   `the CA "${subject.replaceAll("\n", ", ").slice(0, 100)}"`
 
+/** OpenSSL reads a certificate whose key is damaged, and fails only when the key is used. */
+const hasKey = (ca: X509Certificate): boolean => Option.isSome(Option.liftThrowable(() => ca.publicKey)())
+
+const whyUnreadable = (ca: X509Certificate): string | undefined =>
+  whyGoRefuses(ca.raw) ?? (hasKey(ca) ? undefined : "its public key is damaged, or of an unknown type")
+
 /** Whether a port that trusts `trusted` admits the CA's clients, if they send the CAs of `file` as their chain. */
-export const leadsTo = (ca: X509Certificate, file: Cas, trusted: Cas): boolean =>
-  chainOf([ca, ...file], trusted).some((link) =>
-    trusted.some((one) => one.subject === link.subject && one.publicKey.equals(link.publicKey))
+export const leadsTo = (ca: X509Certificate, file: Cas, trusted: Cas): boolean => {
+  const roots = trusted.filter(hasKey)
+  return (
+    hasKey(ca) &&
+    chainOf([ca, ...file.filter(hasKey)], roots).some((link) =>
+      roots.some((one) => one.subject === link.subject && one.publicKey.equals(link.publicKey))
+    )
   )
+}
 
 /** Says what harm a CA of this file does. `platform` are the CAs that every group trusts. */
 export const harmOf = (ca: X509Certificate, file: Cas, platform: Cas): string | undefined => {
   if (leadsTo(ca, file, platform))
     return `${titleOfCa(ca)} is the platform's CA or is signed by it, so its clients can open every group, whether or not a group names it; that lasts until you replace the platform's CA`
-  const why = whyGoRefuses(ca.raw)
+  const why = whyUnreadable(ca)
   return why === undefined
     ? undefined
     : `${titleOfCa(ca)} cannot be read by Go, in which the engines are written, because ${why}`
@@ -34,4 +45,4 @@ export const harmOf = (ca: X509Certificate, file: Cas, platform: Cas): string | 
 
 /** The file without the certificates that would make etcd exit. An earlier release has accepted them. */
 export const readableCas = (pem: string): Effect.Effect<string> =>
-  Effect.map(casIn(pem), (all) => all.filter(({ raw }) => whyGoRefuses(raw) === undefined).join(""))
+  Effect.map(casIn(pem), (all) => all.filter((ca) => whyUnreadable(ca) === undefined).join(""))

@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { whyGoRefuses } from "../../../src/runtime/credentials/core/goCertificate.ts"
-import { readableCas } from "../../../src/runtime/credentials/tenantCas.ts"
+import { harmOf, readableCas } from "../../../src/runtime/credentials/tenantCas.ts"
 import { tenantCa } from "../../support/tenantCa.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
@@ -22,6 +22,8 @@ it.effect.each([
   ["-addext subjectAltName=URI:http://a..test/", "subjectAltName is malformed"],
   ["-addext nameConstraints=permitted;DNS:a.test.", "nameConstraints is malformed"],
   ["-addext nameConstraints=permitted;IP:10.0.0.0/255.0.255.0", "nameConstraints is malformed"],
+  ["-addext 2.25.2147483648=ASN1:NULL", "too large a number"],
+  ["-addext 2.25.2147483647=ASN1:NULL", "passes"],
   ["-addext certificatePolicies=1.2.3,1.2.3", "certificatePolicies is malformed"],
   ["-addext nameConstraints=permitted;DNS:.a.test,excluded;IP:10.0.0.0/255.128.0.0", "passes"],
   ["-addext subjectAltName=URI:spiffe://a.test/b,IP:::1,email:a@b.test", "passes"]
@@ -36,5 +38,15 @@ it.effect("a replica gets only the CAs that Go can parse", () =>
     const folder = yield* temporaryFolder
     const [bad, good] = ["secp256k1", "P-384"].map((curve) => readFileSync(tenantCa(`${folder}/ca`, "", curve), "utf8"))
     assert.strictEqual(yield* readableCas(bad + good), good)
+  })
+)
+
+it.effect("a CA whose key is not on its curve is refused", () =>
+  Effect.map(temporaryFolder, (folder) => {
+    const sound = new X509Certificate(readFileSync(tenantCa(`${folder}/ca`)))
+    const point = sound.publicKey.export({ type: "spki", format: "der" }).subarray(-32)
+    const bytes = Buffer.from(sound.raw)
+    const damaged = new X509Certificate(bytes.fill(1, bytes.indexOf(point), bytes.indexOf(point) + 32))
+    assert.include(harmOf(damaged, [damaged], [sound]), "its public key is damaged")
   })
 )

@@ -10,12 +10,13 @@ import { BackupFailed } from "./routes.ts"
 
 /**
  * Tries one voter after the other. The leader comes late, because every write waits for it. The nodes that could not
- * list their backups come last.
+ * list their backups come last. `hold` says why the agents keep other replicas stopped.
  */
 export const backUpNow = Effect.fnUntraced(function* (
   { takeAt }: BackupTaker,
   { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">,
-  unreachable: ReadonlyArray<string>
+  unreachable: ReadonlyArray<string>,
+  hold: string | undefined
 ) {
   const order = endpoints
     .toReversed()
@@ -29,5 +30,7 @@ export const backUpNow = Effect.fnUntraced(function* (
   }
   if (failures.size === 0) return yield* new EngineUnavailable({ detail: `no voter of group ${group} is running` })
   const reasons = [...failures].map(([why, nodes]) => `on ${listed(nodes.toSorted())}, ${why}`)
-  return yield* new BackupFailed({ detail: `group ${group} was not backed up: ${reasons.join("; ")}` })
+  return yield* new BackupFailed({
+    detail: `group ${group} was not backed up: ${reasons.concat(hold ?? []).join("; ")}`
+  })
 })

@@ -12,6 +12,7 @@ import { tenancyKey } from "../model/core/groupSettings.ts"
 import type { Tenancy } from "../model/records.ts"
 import type { GroupChange, Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
+import { holdOfReplicas } from "../state/core/holds.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import type { Tenants } from "../tenants/serveTenants.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
@@ -97,6 +98,10 @@ export const serveGroupList = Effect.fnUntraced(function* (
   const checkPort = yield* makeCheckPort(reports)
   const restores = yield* makeRestores(coordinator, nodes)
   const creating = creatingWith(checkPort, coordinator, nodes.tenants)
+  const holdOf = ({ group, id }: { readonly group: string; readonly id: string | undefined }) =>
+    holdOfReplicas(
+      reports.replicasOf(group).filter(({ node, spec }) => spec?.id === id && reports.lastOf(node)?.responds === true)
+    )
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
@@ -125,7 +130,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
     backUp: ({ params, request }) =>
       checkFields(request, { body: [] }).pipe(
         Effect.andThen(Effect.all([endpoints(params.group), nodes.backupsOf(params.group)])),
-        Effect.flatMap(([voters, { unreachable }]) => backUpNow(taker, voters, unreachable))
+        Effect.flatMap(([voters, { unreachable }]) => backUpNow(taker, voters, unreachable, holdOf(voters)))
       ),
     backups: ({ params: { group } }) =>
       Effect.map(Effect.all([nodes.backupsOf(group), taker.runningOf(group)]), ([all, running]) => ({

@@ -98,16 +98,17 @@ export const pollRecord = (group: string) =>
 const followGroup = Effect.fnUntraced(function* (
   group: string,
   id: string | undefined,
-  isFinal: (record: GroupRecord) => boolean
+  isFinal: (record: GroupRecord, polls: number) => boolean
 ) {
   const goesOn = `the agents go on; coterie group show ${group} shows the progress`
 
   const watch = Effect.gen(function* () {
+    let polls = 0
     for (let last = ""; ; yield* Effect.sleep(pollMillis)) {
       const record = yield* pollRecord(group)
       if (record.id !== id) return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
       if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
-      if (record.isWhole || isFinal(record)) return record
+      if (record.isWhole || isFinal(record, ++polls)) return record
       const line = describeProgress(record)
       if (line !== last) yield* note((last = line))
     }
@@ -174,6 +175,9 @@ export const untilServing = Effect.fnUntraced(
 const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): string =>
   [`${voters} of ${replicas} voters`, problem ?? step].filter((part) => part !== undefined).join(": ")
 
+/** A node that has just returned still counts as down for a few seconds. */
+const pollsMin = 15
+
 export const set = Effect.fnUntraced(function* ({
   detach,
   group,
@@ -193,7 +197,11 @@ export const set = Effect.fnUntraced(function* ({
     yield* note("clients of an earlier port are cut off until you give them the new address")
   if (detach) return yield* printChange(report, report.sentences)
   if ((flags.clientCa ?? flags.maxSize) !== undefined) yield* note(report.sentences.join("\n"))
-  const record = yield* followGroup(group, report.id, (one) => whyNotAwaited(one) !== undefined)
+  const record = yield* followGroup(
+    group,
+    report.id,
+    (one, polls) => polls > pollsMin && whyNotAwaited(one) !== undefined
+  )
   if (record.isWhole) return yield* printWhole(record)
   yield* printReport(GroupRecordReport, record, () => [`the change is stored, but ${whyNotAwaited(record)}`])
 })

@@ -41,6 +41,8 @@ export const isStrict = (element: Element): boolean => {
   const { body, tag } = element
   // In BER, a string may come in pieces.
   if (isConstructed(tag)) return tag >= tags.sequence && elementsIn(body)?.every(isStrict) === true
+  if (tag === 0x10 || tag === 0x11) return false
+  if (tag === tags.oid) return /^((?!80)([89a-f].)*[0-7].)+$/.test(hexOf(element))
   if (tag === tags.boolean) return /^(00|ff)$/.test(hexOf(element))
   if (tag === tags.integer) return !/^($|00[0-7]|ff[89a-f])/.test(hexOf(element))
   if (tag !== tags.bits) return true

@@ -14,6 +14,8 @@ export const whyGoRefuses = (der: Uint8Array): string | undefined => {
   const [serial, algorithm, issuer, validity, subject, key, ...rest] = fields.slice(hasVersion ? 1 : 0)
   if (hasVersion && !/^0[012]$/.test(hexOf(partsOf(fields[0])[0]))) return "its version is unknown"
   if (isNegative(serial)) return "its serial number is negative"
+  if (!isSmallOid(partsOf(algorithm)[0]) || !isSmallOid(partsOf(partsOf(key)[0])[0]))
+    return "it has an unknown algorithm"
   if (hexOf(algorithm) !== hexOf(outerAlgorithm)) return "it names two different signature algorithms"
   if (!isName(issuer) || !isName(subject)) return "its subject or issuer has a malformed or unsupported string"
   if (!partsOf(validity).every(isTime)) return "its dates are malformed"
@@ -21,6 +23,10 @@ export const whyGoRefuses = (der: Uint8Array): string | undefined => {
 }
 
 const isNegative = (integer: Element | undefined): boolean => (integer?.body[0] ?? 0) >= 0x80
+
+/** Except in policies, Go takes no OID with a number above 31 bits, such as a UUID below 2.25. */
+const isSmallOid = (oid: Element | undefined): boolean =>
+  oid?.tag === tags.oid && /^((8[1-7]([89a-f].){3}|([89a-f].){0,3})[0-7].)+$/.test(hexOf(oid))
 
 const isAscii = ({ body }: Element): boolean => body.every((byte) => byte < 0x80)
 
@@ -39,7 +45,7 @@ const isName = (name: Element | undefined): boolean =>
   partsOf(name)
     .flatMap(partsOf)
     .map(partsOf)
-    .every(([, value]) => value !== undefined && stringChecks[value.tag]?.(value) === true)
+    .every(([type, value]) => isSmallOid(type) && value !== undefined && stringChecks[value.tag]?.(value) === true)
 
 /** A UTCTime may lack its seconds, and a GeneralizedTime has a year of four digits. */
 const isTime = (time: Element): boolean => {
@@ -63,8 +69,11 @@ const keyProblem = (info: Element | undefined): string | undefined => {
   }
   if (hexOf(type) === keyTypes.dsa) return partsOf(parameters).length === 3 ? undefined : "its DSA key is malformed"
   if (hexOf(type) !== keyTypes.rsa) return undefined
-  const numbers = partsOf(key && elementsIn(key.body.subarray(1))?.[0])
-  const isSound = parameters?.tag === tags.null && numbers.every((one) => isStrict(one) && !isNegative(one))
+  const [pair] = (key && elementsIn(key.body.subarray(1))) ?? []
+  const numbers = pair?.tag === tags.sequence ? partsOf(pair) : []
+  const isSound =
+    parameters?.tag === tags.null &&
+    numbers.every((one) => one.tag === tags.integer && isStrict(one) && !isNegative(one))
   return isSound && (numbers[1]?.body.length ?? Infinity) <= 8 ? undefined : "its RSA key is malformed"
 }
 
@@ -141,14 +150,19 @@ const knownExtensions: Readonly<Record<string, Extension>> = {
   "551d21": ["policyMappings", listOf((pair) => startsWithOid(pair) && partsOf(pair)[1]?.tag === tags.oid)],
   "551d23": ["authorityKeyIdentifier", listOf(() => true), false],
   "551d24": ["policyConstraints", listOf((item) => isSmall(item) && isStrict({ ...item, tag: tags.integer }))],
-  "551d25": ["extendedKeyUsage", listOf(({ tag }) => tag === tags.oid)],
+  "551d25": ["extendedKeyUsage", listOf(isSmallOid)],
   "551d36": ["inhibitAnyPolicy", (value) => value.tag === tags.integer && isSmall(value)],
-  "2b06010505070101": ["authorityInfoAccess", listOf(startsWithOid), false]
+  "2b06010505070101": [
+    "authorityInfoAccess",
+    listOf((item) => startsWithOid(item) && isSmallOid(partsOf(item)[0])),
+    false
+  ]
 }
 
 const extensionsProblem = (extensions: ReadonlyArray<Element>): string | undefined => {
   const all = extensions.map(partsOf)
   if (!isDistinct(all.map(([id]) => hexOf(id)))) return "it has an extension twice"
+  if (!all.every(([id]) => isSmallOid(id))) return "the OID of one of its extensions has too large a number"
   for (const [id, ...rest] of all) {
     const [name, isSound, mayBeCritical] = knownExtensions[hexOf(id)] ?? []
     if (isSound === undefined) continue

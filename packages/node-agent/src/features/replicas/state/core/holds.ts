@@ -20,7 +20,7 @@ const forRoom = (replicas: ReadonlyArray<ReportedReplica>): string | undefined =
   const nodes = new Set(replicas.flatMap(({ awaitsRoom, node }) => (awaitsRoom === true ? node : [])))
   return nodes.size === 0
     ? undefined
-    : `the disk on ${fewOf([...nodes].toSorted())} has been full, and its replicas start again by themselves once there is room; free some space, or enlarge the disk`
+    : `a full disk has stopped the replicas on ${fewOf([...nodes].toSorted())}, and they start again by themselves once there is room; free some space there, or add some`
 }
 
 /** By the nodes' reports alone. The caller leaves out those of nodes that do not respond. */
