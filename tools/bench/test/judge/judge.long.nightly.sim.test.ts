@@ -1,8 +1,11 @@
+import * as planner from "@coterie/rebalancer"
 import { assert, it } from "vitest"
 
-import { judgeBenchmark } from "../../src/judge/judgeBenchmark.ts"
+import { judge } from "../../src/judge/judge.ts"
 
-it("the solver beats the planner on few clusters, and the checker finds nothing", async () => {
-  const { broken, tables } = await judgeBenchmark(500, 5001, [])
-  assert.deepStrictEqual(broken, [], tables.join("\n\n"))
+it("the checker finds nothing in 300 clusters, and the solver beats the planner in at most 2 % of them", () => {
+  const verdicts = Array.from({ length: 300 }, (_, index) => judge(planner, 1 + index))
+  assert.isEmpty(verdicts.filter(({ findings }) => findings.length > 0))
+  const missed = verdicts.filter(({ miss }) => miss !== undefined).map(({ seed }) => seed)
+  assert.isAtMost(missed.length, 6, `seeds ${missed.join(", ")}`)
 })

@@ -31,7 +31,7 @@ import { relieveByChains } from "./balance/relieve.ts"
 import { isOutOfBalance } from "./balance/trigger.ts"
 import { describePlan, describeRest } from "./explain/describePlan.ts"
 import { type Bounds, lowerBounds } from "./model/bounds.ts"
-import { firstStanding, fullness, isEmptying, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
+import { firstStanding, fullestIn, isEmptying, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
 import { indexPenalty, type PenaltyOf } from "./model/penalty.ts"
 import type { ExplainedPlan } from "./model/plan.ts"
 import { type Search, startSearch } from "./model/search.ts"
@@ -160,12 +160,11 @@ const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => b
   }
   const { limits, onlyEmpties = false } = layout.rules
   if (limits === undefined || onlyEmpties || layout.home.length > retriedCopiesMax) return searchOnce(search)
-  const rate = (outcome: Outcome) => {
-    const fullest = isHot()
-      ? Math.max(...Array.from(layout.open, (isOpen, node) => isOpen * fullness(layout, node)))
-      : 0
-    return { outcome, standing: standingOf(layout), cost: 1000 * amountUnmet(layout) + fullest }
-  }
+  const rate = (outcome: Outcome) => ({
+    outcome,
+    standing: standingOf(layout),
+    cost: 1000 * amountUnmet(layout) + (isHot() ? fullestIn(layout) : 0)
+  })
   const initial = standingOf(layout)
   const retries = amountUnmet(layout) > 0 ? retriesMax : 0
   let best = rate(searchOnce(search))

@@ -1,5 +1,5 @@
 /** Balances a layout whose copies differ in their loads. */
-import { restore, standingOf } from "../model/layout.ts"
+import { fullestIn, restore, standingOf } from "../model/layout.ts"
 import type { Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import { fillEmpty } from "./fill.ts"
@@ -18,14 +18,12 @@ export const balance = (search: Search, settings: PlannerSettings, isSingly = fa
   const { layout } = search
   const initial = standingOf(layout)
   const before = deviations(layout, settings)
-  const giants = isSingly ? [] : spreadGiants(search)
+  const hotFrom = 1 + settings.start
   handOverLeads(search)
-  // A giant would be the first to leave its new node again.
-  for (const shard of giants) layout.rules.resting[shard] = 1
   if (!isSingly) shed(search)
-  for (const shard of giants) layout.rules.resting[shard] = 0
   relieve(search, !isSingly)
-  if (!isSingly && relieveByChains(search, 1 + settings.start) > 0) relieve(search)
+  if (!isSingly && relieveByChains(search, hotFrom) > 0) relieve(search)
+  if (!isSingly && fullestIn(layout) > hotFrom) spreadGiants(search)
   fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
   prune(search, 1 - settings.start)
   // The nodes are compared by rank, so that a move between two hot nodes counts too.

@@ -1,28 +1,38 @@
 /**
- * Places the giants first: shards so large that one of them fills much of a node. They are spread as if no other shards
- * existed, and small shards fill the gaps later. If a giant were placed last, it would find every node too full.
+ * The last resort for giants: shards so large that one of them fills much of a node. A giant may find every node too
+ * full, and need more small shards to give way than a chain may move. So the giants are spread as if no other shards
+ * existed, and the small shards then fill the gaps.
  */
-import { type Layout, place, standingOf } from "../model/layout.ts"
+import { fullestIn, type Layout, place, restore, standingOf } from "../model/layout.ts"
 import type { Search } from "../model/search.ts"
 import { relieve } from "./relieve.ts"
+import { shed } from "./shed.ts"
 
 /** A copy is a giant from this part of a fair share on. */
 const giantFrom = 0.15
 
-/** Spreads the giants when together they put a node above the goal. Returns the shards that it moved. */
-export const spreadGiants = (search: Search): ReadonlyArray<number> => {
+/** Many shards move for a giant, so the fullest node must lose this part of its load. */
+const gainMin = 0.05
+
+/** Keeps the result only if the fullest node gains by it. */
+export const spreadGiants = (search: Search): void => {
   const { layout } = search
+  const fullest = fullestIn(layout)
   const giants = findGiants(layout)
   search.effort -= layout.lead.length
-  if (giants.length === 0) return []
+  if (giants.length === 0) return
+  const initial = standingOf(layout)
   const alone = onlyThese(layout, giants)
-  const giantSearch: Search = { ...search, layout: alone }
-  relieve(giantSearch)
-  search.effort = giantSearch.effort
-  search.seed = giantSearch.seed
-  const moved = giants.filter((row) => alone.home[row] !== layout.home[row])
-  for (const row of moved) place(layout, row, alone.home[row]!)
-  return moved.map((row) => Math.floor(row / layout.copies))
+  relieve({ ...search, layout: alone })
+  // A giant would be the first to leave its new node again.
+  const resting = layout.rules.resting.slice()
+  for (const row of giants) {
+    if (alone.home[row] !== layout.home[row]) place(layout, row, alone.home[row]!)
+    resting[Math.floor(row / layout.copies)] = 1
+  }
+  shed({ ...search, layout: { ...layout, rules: { ...layout.rules, resting } } })
+  relieve(search)
+  if (fullestIn(layout) > fullest * (1 - gainMin)) restore(layout, initial)
 }
 
 const findGiants = (layout: Layout): ReadonlyArray<number> => {

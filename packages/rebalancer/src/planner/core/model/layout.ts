@@ -205,6 +205,10 @@ export const fullness = ({ dimensions, load, perShare }: Loads, node: number): n
   return largest
 }
 
+/** The `fullness` of the fullest open node. */
+export const fullestIn = (layout: Layout): number =>
+  layout.open.reduce((most, isOpen, node) => Math.max(most, isOpen * fullness(layout, node)), 0)
+
 /** What `fullness` would be with this copy added (`sign` 1) or taken away (-1). */
 export const fullnessWith = (layout: Layout, node: number, row: number, sign: 1 | -1): number => {
   const { dimensions, load, perShare } = layout
