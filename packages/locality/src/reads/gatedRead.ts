@@ -93,12 +93,16 @@ const atEitherNode = <A, E, R>(replica: TrackedReplica, read: Read<A, E, R>, may
     const first = Effect.catchCause(atLeader(replica, read, wasActive), (cause) =>
       Effect.andThen(Deferred.succeed(failure, Effect.failCause(cause)), Effect.never)
     )
+    // An error at the voter must not end a run at the nearby node that may still succeed.
+    const again = wasActive
+      ? Effect.tapCause(atLeader(replica, read), () => Deferred.await(failure))
+      : atLeader(replica, read, true)
     const second = Effect.gen(function* () {
       for (;;) {
         const failed = yield* Effect.timeoutOption(Deferred.await(failure), hedgeAfterMillis)
         // The rounds may be too rare to notice in time.
         if (!hasSwitched()) yield* fallback.check
-        if (hasSwitched() && mayRun()) return yield* atLeader(replica, read, !wasActive)
+        if (hasSwitched() && mayRun()) return yield* again
         if (Option.isSome(failed)) return yield* failed.value
       }
     })

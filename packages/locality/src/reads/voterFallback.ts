@@ -4,10 +4,10 @@
  * Either node needs a majority to answer them, so the choice affects only availability. A round asks the node in use,
  * and the other one too if that fails or takes 500 ms. The first to confirm a position is in use from then on. An etcd
  * learner never confirms one, so it is never used. While the nearby node is in use, rounds also probe the voter, and
- * return to it as soon as it answers.
+ * return to it as soon as it answers within 500 ms.
  */
 import type { ConsensusError } from "@coterie/election"
-import { Effect, FiberHandle, Latch, type Scope } from "effect"
+import { Duration, Effect, FiberHandle, Latch, type Scope } from "effect"
 
 import { makeSharedCall } from "./sharedCall.ts"
 
@@ -45,16 +45,23 @@ export const makeVoterFallback = Effect.fnUntraced(function* (
       // At the level of the warning, so that whoever saw that sees this too.
       return Effect.logWarning("the voter is in use again", { replicaOf: group })
     })
-  const warn = ({ reason }: ConsensusError) =>
+  const warn = (reason: string) =>
     Effect.suspend(() => {
       if (hasWarned || !isActive) return Effect.void
       hasWarned = true
-      return Effect.logWarning("rounds fail at the voter, so rounds and strong reads use the nearby node", {
+      return Effect.logWarning("rounds at the voter fail or are slow, so rounds and strong reads use the nearby node", {
         replicaOf: group,
-        reason: reason.message
+        reason
       })
     })
-  const probe = Effect.matchEffect(atVoter, { onSuccess: () => setActive(false), onFailure: warn })
+  // A late probe is not interrupted, because opening a connection alone may take that long.
+  const probe = Effect.matchEffect(Effect.timed(atVoter), {
+    onSuccess: ([elapsed]) => {
+      const millis = Math.round(Duration.toMillis(elapsed))
+      return millis > hedgeAfterMillis ? warn(`a round took ${millis} ms`) : setActive(false)
+    },
+    onFailure: ({ reason }) => warn(reason.message)
+  })
 
   const confirmed = Effect.gen(function* () {
     const wasActive = isActive

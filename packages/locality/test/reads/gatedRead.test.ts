@@ -153,7 +153,7 @@ describe("with a voter", () => {
 
 describe("when the voter fails", () => {
   const strong = { stalenessMillis: 0 }
-  const faults = ["down", "hung"] as const
+  const faults = ["down", "hung", "slow"] as const
   const twoNodes = Effect.fnUntraced(function* (intervalMillis = 500) {
     const { read, replica, world } = yield* scriptedReplica({ hasVoter: true, intervalMillis })
     yield* TestClock.adjust(1000)
@@ -161,7 +161,8 @@ describe("when the voter fails", () => {
     const at = (node: string) => {
       runs.push(node)
       if (node !== "voter") return world.isDown ? Effect.fail(node) : world.awake.whenOpen(Effect.succeed(node))
-      return { up: Effect.succeed(node), down: Effect.fail(node), hung: Effect.never }[world.voter]
+      const up = Effect.succeed(node)
+      return { up, slow: Effect.delay(up, 1500), down: Effect.fail(node), hung: Effect.never }[world.voter]
     }
     /** Answers where it ran, or fails with that. */
     const ask = (demand: Parameters<typeof read>[0]) =>
@@ -187,7 +188,8 @@ describe("when the voter fails", () => {
       yield* TestClock.adjust(6000)
       assert.strictEqual(yield* within(1, ask(strong)), "voter")
       assert.lengthOf(logged, 2)
-      assert.match(logged.join(), /use the nearby node.*the voter is down.*in use again/)
+      assert.match(logged.join(), /use the nearby node.*in use again/)
+      assert.include(logged[0], fault === "slow" ? "a round took 1700 ms" : "the voter is down")
     }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => logged.push(JSON.stringify(message)))])))
   })
 
@@ -199,6 +201,19 @@ describe("when the voter fails", () => {
       assert.deepStrictEqual(runs, ["voter", "nearby"])
       Object.assign(world, { voter: "up", isDown: true })
       assert.strictEqual(yield* within(300, ask(strong)), "voter")
+    })
+  )
+
+  it.effect("and returns only to fail again, a slow read at the nearby node still succeeds", () =>
+    Effect.gen(function* () {
+      const { read, world } = yield* twoNodes()
+      world.voter = "down"
+      yield* TestClock.adjust(2000)
+      world.voter = "up"
+      const slow = read<string, string>(strong, (_, isFallback) =>
+        isFallback === true ? Effect.delay(Effect.succeed("nearby"), 3000) : Effect.fail("voter")
+      )
+      assert.strictEqual((yield* within(3000, slow)).value, "nearby")
     })
   )
 

@@ -19,7 +19,7 @@ export const scriptedReplica = Effect.fnUntraced(function* ({ hasVoter = false, 
     isDown: false,
     /** Open while the replica answers observations. */
     awake: Latch.makeUnsafe(true),
-    voter: "up" as "up" | "down" | "hung",
+    voter: "up" as "up" | "slow" | "down" | "hung",
     isLearner: false,
     rounds: 0,
     nearbyRounds: 0,
@@ -43,6 +43,7 @@ export const scriptedReplica = Effect.fnUntraced(function* ({ hasVoter = false, 
     confirmed: Effect.suspend(() => {
       world.rounds += 1
       if (world.voter === "up") return majority
+      if (world.voter === "slow") return Effect.delay(majority, 1500)
       return Effect.delay(Effect.fail(refusal("the voter is down")), world.voter === "hung" ? 5000 : 0)
     }),
     confirmedNearby: hasVoter ? nearby : undefined,
