@@ -8,10 +8,13 @@ import {
   type PeerCalls,
   type Refusal,
   SwimHeartbeats,
-  SwimMembership
+  SwimMembership,
+  SwimTransport
 } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Effect, Fiber, FiberSet, Layer, type Scope } from "effect"
+
+import { makeTestStreams } from "./testStreams.ts"
 
 /** One kind of membership, with its default timing. A node's address is its id. */
 export interface TestNetwork {
@@ -30,32 +33,50 @@ const cluster = "test"
 
 const stopped: Refusal = { _tag: "Refusal", reason: "not_serving", detail: "this node has stopped" }
 
-const swim = ({ nodes, voters }: Members) =>
-  Effect.map(makeSwimMemoryNetwork, (network): TestNetwork => ({
-    attach: (self) =>
-      Effect.map(Layer.build(network.layer(self)), (transport) =>
-        SwimHeartbeats.layer({ voters }).pipe(
-          Layer.provideMerge(SwimMembership.layer({ cluster, self, seeds: nodes, plaintext: true })),
-          Layer.provide(Layer.succeedContext(transport)),
-          Layer.orDie
-        )
-      ),
-    cut: (from, to) => Effect.sync(() => network.cut(from, to)),
-    heal: (from, to) => Effect.sync(() => network.mend(from, to))
-  }))
+const swim = Effect.fnUntraced(function* ({
+  nodes,
+  voters
+}: Members): Effect.fn.Return<TestNetwork, never, Scope.Scope> {
+  const network = yield* makeSwimMemoryNetwork
+  const streams = makeTestStreams()
+  return {
+    attach: Effect.fnUntraced(function* (self) {
+      const transport = { ...(yield* network.endpoint(self)), streams: yield* streams.listen(self) }
+      return SwimHeartbeats.layer({ voters }).pipe(
+        Layer.provideMerge(SwimMembership.layer({ cluster, self, seeds: nodes, plaintext: true })),
+        Layer.provide(Layer.succeed(SwimTransport, transport)),
+        Layer.orDie
+      )
+    }),
+    cut: (from, to) =>
+      Effect.sync(() => {
+        network.cut(from, to)
+        streams.cut(from, to)
+      }),
+    heal: (from, to) =>
+      Effect.sync(() => {
+        network.mend(from, to)
+        streams.heal(from, to)
+      })
+  }
+})
 
-const heartbeats = ({ nodes, voters }: Members) =>
-  Effect.map(makeMemoryNetwork, (network): TestNetwork => ({
-    attach: (self) =>
-      Effect.map(network.endpoint(self), (transport) =>
-        HeartbeatMembership.layer({ cluster, self, voters, peers: nodes.map((id) => ({ id, address: id })) }).pipe(
-          Layer.provide(Layer.succeed(HeartbeatTransport, servedByOwnFibers(transport))),
-          Layer.orDie
-        )
-      ),
-    cut: (from, to) => network.cut(from, to),
-    heal: (from, to) => network.heal(from, to)
-  }))
+const heartbeats = Effect.fnUntraced(function* ({ nodes, voters }: Members): Effect.fn.Return<TestNetwork> {
+  const network = yield* makeMemoryNetwork
+  const streams = makeTestStreams()
+  const peers = nodes.map((id) => ({ id, address: id }))
+  return {
+    attach: Effect.fnUntraced(function* (self) {
+      const transport = { ...(yield* network.endpoint(self)), streams: yield* streams.listen(self) }
+      return HeartbeatMembership.layer({ cluster, self, voters, peers }).pipe(
+        Layer.provide(Layer.succeed(HeartbeatTransport, servedByOwnFibers(transport))),
+        Layer.orDie
+      )
+    }),
+    cut: (from, to) => Effect.map(network.cut(from, to), () => streams.cut(from, to)),
+    heal: (from, to) => Effect.map(network.heal(from, to), () => streams.heal(from, to))
+  }
+})
 
 /**
  * The network runs a handler on the caller's fiber, where it would outlive a crash of its node, and halt with the
