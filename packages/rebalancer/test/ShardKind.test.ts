@@ -1,7 +1,7 @@
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Deferred, Duration, Effect, Exit, Fiber, Layer, Option, Schema, Scope, Stream } from "effect"
+import { Context, Deferred, Duration, Effect, Exit, Fiber, Layer, Logger, Option, Schema, Scope, Stream } from "effect"
 
 import { ShardCalls, ShardKind, ShardLease, Shards, ShardStreams } from "../src/index.ts"
 import { keyOfShard } from "./support/keyOfShard.ts"
@@ -13,6 +13,8 @@ const Rooms = ShardKind.make({ name: "rooms", shards: 4, request: Schema.Int, re
 const Users = ShardKind.make({ name: "users", shards: 4, reply: ShardKind.unchecked<string>(), error: RoomFull })
 
 const roomsAnswering = (handler) => Effect.provide(Rooms.layerLocal({ run: () => Rooms.answer(handler) }))
+
+const failOrDie = ({ question }) => (question === 0 ? Effect.fail : Effect.die)(new RoomFull({ seats: 8 }))
 
 /** Each passes a call on to the other until its number is used up. */
 const rooms = {
@@ -95,8 +97,33 @@ describe("the schemas of a kind", () => {
       assert.instanceOf(error, RoomFull)
       assert.strictEqual(error.seats, 8)
       assert.deepInclude(yield* Effect.flip(Rooms.call("key", 1)), { _tag: "ShardCallFailed", outcome: "failed" })
-    }).pipe(roomsAnswering(({ question }) => (question === 0 ? Effect.fail : Effect.die)(new RoomFull({ seats: 8 }))))
+    }).pipe(roomsAnswering(failOrDie))
   )
+
+  it.effect.each(["call", "subscribe"])("keep a declared error of a %s out of the log, but not a defect", (how) => {
+    const logged = []
+    const run = () =>
+      Effect.all([Rooms.answer(failOrDie), Rooms.stream((asked) => Stream.fromEffect(failOrDie(asked)))])
+    const ask = (question: number) =>
+      finish(
+        Effect.flip(how === "call" ? Rooms.call("key", question) : Stream.runDrain(Rooms.subscribe("key", question)))
+      )
+    const warnings = () => logged.filter((message) => message.includes("a handler failed"))
+    return Effect.gen(function* () {
+      assert.instanceOf((yield* ask(0))[1], RoomFull)
+      yield* finish(Effect.sleep("1 second"))
+      assert.isEmpty(warnings())
+      yield* ask(1)
+      yield* until(() => warnings().length > 0, "the warning")
+    }).pipe(
+      Effect.provide(
+        Layer.provide(
+          Rooms.layerLocal({ run }),
+          Logger.layer([Logger.make(({ message }) => logged.push(String(message)))])
+        )
+      )
+    )
+  })
 
   it.effect("refuse a wrong request before it is sent, and a wrong reply as a call that has run", () =>
     Effect.gen(function* () {

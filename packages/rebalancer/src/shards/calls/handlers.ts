@@ -38,6 +38,9 @@ export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => 
 /** What a handler fails with when it has run, but cannot encode its answer. */
 export class UnsendableAnswer extends Data.TaggedError("UnsendableAnswer")<{ readonly detail: string }> {}
 
+/** Wraps an error that the handler's kind declares. The caller gets it, but it is not logged or counted as a failure. */
+export class DeclaredError extends Data.TaggedError("DeclaredError")<{ readonly error: unknown }> {}
+
 /** The reply when an answer or an item cannot be encoded. */
 export const unsendableAnswer = (thrown: unknown): NoAnswer => ({
   _tag: "Unknown",

@@ -1,7 +1,7 @@
 /**
  * Counts the calls, streams and forwarded requests that this process's handlers end, and warns of those that fail. A
  * call or a stream fails if its handler throws or gives a value that cannot be sent; a request, if its listener throws
- * or its status is 500 or above.
+ * or its status is 500 or above. An error that a kind of shards declares is no failure.
  */
 import { type Cause, Effect, Latch } from "effect"
 

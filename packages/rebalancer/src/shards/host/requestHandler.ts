@@ -20,7 +20,13 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
-import { type Handler, type LeavingReason, UnsendableAnswer, unsendableAnswer } from "../calls/handlers.ts"
+import {
+  DeclaredError,
+  type Handler,
+  type LeavingReason,
+  UnsendableAnswer,
+  unsendableAnswer
+} from "../calls/handlers.ts"
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
 import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
@@ -341,7 +347,11 @@ const run = (
       count: (failure) => count(state, call, failure),
       onLeaving: (listener) => (call.onLeaving = listener),
       answer: (value) => finish(answered(value)),
-      fail: (thrown) => finish(threw(thrown))
+      fail: (thrown) => {
+        if (!(thrown instanceof DeclaredError)) return finish(threw(thrown))
+        count(state, call)
+        finish(threw(thrown.error))
+      }
     }
   )
 }

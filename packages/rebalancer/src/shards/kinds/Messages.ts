@@ -67,7 +67,7 @@ const errorCodec = ({ decode, encode }: MessageCodec): ErrorCodec => ({
   decode: (sent) => Result.try(() => decode(sent))
 })
 
-/** An error stays an `Error` with its name, message and stack, for the log and for callers that have no schema. */
+/** An error stays an `Error` with its name, message and stack, for callers that have no schema. */
 const asThrown = (error: unknown, encoded: unknown): unknown =>
   Predicate.isError(error) && Predicate.isObject(encoded)
     ? Object.assign(new Error(error.message), { name: error.name, stack: error.stack }, encoded)

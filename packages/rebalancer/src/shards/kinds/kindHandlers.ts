@@ -2,7 +2,7 @@
 import { Cause, Effect, Result, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import { UnsendableAnswer } from "../calls/handlers.ts"
+import { DeclaredError, UnsendableAnswer } from "../calls/handlers.ts"
 import type { ShardCallFailed } from "../calls/ShardCallFailed.ts"
 import { ShardCalls } from "../calls/ShardCalls.ts"
 import type { ShardQuestion, ShardSubscription } from "../calls/ShardQuestion.ts"
@@ -86,7 +86,10 @@ const encodeAnswer = (codec: MessageCodec, value: unknown) =>
 /** Failures and defects travel alike, so a defect that fits the schema is wrapped. It would arrive as a failure. */
 const encodeCause = (codec: ErrorCodec, cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
   const thrown = Cause.squash(cause)
-  if (Cause.hasFails(cause)) return Cause.fail(Result.getOrElse(codec.encode(thrown), () => thrown))
+  if (Cause.hasFails(cause)) {
+    const declared = Result.map(codec.encode(thrown), (error) => new DeclaredError({ error }))
+    return Cause.fail(Result.getOrElse(declared, () => thrown))
+  }
   return Result.isSuccess(codec.decode(thrown))
     ? Cause.die(new Error(describeThrown(thrown), { cause: thrown }))
     : cause
