@@ -120,6 +120,42 @@ describe("a step that keeps being deferred", () => {
     })
   )
 
+  const large = {
+    "a dead node's shard": { shard: on("x", 450) },
+    "a missing replica": { shard: on("", 450, { wanted: 1 }) },
+    "a tenant's shard": { shard: on("d", 450), tenants: [{ forbids: ["hdd"], shards: [0] }] }
+  }
+  for (const [name, { shard, tenants }] of Object.entries(large))
+    it.effect(`lets other moves make room for ${name}, although each plan ends before that repair`, () =>
+      Effect.gen(function* () {
+        const { sweep, triesOf } = yield* loopOver({
+          nodes: [
+            ...["a", "b", "c"].map((id) => ({ id, limit: [1000] })),
+            { id: "d", condition: "suspect", attributes: ["hdd"] }
+          ],
+          shards: [shard, ...["a", "b", "c"].flatMap((id) => many(7, id, 100))],
+          ...(tenants && { tenants }),
+          defers: (step) => step.shard === 1,
+          settings: { maxMoves: 1 }
+        })
+        yield* sweep(10)
+        assert.isAbove(triesOf(1), 1)
+        assert.strictEqual(triesOf(0), 1)
+      })
+    )
+
+  it.effect("keeps its turn if the other moves only balance", () =>
+    Effect.gen(function* () {
+      const { sweep, triesOf } = yield* loopOver({
+        nodes: pair,
+        shards: [on("x", 10), ...many(30, "a", 9)],
+        settings: { maxMoves: 1 }
+      })
+      yield* sweep(10)
+      assert.strictEqual(triesOf(0), 10)
+    })
+  )
+
   it.effect("finds a target that has recovered, although another one is better", () =>
     Effect.gen(function* () {
       let working = ""

@@ -5,7 +5,10 @@
 import { Effect } from "effect"
 
 import type { Planner } from "../Planner.ts"
+import type { DecidedPlan } from "../planner/core/explain/explain.ts"
+import { makeLayout } from "../planner/core/model/layout.ts"
 import type { ClusterSnapshot } from "../planner/core/model/snapshot.ts"
+import { amountUnmet } from "../planner/core/model/unmet.ts"
 import { type Deferrals, endPass, isRetry, listDetours } from "./core/deferrals.ts"
 import { readySteps, type Step } from "./core/steps.ts"
 import { runPlanner } from "./sweepSteps.ts"
@@ -56,5 +59,13 @@ const findRepairs = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, { al
   const repaired = new Set(moves.flatMap(({ cause, shard }) => (cause === "balance" ? [] : [shard])))
   const ready = allowed(readySteps(snapshot, decided.plan, running))
   const repairs = ready.filter(({ kind, shard }) => kind === "drop" || repaired.has(shard))
-  return repairs.length === 0 && repaired.size > 0 ? ready : repairs
+  return repairs.length === 0 && (repaired.size > 0 || mayRepairLater(decided)) ? ready : repairs
 })
+
+/**
+ * Whether `maxMoves` may have cut a repair from the plan. If three shards must leave n2 before a drained shard fits
+ * there, a plan of one move shows only the cause `balance`. Stranded replicas don't count: no move makes room for
+ * them.
+ */
+const mayRepairLater = ({ plan, snapshot }: DecidedPlan): boolean =>
+  "remaining" in plan && plan.remaining > 0 && amountUnmet(makeLayout(snapshot)) > plan.stranded.length
