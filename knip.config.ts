@@ -40,6 +40,7 @@ export default {
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
       ignoreDependencies: ["postject"],
       ignoreBinaries: [
+        "bwrap",
         "script",
         "unshare",
         "fsfreeze",

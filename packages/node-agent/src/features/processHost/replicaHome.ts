@@ -7,6 +7,7 @@ import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
+import { variablesForCas } from "../../runtime/credentials/tenantCas.ts"
 import { ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
 import { describeForeign, foreignFiles } from "../../runtime/ownership.ts"
@@ -64,8 +65,9 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
   ) {
     const temporary = pathOf("temporary")
     yield* write(() => mkdir(temporary, { recursive: true, mode: 0o700 }))
-    const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
-    const wanted = { program, args, directory, environment, log: pathOf("log") }
+    const forCas = yield* variablesForCas(record.tenancy?.clientCaPem ?? "", environment["GODEBUG"])
+    const variables = { ...environmentOf(record, engine), ...forCas, TMPDIR: temporary }
+    const wanted = { program, args, directory, environment: variables, log: pathOf("log") }
     const command = yield* confinedIfWanted(profiles, profile, wanted)
     const starts = (record.starts ?? 0) + 1
     child = yield* spawnRecorded(command, (process) => save({ ...change, process, starts }))

@@ -5,7 +5,7 @@ import { Effect, Option } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"
 import { certificatesIn, chainOf } from "./certificates.ts"
-import { whyGoRefuses } from "./core/goCertificate.ts"
+import { negativeSerial, whyGoRefuses } from "./core/goCertificate.ts"
 
 type Cas = ReadonlyArray<X509Certificate>
 
@@ -20,7 +20,7 @@ export const titleOfCa = ({ subject = "" }: Partial<X509Certificate>): string =>
 const hasKey = (ca: X509Certificate): boolean => Option.isSome(Option.liftThrowable(() => ca.publicKey)())
 
 const whyUnreadable = (ca: X509Certificate): string | undefined =>
-  whyGoRefuses(ca.raw) ?? (hasKey(ca) ? undefined : "its public key is damaged, or of an unknown type")
+  hasKey(ca) ? whyGoRefuses(ca.raw) : "its public key is damaged, or of an unknown type"
 
 /** Whether a port that trusts `trusted` admits the CA's clients, if they send the CAs of `file` as their chain. */
 export const leadsTo = (ca: X509Certificate, file: Cas, trusted: Cas): boolean => {
@@ -45,4 +45,15 @@ export const harmOf = (ca: X509Certificate, file: Cas, platform: Cas): string | 
 
 /** The file without the certificates that would make etcd exit. An earlier release has accepted them. */
 export const readableCas = (pem: string): Effect.Effect<string> =>
-  Effect.map(casIn(pem), (all) => all.filter((ca) => whyUnreadable(ca) === undefined).join(""))
+  Effect.map(casIn(pem), (all) => all.filter((ca) => [undefined, negativeSerial].includes(whyUnreadable(ca))).join(""))
+
+/**
+ * The variables with which an engine reads all of `readableCas`. A CA with a negative serial number has worked on an
+ * older engine, so leaving it out would lock its tenant out. But a newer etcd exits on it, unless `GODEBUG` allows it.
+ */
+export const variablesForCas = (pem: string, inherited: string | undefined) =>
+  Effect.map(casIn(pem), (all) =>
+    all.some((ca) => whyUnreadable(ca) === negativeSerial)
+      ? { GODEBUG: [inherited ?? [], "x509negativeserial=1"].flat().join(",") }
+      : {}
+  )

@@ -4,7 +4,8 @@ import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from "n
 import { httpAnswer, requireEngine, selfSigned } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 
-import { etcd, holds, rqlite } from "./engines.ts"
+import { tenantCa } from "../../support/tenantCa.ts"
+import { etcd, etcdVersions, holds, rqlite } from "./engines.ts"
 import { backupOf, forTest, isAlive, machine, powerCut, until } from "./machine.ts"
 
 const canConfine = requireEngine("bubblewrap", "confined replicas").available
@@ -62,6 +63,27 @@ it.skipIf(!etcd.available || !canConfine)("confined etcd is restored and recover
   await etcd.write(first, "a")
   const restored = await node.found("b", backupOf(await etcd.backup(first)))
   assert.deepStrictEqual(await etcd.keys(await node.found("c", { _tag: "survivor", replica: restored })), ["a"])
+})
+
+describe.for(etcdVersions)("$name", (version) => {
+  it.skipIf(!version.available)("admits the clients of a stored CA with a negative serial number", async () => {
+    const { files } = await forTest(selfSigned)
+    const flags = [
+      `--cert-file=${files.certificate}`,
+      `--key-file=${files.key}`,
+      `--trusted-ca-file=${files.certificate}`,
+      "--client-cert-auth"
+    ]
+    const tls = { ca: files.certificate, cert: files.certificate, key: files.key }
+    const node = await machine(version, { flags, backend: { tls } })
+    const ca = tenantCa(`${node.folder}/old`, "-set_serial -5")
+    const client = tenantCa(`${node.folder}/app`, `-CA ${ca} -CAkey ${node.folder}/old.key`)
+    const replica = await node.host.prepare("acme", "a", { id: "id-a", profile: "default" })
+    await node.host.tenants.configure(replica, { clientCa: "old", clientCaPem: readFileSync(ca, "utf8") })
+    await node.host.founder.found(replica, { _tag: "empty" })
+    const tenant = { certificate: client, key: `${node.folder}/app.key` }
+    assert.include((await httpAnswer(`${replica.url}/version`, { tls: tenant })).body, "etcdserver")
+  })
 })
 
 it.skipIf(!rqlite.available)(

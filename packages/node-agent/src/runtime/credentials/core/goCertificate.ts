@@ -4,6 +4,9 @@
  */
 import { type Element, elementsIn, hexOf, isStrict, partsOf, tags, textOf } from "./der.ts"
 
+/** Given only if nothing else is wrong. Go took such a certificate before 1.23, and still does on request. */
+export const negativeSerial = "its serial number is negative"
+
 /** Why Go cannot parse a certificate that OpenSSL has read, as a clause. */
 export const whyGoRefuses = (der: Uint8Array): string | undefined => {
   const [certificate] = elementsIn(der) ?? []
@@ -13,13 +16,13 @@ export const whyGoRefuses = (der: Uint8Array): string | undefined => {
   const hasVersion = fields[0]?.tag === 0xa0
   const [serial, algorithm, issuer, validity, subject, key, ...rest] = fields.slice(hasVersion ? 1 : 0)
   if (hasVersion && !/^0[012]$/.test(hexOf(partsOf(fields[0])[0]))) return "its version is unknown"
-  if (isNegative(serial)) return "its serial number is negative"
   if (!isSmallOid(partsOf(algorithm)[0]) || !isSmallOid(partsOf(partsOf(key)[0])[0]))
     return "it has an unknown algorithm"
   if (hexOf(algorithm) !== hexOf(outerAlgorithm)) return "it names two different signature algorithms"
   if (!isName(issuer) || !isName(subject)) return "its subject or issuer has a malformed or unsupported string"
   if (!partsOf(validity).every(isTime)) return "its dates are malformed"
-  return keyProblem(key) ?? extensionsProblem(partsOf(partsOf(rest.find(({ tag }) => tag === 0xa3))[0]))
+  const problem = keyProblem(key) ?? extensionsProblem(partsOf(partsOf(rest.find(({ tag }) => tag === 0xa3))[0]))
+  return problem ?? (isNegative(serial) ? negativeSerial : undefined)
 }
 
 const isNegative = (integer: Element | undefined): boolean => (integer?.body[0] ?? 0) >= 0x80

@@ -85,7 +85,7 @@ const caUnsafe = rule({
     `give the group another CA with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
   page: {
     meaning:
-      "A CA that the platform's CA has signed opens every group. A CA that Go cannot parse opens none, because the host leaves it out of its replicas' file. Neither blocks a move, a restore or a recovery.",
+      "A CA that the platform's CA has signed opens every group. A CA that Go cannot parse opens none, because the host leaves it out of its replicas' file; only one with a negative serial number still works. Neither blocks a move, a restore or a recovery.",
     seen: "The group's hosts check its `--client-ca`. An earlier release has accepted the file, or the platform's CA has changed since.",
     remedy:
       "Give the group another CA with `coterie group set`, and run `coterie restart`. If the platform's CA has signed the old one, replace the platform's CA too."
