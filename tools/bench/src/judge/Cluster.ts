@@ -92,6 +92,12 @@ export const tenantExcess = (cluster: Cluster, shard: number): number => {
   return Math.max(0, counts.length - nodesMax) + sum(counts.map((count) => Math.max(0, count - perNodeMax)))
 }
 
+/** The pins of the shard's tenant, if it has `nodesMax`. It follows them, and is on one more node meanwhile. */
+export const tenantPins = (cluster: Cluster, shard: number): ReadonlyArray<string> => {
+  const { nodesMax, shards = [] } = tenantOf(cluster, shard) ?? {}
+  return nodesMax === undefined ? [] : shards.flatMap((one) => pinOf(cluster, one) ?? [])
+}
+
 /** For each level of failure domains, the nodes of each domain. */
 export const levelsOf = ({ nodes }: Cluster): ReadonlyArray<ReadonlyArray<ReadonlyArray<SnapshotNode>>> =>
   (nodes[0]?.domains ?? []).map((_, level) =>
@@ -147,9 +153,7 @@ export const objectionTo = (cluster: Cluster, step: Step & { readonly to: string
   const isCopy = !at(cluster.shards, shard).replicas.includes(to)
   const pin = pinOf(cluster, shard)
   const isAtPin = pin !== undefined && pin === at(cluster.shards, shard).replicas[0]
-  // A tenant that stays together follows its pin, and is on one more node meanwhile.
-  const { nodesMax, shards = [] } = tenantOf(cluster, shard) ?? {}
-  const followsPin = nodesMax !== undefined && shards.some((one) => pinOf(cluster, one) === to)
+  const followsPin = tenantPins(cluster, shard).includes(to)
   const domainsIn = ({ shards }: Cluster, level: Level) => spreadOf(level, at(shards, shard)).filter(Boolean).length
   const objections = {
     "its target is not active": nodeOf(cluster, to).condition !== "active",

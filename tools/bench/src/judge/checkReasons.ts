@@ -22,7 +22,9 @@ import {
   stepsOff,
   suits,
   sum,
-  tenantExcess
+  tenantExcess,
+  tenantOf,
+  tenantPins
 } from "./Cluster.ts"
 
 export const checkReasons = (cluster: Cluster, plan: ExplainedPlan, demand: Demand): void => {
@@ -81,9 +83,13 @@ const checkStranded = (cluster: Cluster, { stranded }: ExplainedPlan, demand: De
       const copies = repairsOff(cluster, shard, node).filter(({ to }) => !replicas.includes(to))
       const excess = tenantExcess(cluster, shard)
       demand(homeless.includes(node) || excess > 0, "a stranded replica may stay where it is")
-      // A tenant that is on too many nodes gains nothing from some of its legal moves.
-      const helps = (step: (typeof copies)[number]) =>
-        excess === 0 || tenantExcess(after(cluster, step), shard) < excess
+      // A tenant that is on too many nodes gathers only at its pins, or where most of it is.
+      const held = (id: string) =>
+        (tenantOf(cluster, shard)?.shards ?? []).filter((one) => at(cluster.shards, one).replicas.includes(id)).length
+      const pins = tenantPins(cluster, shard)
+      const gathersAt = (to: string) =>
+        pins.length > 0 ? pins.includes(to) : cluster.nodes.every(({ id }) => id === to || held(id) < held(to))
+      const helps = ({ to }: { readonly to: string }) => excess === 0 || gathersAt(to)
       demand(!copies.some(helps), "a replica is stranded, although a node can take it")
     }
   }

@@ -17,6 +17,7 @@ import {
   objectionTo,
   pinOf,
   sum,
+  tenantPins,
   wantedOf
 } from "./Cluster.ts"
 
@@ -101,7 +102,7 @@ const isTrueCause = (start: Cluster, now: Cluster, { cause, from, shard }: Plann
   [start, now].some((cluster) => {
     if (from === undefined) return cause === "orphaned"
     if (cause === "pinned") return pinOf(cluster, shard) !== undefined
-    if (cause === "tenant") return faultsOf(cluster, shard).includes("tenant")
+    if (cause === "tenant") return faultsOf(cluster, shard).includes("tenant") || tenantPins(cluster, shard).length > 0
     if (cause === "domain") return sum(crowdingOf(cluster, shard)) > 0
     if (cause === "limit") return isOverLimit(cluster, from)
     return cause === "balance" || cause === nodeOf(cluster, from).condition

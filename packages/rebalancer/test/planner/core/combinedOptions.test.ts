@@ -69,6 +69,29 @@ describe.each([1, 10])("with maxMoves %i, small shards give way", (maxMoves) => 
   })
 })
 
+const draining = (index) => (index === 0 ? { condition: "draining" } : { limit: [1000] })
+const filled = (nodes, count, load) => ones(nodes).map(() => ones(count).map(() => load))
+
+describe("a drain makes room", () => {
+  it("beside shards that fit nowhere", () => {
+    const { cluster } = followPlans(clusterWith([[25, 900, 900, 900], ...filled(12, 98, 10)], draining), {
+      maxMoves: 99
+    })
+    assert.strictEqual(loadsIn(cluster)[0], 2700)
+  })
+
+  it("among hundreds of small shards", () => {
+    const { cluster } = followPlans(clusterWith([[600], ...filled(3, 700, 1)], draining), { maxMoves: 500 })
+    assert.strictEqual(loadsIn(cluster)[0], 0)
+  })
+
+  it("among the shards of a tenant with nodesMax", () => {
+    const tenants = [{ shards: [...ones(25).keys()].slice(1), nodesMax: 3 }]
+    const { cluster } = followPlans({ ...clusterWith([[250], ...filled(3, 8, 100)], draining), tenants })
+    assert.strictEqual(loadsIn(cluster)[0], 0)
+  })
+})
+
 describe("a pin", () => {
   it("is followed although a follower is in its failure domain", () => {
     const { cluster } = followPlans({

@@ -13,6 +13,9 @@ import { deviations } from "./trigger.ts"
 /** A search that removes less than this part of the nodes' deviations is not worth its moves. */
 const improvementMin = 0.02
 
+/** This part of a fair share is always worth them, however much deviation no move can remove. */
+const gainEnough = 0.1
+
 /** With `isSingly`, no step needs another one to make room, or to make up for it. */
 export const balance = (search: Search, settings: PlannerSettings, isSingly = false): void => {
   const { layout } = search
@@ -28,5 +31,6 @@ export const balance = (search: Search, settings: PlannerSettings, isSingly = fa
   prune(search, 1 - settings.start)
   // The nodes are compared by rank, so that a move between two hot nodes counts too.
   const gain = deviations(layout, settings).reduce((sum, left, rank) => sum + Math.max(0, before[rank]! - left), 0)
-  if (gain < improvementMin * before.reduce((sum, deviation) => sum + deviation, 0)) restore(layout, initial)
+  if (gain < Math.min(gainEnough, improvementMin * before.reduce((sum, deviation) => sum + deviation, 0)))
+    restore(layout, initial)
 }

@@ -17,7 +17,7 @@ import { copyOn, mayStep, repairPenalty } from "../model/rules.ts"
 export const depthMax = 3
 
 /** A cluster that is really full repeats this search in every plan, so the search has a small budget of its own. */
-const triesMax = 30_000
+const triesFor = ({ home }: Layout): number => 30_000 + 2 * home.length
 
 /** A chain for balance is of use only as a whole, so it must fit into the plan of a small cluster. */
 const balancingStepsMax = 10
@@ -39,7 +39,7 @@ export const makeChains = (layout: Layout) => {
   const steps: Array<{ row: number; from: number; to: number; isCopy: boolean; listed: readonly [number, number] }> = []
   /** The shards that are waiting for their room. */
   const waiting = new Set<number>()
-  let tries = triesMax
+  let tries = triesFor(layout)
   let ceiling = Infinity
 
   const shardOf = (row: number): number => Math.floor(row / copies)
@@ -92,16 +92,17 @@ export const makeChains = (layout: Layout) => {
     const shard = shardOf(row)
     return (
       !rules.pins.has(shard) &&
-      // Such a move would change which nodes the tenant's other copies may use.
-      (tenants?.nodesMax[tenantOf(row)] ?? Infinity) === Infinity &&
       (rules.resting[shard] === 0 || !start.subarray(shard * copies, (shard + 1) * copies).includes(home[row]!)) &&
       !waiting.has(shard) &&
       steps.every((step) => shardOf(step.row) !== shard)
     )
   }
 
-  /** Takes the copy's load to a node that `accepts` it. Without `accepts`, the step only gives way. */
-  const settle = (row: number, depth: number, accepts?: (node: number) => boolean): boolean => {
+  /**
+   * Takes the copy's load to a node that `accepts` it. Without `accepts`, it gives way, and takes only a step that
+   * `helps`.
+   */
+  const settle = (row: number, depth: number, accepts?: (node: number) => boolean, helps?: () => boolean): boolean => {
     if ((tries -= nodes) <= 0 || (ceiling < Infinity && steps.length + waiting.size >= balancingStepsMax)) return false
     const isRepair = accepts !== undefined
     const targets = []
@@ -123,7 +124,7 @@ export const makeChains = (layout: Layout) => {
         const isCopy = copyOn(layout, row, node) < 0
         steps.push({ row, from, to: node, isCopy, listed: [guests[from]?.length ?? 0, guests[node]!.length] })
         takeStep(layout, row, node)
-        return clear(node, -1, depth - 1) || undoTo(count)
+        return (helps?.() !== false && clear(node, -1, depth - 1)) || undoTo(count)
       })
     waiting.delete(shardOf(row))
     return hasSettled
@@ -149,21 +150,46 @@ export const makeChains = (layout: Layout) => {
         possible += help
       }
       helpers.sort((a, b) => b.help - a.help || b.left - a.left)
-      const before = steps.length
-      const hasHelped =
-        possible >= lack * (1 - 1e-9) &&
-        helpers.some(({ other }) => settle(other, depth) && (lackAt(node, row) < lack || undoTo(before)))
+      let hasHelped = false
+      for (const { help, other } of possible >= lack * (1 - 1e-9) ? helpers : []) {
+        const left = lackAt(node, row)
+        const before = steps.length
+        // Once the node lacks less, another copy may fit better.
+        if (hasHelped && (home[other] !== node || !mayGiveWay(other) || left - lackAt(node, row, other) < help * 0.999))
+          break
+        const helps = (): boolean => lackAt(node, row) < left
+        if (settle(other, depth, undefined, helps) && (helps() || undoTo(before))) hasHelped = true
+      }
       if (!hasHelped) return undoTo(count)
     }
     return true
   }
 
+  /** Making room only shifts load, so all nodes together must have enough. A leader might only hand over. */
+  const fitsInAll = (row: number): boolean => {
+    tries -= nodes
+    for (let d = 0; limits && d < dimensions; d++) {
+      const whole = shifted(row, d, true)
+      let lack =
+        copies > 1 && row % copies === 0 && follow !== layout.lead ? Math.min(whole, shifted(row, d, false)) : whole
+      for (let node = 0, index = d; node < nodes; node++, index += dimensions)
+        if (layout.open[node] === 1) lack -= Math.max(0, limits[index]! - load[index]!)
+      if (lack > 0) return false
+    }
+    return true
+  }
+
   return {
-    hasTriesLeft: (): boolean => tries > 0,
+    hasTriesLeft: (): boolean => tries > 2 * nodes,
     /** Takes the copy's load to a node that `accepts` it, by default one without a copy. */
     repair: (row: number, depth: number, accepts = (node: number) => copyOn(layout, row, node) < 0): boolean => {
       steps.length = 0
-      return settle(row, depth, accepts)
+      // One hopeless copy must not use up the tries of all others.
+      const kept = tries / 2
+      tries -= kept
+      const hasSettled = fitsInAll(row) && settle(row, depth, accepts)
+      tries += kept
+      return hasSettled
     },
     /** Brings the node down to `ratio`, if that gains at least what `priceOf` asks for the moved copies together. */
     lower: (node: number, ratio: number, priceOf: (row: number, from: number) => number): boolean => {

@@ -63,7 +63,8 @@ export const repair = (search: Search, isDrainAlone = false, kinds = repairs): M
     run(search, (row, accepts) => {
       const shard = Math.floor(row / layout.copies)
       if (depth > 0 && !isRetry && !chains.hasTriesLeft()) return false
-      const hasMoved = findHome(search, row, accepts) || (depth > 0 && chains.repair(row, depth, accepts))
+      const hasMoved =
+        findHome(search, row, accepts, cause !== "limit") || (depth > 0 && chains.repair(row, depth, accepts))
       if (hasMoved && cause !== undefined && !causes.has(shard)) causes.set(shard, cause)
       hasFailed ||= !hasMoved
       return hasMoved
@@ -104,15 +105,15 @@ export const rehome = (search: Search, most = Infinity, move: Move = (row) => fi
 
 /**
  * Moves the copy to its best home, if it has one. It takes a home that costs the shard a domain only if it finds no
- * other. When the sampled nodes are all ruled out, it tries every node.
+ * other. With `isThorough`, it tries every node when the sampled ones are all ruled out.
  */
-const findHome = (search: Search, row: number, accepts?: (node: number) => boolean): boolean => {
+const findHome = (search: Search, row: number, accepts?: (node: number) => boolean, isThorough = true): boolean => {
   const { layout } = search
   const allows: typeof mayHold = accepts ? (_, __, node) => accepts(node) && mayStep(layout, row, node, true) : mayHold
   const spreads: typeof mayHold = (_, __, node) => allows(layout, row, node) && keepsDomains(layout, row, node)
   let home = layout.rules.levels.length > 0 ? mildestHome(search, row, spreads) : -1
   if (home < 0) home = mildestHome(search, row, allows)
-  if (home < 0 && search.effort > 0) home = bestHome(search, row, Infinity, allows)
+  if (home < 0 && isThorough && search.effort > 0) home = bestHome(search, row, Infinity, allows)
   if (home >= 0) takeStep(layout, row, home)
   return home >= 0
 }

@@ -118,6 +118,9 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
     limits: unsettled?.limits ?? before.rules.limits
   })
   const rehearsal = allowance.before && makeRehearsal(allowance.before, moves)
+  /** A move that a rule has refused must wait for the moves that have made it possible. */
+  const refused = new Set<number>()
+  let lastWave = -1
   const helps = (index: number): boolean => {
     if (isWorthIt === undefined) return true
     const after = copyOf(made)
@@ -128,9 +131,14 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
     const from = moves.from[index]!
     const shard = moves.shard[index]!
     const to = moves.to[index]!
-    if (unsettled?.shards.has(shard) === true || rehearsal?.allows(index, isRepair(shard, from)) === false) return false
-    if (helps(index)) wave[index] = waveOf(index, earliest)
+    if (unsettled?.shards.has(shard) === true) return false
+    if (rehearsal?.allows(index, isRepair(shard, from)) === false) {
+      refused.add(index)
+      return false
+    }
+    if (helps(index)) wave[index] = waveOf(index, refused.has(index) ? Math.max(earliest, lastWave + 1) : earliest)
     if (wave[index]! < 0) return false
+    lastWave = Math.max(lastWave, wave[index]!)
     rehearsal?.make(index)
     filled[index * 4] = fullnessAt(made, from)
     filled[index * 4 + 2] = fullness(made, to)
