@@ -90,6 +90,14 @@ describe("plans that are carried out until one is empty", () => {
     )
   })
 
+  it.each([true, false])("don't undo the room that they made for a pin, with prefersRuns %s", (prefersRuns) => {
+    const nodes = [{ id: "a", limit: [25] }, { id: "b", limit: [0] }, { id: "c" }]
+    const shards = [1, 26, 15, 10, 10, 11].map((load) => ({ replicas: [load === 15 ? "a" : "c"], load: [load] }))
+    const cluster = { dimensions: ["bytes"], nodes, shards, pins: [{ shard: 3, node: "a" }], prefersRuns }
+    shards[0].replicas = ["a"]
+    assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

@@ -8,7 +8,7 @@ import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import type { ClusterSnapshot } from "../model/snapshot.ts"
-import { countMisplaced, excessOf, findStranded } from "../model/unmet.ts"
+import { amountUnmet, countMisplaced, excessOf, findStranded } from "../model/unmet.ts"
 import type { Unsettled } from "../model/unsettled.ts"
 import { type Mended, repair, repairs, urgentRepairs } from "../repair/repair.ts"
 import { netMoves } from "./netMoves.ts"
@@ -60,8 +60,13 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
   const { count } = whole.scheduled.moves
-  const isGood = () => isUseful(task, whole) && !postponesRepairs(task, whole) && startsWell(task, whole)
-  const draft = count === 0 || isGood() ? whole : draftStepwise(task)
+  const isGood = count === 0 || (isUseful(task, whole) && !postponesRepairs(task, whole) && startsWell(task, whole))
+  const isInDoubt = !isGood || onlyBalancesBesideUnmet(task, whole)
+  const found = isInDoubt ? standingOf(layout) : undefined
+  // Balancing would take back the room that an earlier plan has made for a repair, so such a repair goes on first.
+  const repairing = found && draftRepair(task)
+  if (found && repairing === undefined) restore(layout, found)
+  const draft = repairing ?? (isGood ? whole : draftBalance(task))
   const made = draft.scheduled.order.length
   // Only a move that is made, or is in progress, can make the other moves possible.
   const isStuck = count > 0 && made + unsettled.shards.size === 0
@@ -148,14 +153,26 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
   return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
-/** One kind of repair alone, or else moves that each improve the balance, or else one chain that does. */
-const draftStepwise = (task: Task): Draft => {
-  const { balanceSingly, before, imbalance, layout, settings } = task
+const onlyBalancesBesideUnmet = ({ before }: Task, { causeOf, scheduled: { moves, order } }: Draft): boolean =>
+  order.length > 0 &&
+  (before.rules.limits ?? before.rules.tenants) !== undefined &&
+  order.every((index) => causeOf(moves.shard[index]!, moves.from[index]!) === "balance") &&
+  amountUnmet(before) > 0
+
+/** The first kind of repair that has moves by itself. */
+const draftRepair = (task: Task): Draft | undefined => {
+  const { before, layout, settings, snapshot } = task
   for (const kind of repairs) {
     restore(layout, before)
-    const draft = draftOf(task, { mended: repair(startSearch(layout, settings), false, [kind]) })
+    const draft = draftOf(task, { mended: repair(startSearch(layout, settings), snapshot.prefersRuns, [kind]) })
     if (draft.scheduled.order.length > 0) return draft
   }
+  return undefined
+}
+
+/** Moves that each improve the balance, or else one chain that does. */
+const draftBalance = (task: Task): Draft => {
+  const { balanceSingly, before, imbalance, layout, settings } = task
   restore(layout, before)
   const search = startSearch(layout, settings)
   // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its third will go to the
