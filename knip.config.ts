@@ -13,7 +13,7 @@ export default {
     ".": {
       entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts"],
       project: ["*.ts", "examples/*.ts", "examples/kv/*.ts"],
-      ignoreDependencies: ["@effect/language-service", "etcd3", "socket.io"],
+      ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3", "socket.io"],
       ignoreBinaries: ["etcd", "openssl"]
     },
     "packages/membership": {

@@ -115,7 +115,7 @@ export const perDomainMax = (level: Level, wanted: number): number => {
 }
 
 /** The shard's replicas in each domain. */
-export const spreadOf = (level: Level, { replicas }: Shard): ReadonlyArray<number> =>
+const spreadOf = (level: Level, { replicas }: Shard): ReadonlyArray<number> =>
   level.map((domain) => domain.filter(({ id }) => replicas.includes(id)).length)
 
 /** For each level, the replicas that a domain has too many. */

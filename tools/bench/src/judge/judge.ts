@@ -45,7 +45,7 @@ export const judge = (planner: Planner, seed: number): Verdict => {
   return { ...verdict, judged, miss: `the fullest node has ${ratio.toFixed(2)}, not ${fullest(solved).toFixed(2)}` }
 }
 
-export const planUntilRest = ({ makeSnapshot, planShards }: Planner, start: Cluster, seed: number, demand: Demand) => {
+const planUntilRest = ({ makeSnapshot, planShards }: Planner, start: Cluster, seed: number, demand: Demand) => {
   const limits = { maxMoves: 10, movesPerNode: seed % 4 === 0 ? 2 : 256 }
   const settings: Parameters<typeof planShards>[1] = {
     ...limits,

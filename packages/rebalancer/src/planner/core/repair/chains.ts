@@ -158,7 +158,8 @@ export const makeChains = (layout: Layout) => {
         if (hasHelped && (home[other] !== node || !mayGiveWay(other) || left - lackAt(node, row, other) < help * 0.999))
           break
         const helps = (): boolean => lackAt(node, row) < left
-        if (settle(other, depth, undefined, helps) && (helps() || undoTo(before))) hasHelped = true
+        if (settle(other, depth, undefined, helps) && helps()) hasHelped = true
+        else undoTo(before)
       }
       if (!hasHelped) return undoTo(count)
     }
@@ -168,7 +169,8 @@ export const makeChains = (layout: Layout) => {
   /** Making room only shifts load, so all nodes together must have enough. A leader might only hand over. */
   const fitsInAll = (row: number): boolean => {
     tries -= nodes
-    for (let d = 0; limits && d < dimensions; d++) {
+    if (limits === undefined) return true
+    for (let d = 0; d < dimensions; d++) {
       const whole = shifted(row, d, true)
       let lack =
         copies > 1 && row % copies === 0 && follow !== layout.lead ? Math.min(whole, shifted(row, d, false)) : whole
