@@ -20,7 +20,7 @@ const pass = (seconds) =>
   Effect.andThen(TestClock.adjust(seconds * 1000), Effect.repeat(Effect.yieldNow, { times: 20 }))
 
 /** Node x is dead. A step takes `seconds()`, and a sweep follows every 10 s. */
-const loopOver = Effect.fnUntraced(function* ({
+const loopOver = ({
   defers = ({ shard }) => shard === 0,
   flag = "hasOwnBackoff",
   nodes,
@@ -28,42 +28,44 @@ const loopOver = Effect.fnUntraced(function* ({
   seconds = () => 0,
   settings = {},
   ...input
-}) {
-  const shards = structuredClone(input.shards)
-  const tries = []
-  const step = Effect.fnUntraced(function* (shard, source, target) {
-    tries.push({ shard, target })
-    const millis = seconds() * 1000
-    if (millis > 0) yield* Effect.sleep(millis)
-    const move = { shard, group: shard, source: source ?? target, target: target ?? source }
-    if (defers({ shard, target })) return yield* new DispatchFailed({ move, detail: "not now", [flag]: true })
-    const others = shards[shard].replicas.filter((id) => id !== source && id !== target)
-    shards[shard].replicas = target === undefined ? others : [target, ...others]
+}) =>
+  Effect.gen(function* () {
+    const shards = structuredClone(input.shards)
+    const tries = []
+    const step = (shard, source, target) =>
+      Effect.gen(function* () {
+        tries.push({ shard, target })
+        const millis = seconds() * 1000
+        if (millis > 0) yield* Effect.sleep(millis)
+        const move = { shard, group: shard, source: source ?? target, target: target ?? source }
+        if (defers({ shard, target })) return yield* new DispatchFailed({ move, detail: "not now", [flag]: true })
+        const others = shards[shard].replicas.filter((id) => id !== source && id !== target)
+        shards[shard].replicas = target === undefined ? others : [target, ...others]
+      })
+    const read = Effect.sync(() =>
+      makeSnapshot({ ...input, dimensions: ["bytes"], nodes: [{ id: "x", condition: "dead" }, ...nodes], shards })
+    )
+    const services = yield* Layer.build(
+      Layer.provide(Rebalancer.layerPlacement(options), [
+        Layer.succeed(Placement, { read }),
+        Layer.succeed(MigrationDispatcher, {
+          dispatch: ({ shard, source, target }) => step(shard, source, target),
+          addReplica: ({ node, shard }) => step(shard, undefined, node),
+          dropReplica: ({ node, shard }) => step(shard, node, undefined)
+        }),
+        Planner.layer(settings),
+        ElectionGate.layerAlwaysReady
+      ]).pipe(Layer.merge(Logger.layer([])))
+    )
+    const loop = yield* Effect.provide(Effect.service(Rebalancer), services)
+    return {
+      run: Effect.provide(loop.run(), services),
+      sweep: (count) =>
+        loop.sweepOnce.pipe(Effect.andThen(pass(10)), Effect.repeat({ times: count - 1 }), Effect.provide(services)),
+      triesOf: (shard) => tries.filter((one) => one.shard === shard).length,
+      homeless: () => [...shards.keys()].filter((shard) => shards[shard].replicas.every((id) => id === "x"))
+    }
   })
-  const read = Effect.sync(() =>
-    makeSnapshot({ ...input, dimensions: ["bytes"], nodes: [{ id: "x", condition: "dead" }, ...nodes], shards })
-  )
-  const services = yield* Layer.build(
-    Layer.provide(Rebalancer.layerPlacement(options), [
-      Layer.succeed(Placement, { read }),
-      Layer.succeed(MigrationDispatcher, {
-        dispatch: ({ shard, source, target }) => step(shard, source, target),
-        addReplica: ({ node, shard }) => step(shard, undefined, node),
-        dropReplica: ({ node, shard }) => step(shard, node, undefined)
-      }),
-      Planner.layer(settings),
-      ElectionGate.layerAlwaysReady
-    ]).pipe(Layer.merge(Logger.layer([])))
-  )
-  const loop = yield* Effect.provide(Effect.service(Rebalancer), services)
-  return {
-    run: Effect.provide(loop.run(), services),
-    sweep: (count) =>
-      loop.sweepOnce.pipe(Effect.andThen(pass(10)), Effect.repeat({ times: count - 1 }), Effect.provide(services)),
-    triesOf: (shard) => tries.filter((one) => one.shard === shard).length,
-    homeless: () => [...shards.keys()].filter((shard) => shards[shard].replicas.every((id) => id === "x"))
-  }
-})
 
 const pair = [{ id: "a" }, { id: "b" }]
 

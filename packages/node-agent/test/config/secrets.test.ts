@@ -14,15 +14,16 @@ import { changesBetween, settingsOf } from "../../src/runtime/reload/settings.ts
 const schemaOf = (keys) => configSchema([defineFeature({ name: "hook", config: { hook: keys } })])
 
 /** Loads a file with this section `hook`. The file `secret` beside it holds `inFile`. */
-const load = Effect.fnUntraced(function* (schema, hook, { environment = {}, inFile = "", mode = 0o600 } = {}) {
-  const files = yield* FileSystem.FileSystem
-  const folder = yield* files.makeTempDirectoryScoped()
-  const file = `${folder}/coterie.yaml`
-  yield* files.writeFileString(file, `cluster: c\nnode: { id: a, stateFolder: /state }\nhook: ${hook}\n`)
-  yield* files.writeFileString(`${folder}/secret`, inFile)
-  for (const name of [file, `${folder}/secret`]) yield* files.chmod(name, mode)
-  return yield* readConfig(schema, { file, environment })
-})
+const load = (schema, hook, { environment = {}, inFile = "", mode = 0o600 } = {}) =>
+  Effect.gen(function* () {
+    const files = yield* FileSystem.FileSystem
+    const folder = yield* files.makeTempDirectoryScoped()
+    const file = `${folder}/coterie.yaml`
+    yield* files.writeFileString(file, `cluster: c\nnode: { id: a, stateFolder: /state }\nhook: ${hook}\n`)
+    yield* files.writeFileString(`${folder}/secret`, inFile)
+    for (const name of [file, `${folder}/secret`]) yield* files.chmod(name, mode)
+    return yield* readConfig(schema, { file, environment })
+  })
 
 const problemsOf = (...given) => Effect.map(Effect.flip(load(...given)), ({ problems }) => problems.join("\n"))
 

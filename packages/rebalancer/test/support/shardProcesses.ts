@@ -95,7 +95,7 @@ export const until = Effect.fnUntraced(function* (condition: () => boolean, what
 })
 
 /** Lets time pass until the effect ends, and returns how long that took, in ms, and its result. */
-export const finish = Effect.fnUntraced(function* <A, E>(effect: Effect.Effect<A, E>) {
+export const finish = Effect.fnUntraced(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
   const fiber = yield* Effect.forkChild(effect)
   const took = yield* until(() => fiber.pollUnsafe() !== undefined, "the end of an effect")
   return [took, yield* Fiber.join(fiber)] as const
