@@ -115,7 +115,8 @@ it.skipIf(!rqlite.available)("changed users or CAs outdate a replica, and must n
     [auth, users().replace("username", "Username"), /^none$/]
   ]) {
     writeFileSync(file, text)
-    assert.isTrue(await isOutdated())
+    // The host takes the hash into use a moment after the file shows it.
+    await until("an outdated replica", isOutdated)
     assert.match((await node.host.restartProblem(replica)) ?? "none", problem)
     writeFileSync(file, files[file])
     assert.isFalse(await isOutdated())
