@@ -83,44 +83,44 @@ describe("a drain", () => {
   )
 })
 
-describe("a drained node's handovers", () => {
-  /**
-   * Drains node a, which leads 10 of 50 shards and follows 20. Only steps of the kind `ends` end. Counts those that
-   * leave a.
-   */
-  const sweepsOf = ({ ends, options = {}, settings = {}, sweeps }) =>
-    Effect.gen(function* () {
-      const ids = ["a", "b", "c", "d", "e"]
-      const shards = Array.from({ length: 50 }, (_, shard) => ({
-        replicas: [0, 1, 2].map((copy) => ids[(shard + copy) % 5]),
-        wanted: 3,
-        load: [10],
-        followerLoad: [shard % 5 === 0 ? 3 : 9]
-      }))
-      const nodes = ids.map((id) => ({ id, condition: id === "a" ? "draining" : "active" }))
-      const started = []
-      const dispatch = (move) =>
-        Effect.suspend(() => {
-          if (move.source === "a") started.push(move.kind)
-          if (move.kind !== ends) return Effect.never
-          shards[move.shard].replicas = replicasAfter({ shards }, { ...move, from: move.source, to: move.target })
-          return Effect.void
-        })
-      yield* Rebalancer.use(({ sweepOnce }) => Effect.andThen(sweepOnce, Effect.yieldNow)).pipe(
-        Effect.repeat({ times: sweeps - 1 }),
-        Effect.provide(Rebalancer.layerPlacement(options)),
-        Effect.provide([
-          Layer.succeed(Placement, { read: Effect.sync(() => makeSnapshot({ dimensions: ["load"], nodes, shards })) }),
-          Layer.succeed(MigrationDispatcher, { dispatch }),
-          Planner.layer({ movesPerNode: 2, ...settings }),
-          ElectionGate.layerAlwaysReady,
-          Logger.layer([])
-        ])
-      )
-      const count = (kind) => started.filter((one) => one === kind).length
-      return { handovers: count("leader"), copies: count("replica") }
-    })
+/**
+ * Drains node a, which leads 10 of 50 shards and follows 20. Only steps of the kind `ends` end. Counts those that
+ * leave a.
+ */
+const sweepsOf = ({ ends, options = {}, settings = {}, sweeps }) =>
+  Effect.gen(function* () {
+    const ids = ["a", "b", "c", "d", "e"]
+    const shards = Array.from({ length: 50 }, (_, shard) => ({
+      replicas: [0, 1, 2].map((copy) => ids[(shard + copy) % 5]),
+      wanted: 3,
+      load: [10],
+      followerLoad: [shard % 5 === 0 ? 3 : 9]
+    }))
+    const nodes = ids.map((id) => ({ id, condition: id === "a" ? "draining" : "active" }))
+    const started = []
+    const dispatch = (move) =>
+      Effect.suspend(() => {
+        if (move.source === "a") started.push(move.kind)
+        if (move.kind !== ends) return Effect.never
+        shards[move.shard].replicas = replicasAfter({ shards }, { ...move, from: move.source, to: move.target })
+        return Effect.void
+      })
+    yield* Rebalancer.use(({ sweepOnce }) => Effect.andThen(sweepOnce, Effect.yieldNow)).pipe(
+      Effect.repeat({ times: sweeps - 1 }),
+      Effect.provide(Rebalancer.layerPlacement(options)),
+      Effect.provide([
+        Layer.succeed(Placement, { read: Effect.sync(() => makeSnapshot({ dimensions: ["load"], nodes, shards })) }),
+        Layer.succeed(MigrationDispatcher, { dispatch }),
+        Planner.layer({ movesPerNode: 2, ...settings }),
+        ElectionGate.layerAlwaysReady,
+        Logger.layer([])
+      ])
+    )
+    const count = (kind) => started.filter((one) => one === kind).length
+    return { handovers: count("leader"), copies: count("replica") }
+  })
 
+describe("a drained node's handovers", () => {
   it.effect("do not wait for its copies", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* sweepsOf({ ends: "leader", sweeps: 8 }), { handovers: 10, copies: 2 })
