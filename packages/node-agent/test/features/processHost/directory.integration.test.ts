@@ -1,6 +1,6 @@
 /** The data directory goes missing, comes back, and is copied. */
 import { execFileSync } from "node:child_process"
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, utimesSync } from "node:fs"
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, truncateSync, utimesSync } from "node:fs"
 
 import { assert, describe, it } from "@effect/vitest"
 
@@ -85,9 +85,11 @@ describe.skipIf(!etcd.available)("the data directory", () => {
     await holds(etcd, replica, ["a", "b"])
   })
 
-  it("is refused as a copy that takes its place while the agent is running", async () => {
+  // A record that the host is replacing during the copy can end up empty there.
+  it.each(["whole", "empty"])("is refused as a copy that takes its place, and whose record is %s", async (record) => {
     const { copy, node, other, replica } = await withReplica()
     copy()
+    if (record === "empty") truncateSync(`${other}/acme@a/replica.json`)
     renameSync(node.directory, `${node.folder}/original`)
     renameSync(other, node.directory)
     await until("it is refused", async () => /is a stale copy/.test(await failureOf(node.host.disk())))

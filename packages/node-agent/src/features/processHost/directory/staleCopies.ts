@@ -20,8 +20,10 @@ export const markStaleCopies = Effect.fnUntraced(function* (
   last: LastDirectory
 ) {
   const originals = new Map(last.replicas.map((record) => [keyOf(record), record]))
+  // A copy of a running replica may have caught its record half written. The remembered record stands in for it.
+  const all = new Map([...originals, ...records.map((record) => [keyOf(record), record] as const)])
   const pids: Array<number> = []
-  for (const record of records) {
+  for (const record of all.values()) {
     const home = join(directory, keyOf(record))
     const { starts = 0, process: later } = originals.get(keyOf(record)) ?? {}
     const [running] = yield* Effect.filter([record.process, later], (id) => runsElsewhere(id, home))
