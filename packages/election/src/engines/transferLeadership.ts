@@ -28,7 +28,7 @@ export interface TransferWish {
   readonly term: number | undefined
 }
 
-/** Asks a leader to step down in favour of any other voter. */
+/** Any other voter should lead. */
 export interface StepDownWish extends Pick<TransferWish, "term"> {
   readonly target: undefined
 }

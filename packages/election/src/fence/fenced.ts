@@ -50,10 +50,7 @@ export const fenced =
       })
     )
 
-/**
- * Makes a `FencedResource` in this process's memory. It rolls nothing back: the token of a failed write still counts as
- * seen.
- */
+/** A resource in this process's memory. It rolls nothing back: the token of a failed write still counts as seen. */
 export const memoryFence = (name: string): Effect.Effect<FencedResource> =>
   Effect.gen(function* () {
     const turn = yield* Semaphore.make(1)

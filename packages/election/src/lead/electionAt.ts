@@ -25,10 +25,7 @@ const Options = Schema.Struct({
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
-/**
- * Options of `lead`. Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown
- * option causes a warning.
- */
+/** Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown option causes a warning. */
 export type LeadOptions = OptionsInput<typeof Options> &
   LoggerOption & {
     /** Stops the work and hands leadership over when it is aborted. Without it, SIGTERM and SIGINT do that. */

@@ -5,7 +5,7 @@ import type { Duration, Latch } from "effect"
 
 import type { Misbehaviour } from "./fakeServer.ts"
 
-/** The initial state of a fake rqlite cluster. */
+/** How the fake begins. */
 export interface RqliteFakeOptions {
   /** Default `["1", "2", "3"]`; the first one leads. */
   readonly voters?: ReadonlyArray<string>

@@ -77,7 +77,7 @@ export const ReadsOptions = Schema.Struct({
   )
 )
 
-/** Options of `Reads` as written by the caller. */
+/** The options as a program writes them. */
 export type ReadsOptionsInput = OptionsInput<typeof ReadsOptions>
 
 /** The options with every default filled in. A wrong or unknown option is a defect (`OptionInvalid`). */

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs"
 import { Effect, Schema } from "effect"
 
 import { replaceFileSync } from "../platform/replaceFile.ts"
-import { generationMax } from "./core/table/memberKey.ts"
+import { generationMax } from "./core/memberKey.ts"
 
-/** The file with this node's SWIM generation cannot be read or written; nothing was started. */
+/** The generation cannot be kept; nothing was started. */
 export class GenerationFileFailed extends Schema.TaggedError<GenerationFileFailed>()("GenerationFileFailed", {
   path: Schema.String,
   detail: Schema.String

@@ -17,7 +17,7 @@ export class ContractBroken extends Schema.TaggedError<ContractBroken>()("Contra
   }
 }
 
-/** Makes the `ContractBroken` of a case, from what was expected and what was found. */
+/** The failure of a case. */
 export const broken = (expected: string, found: unknown): ContractBroken =>
   new ContractBroken({ expected, found: typeof found === "string" ? found : Formatter.format(found) })
 

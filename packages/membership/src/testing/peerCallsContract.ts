@@ -10,7 +10,7 @@ import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
-/** Gives `peerCallsContract` two members that can call each other. */
+/** Two members. */
 export class PeerCallsWorld extends Context.Service<
   PeerCallsWorld,
   {

@@ -45,5 +45,5 @@ export const PlannerOptions = Schema.Struct({
 )
 /** The options with every default filled in. */
 export type PlannerOptions = typeof PlannerOptions.Type
-/** Options of `Planner` as written by the caller; all are optional. */
+/** The options as a caller gives them: everything may be left out. */
 export type PlannerOptionsInput = (typeof PlannerOptions)["~type.make.in"]

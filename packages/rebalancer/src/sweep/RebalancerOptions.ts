@@ -65,5 +65,5 @@ export const RebalancerOptions = Schema.Struct({
 })
 /** The options with every default filled in. */
 export type RebalancerOptions = typeof RebalancerOptions.Type
-/** Options of `Rebalancer` as written by the caller; all are optional. */
+/** The options as a caller gives them: everything may be left out. */
 export type RebalancerOptionsInput = (typeof RebalancerOptions)["~type.make.in"]

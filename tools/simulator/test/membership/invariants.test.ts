@@ -1,7 +1,7 @@
 /** Every check says nothing about what is right, and something about the rule that it is there for when that is broken. */
 import type { MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
-import { putRecord, putTrouble } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
+import { putRecord, putTrouble } from "@coterie/membership/-/src/swim/core/memberTable.ts"
 import { assert, describe, it } from "vitest"
 
 import { disagreement } from "../../src/membership/agreement.ts"
@@ -207,7 +207,7 @@ describe("a run notices a broken rule", () => {
       putTrouble(stateOf(member).table, id, (slot) => ({
         slot,
         fact,
-        isRumour: false,
+        hidden: false,
         sinceMillis: 0,
         suspicion: undefined
       }))
@@ -237,9 +237,9 @@ describe("packets, queues and counts", () => {
       assert.isUndefined(countsAreRight(state.table))
       assert.isUndefined(disagreement([member]))
       const item = recordAt(member, 0)
-      state.dissemination.queue.entries.set("n2", { name: "n2", item, bytes: 90, lane: 1, transmits: 0, live: true })
+      state.queue.entries.set("n2", { name: "n2", item, bytes: 90, lane: 1, transmits: 0, live: true })
       assert.match(queueIsBounded(state, 0) ?? "", /1 facts about 0 members/)
-      state.dissemination.queue.entries.clear()
+      state.queue.entries.clear()
       checked += 1
     })
     assert.strictEqual(checked, 1)

@@ -1,7 +1,7 @@
-import type { UserEvent } from "./messages.ts"
 /** What a node reports to the application: changes to members, and its own health. */
-import type { MemberStanding } from "./table/memberKey.ts"
-import type { Accusation, Departure, MemberFact, MemberRecord } from "./table/memberRecord.ts"
+import type { MemberStanding } from "./memberKey.ts"
+import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
+import type { UserEvent } from "./messages.ts"
 
 /**
  * What happened to a member. `Restarted`: a newer process took its place; `Recovered`: it refuted; `Updated`: it
@@ -14,7 +14,7 @@ export interface MemberChanged {
   readonly _tag: "MemberChanged"
   readonly change: ChangeName
   readonly id: string
-  /** Undefined for a member that was not reported before. */
+  /** Undefined for a member that was not shown before. */
   readonly previous: MemberStanding | undefined
   /** Undefined for one that is forgotten. */
   readonly current: MemberStanding | undefined

@@ -1,39 +1,26 @@
-import { onGossipDue } from "./dissemination/gossip.ts"
-import { broadcast } from "./dissemination/userEvents.ts"
-import { compensateStall, onStall } from "./health/stall.ts"
-import { onGenerationDue, update } from "./identity/announce.ts"
-import { onChecked } from "./identity/identity.ts"
 /**
  * SWIM with Lifeguard: membership and liveness by random probes, indirect probes, refutable suspicion, and gossip.
  *
  * A step takes one event and the time, and returns effects. The state is changed in place; see `swimState.ts`. The
  * shell delivers packets and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the
  * effects. It makes no decisions.
- *
- * Each mechanism has a directory, which also declares its part of the state:
- *
- * - `table`: the members as this node sees them, and the order of facts about a member.
- * - `probing`: direct and indirect pings, which start a suspicion when they fail.
- * - `suspicion`: how long a suspected member has to refute, and the verdict after that.
- * - `merging`: how a fact about another member changes the table.
- * - `dissemination`: the gossip that spreads facts and user events.
- * - `sync`: push/pull over a stream, which repairs what gossip has missed and heals partitions.
- * - `health`: whether this node itself is slow, cut off or stalled.
- * - `identity`: this node's announcements and refutations, and conflicts over its name.
- * - `joining`: entering and leaving the cluster.
- * - `wire`: the encoding, which only the shell calls.
  */
-import { join } from "./joining/admission.ts"
-import { forceLeave, leave, onLeaveDue } from "./joining/leave.ts"
-import { failureOf } from "./joining/seedFailure.ts"
-import { onProbeDue, onSendFailed, onStreamAnswer } from "./probing/probe.ts"
-import { onRelaysDue } from "./probing/relay.ts"
+import { join } from "./admission.ts"
+import { onGenerationDue, update } from "./announce.ts"
+import { onExchangesDue, onSyncDue, onSyncEntries, onSyncFailed, onSyncRequested } from "./antiEntropy.ts"
+import { onGossipDue } from "./gossip.ts"
+import { onChecked } from "./identity.ts"
+import { forceLeave, leave, onLeaveDue } from "./leave.ts"
+import { onHealDue, onSeedsDue } from "./partitionHeal.ts"
+import { onProbeDue, onSendFailed, onStreamAnswer } from "./probe.ts"
 import { onReceived } from "./receive.ts"
-import { onVerdictsDue } from "./suspicion/verdicts.ts"
+import { onRelaysDue } from "./relay.ts"
+import { failureOf } from "./seedFailure.ts"
+import { makeGood, onStall } from "./stall.ts"
 import type { Due, SwimEffect, SwimEvent, SwimState, Turn } from "./swimState.ts"
-import { onExchangesDue, onSyncDue, onSyncEntries, onSyncFailed, onSyncRequested } from "./sync/antiEntropy.ts"
-import { onHealDue, onSeedsDue } from "./sync/partitionHeal.ts"
-import { sweep } from "./table/tombstones.ts"
+import { sweep } from "./tombstones.ts"
+import { broadcast } from "./userEvents.ts"
+import { onVerdictsDue } from "./verdicts.ts"
 
 /** Applies one event, and returns what to do in order. `nowMillis` is monotonic, `random` uniform in [0, 1). */
 export const step = (
@@ -49,7 +36,7 @@ export const step = (
 }
 
 /** When the node next wants a `Tick`, in monotonic ms; at once while it waits for the packets of a `DrainInbox`. */
-export const nextDeadlineMillis = ({ due, health: { stall } }: SwimState): number =>
+export const nextDeadlineMillis = ({ due, stall }: SwimState): number =>
   stall === undefined
     ? Math.min(
         due.probe,
@@ -95,7 +82,7 @@ const react = (turn: Turn, event: SwimEvent): void => {
 }
 
 const onStreamPinged = (turn: Turn, { answer, seq }: Extract<SwimEvent, { _tag: "StreamPinged" }>): void =>
-  seq === turn.state.identity.check?.seq ? onChecked(turn, answer === "ack") : onStreamAnswer(turn, seq, answer)
+  seq === turn.state.check?.seq ? onChecked(turn, answer === "ack") : onStreamAnswer(turn, seq, answer)
 
 type Command = Extract<SwimEvent, { _tag: "Join" | "Leave" | "UpdateSelf" | "ForceLeave" | "Broadcast" }>
 
@@ -135,14 +122,14 @@ const loops: ReadonlyArray<readonly [keyof Due, (turn: Turn) => void]> = [
  * before the timer.
  */
 const noteLateness = (turn: Turn): void => {
-  if (turn.state.health.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
+  if (turn.state.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
 }
 
-/** The tick that notices a stall judges nothing; the one after the waiting packets extends the deadlines. */
+/** The tick that notices a stall judges nothing; the one after the waiting packets makes it good. */
 const tick = (turn: Turn): void => {
   const { effects, nowMillis, state } = turn
   if (effects.length > 0) return
-  compensateStall(turn)
+  makeGood(turn)
   if (state.phase === "left" || state.phase === "superseded") {
     for (const [name] of loops) state.due[name] = Infinity
   }

@@ -31,13 +31,11 @@ export const watchHolds = ({ engine, fullDisk }: HostParts, home: ReplicaHome, s
     const count = mayExceed ? yield* size.nextCount : undefined
     excess = mayExceed ? afterCount(excess, count, limit, yield* monotonicMillis) : undefined
     if (excess?.mustStop !== true && !(yield* overfillsDirectory(engine, home, limit))) return
-    // After SIGTERM, an engine that is too busy to respond would go on with its statement.
-    const stop = mayExceed && count === undefined ? killProcess : endProcess
+    // The reason is listed before the engine falls silent, or its stop would look like a failure.
+    exceeded = limit
     excess = undefined
-    yield* Effect.ensuring(
-      stop(process),
-      Effect.sync(() => void (exceeded = limit))
-    )
+    // After SIGTERM, an engine that is too busy to respond would go on with its statement.
+    if (mayExceed && count === undefined) yield* killProcess(process)
   })
   return {
     isOverLimit,

@@ -13,10 +13,7 @@ interface Fields {
   readonly findings: ReadonlyArray<Finding>
 }
 
-/**
- * Collects the problems and fields of `coterie status`, which features register while the agent starts. A later
- * registration replaces an earlier one of the same name.
- */
+/** Features register here while the agent starts. A later registration replaces an earlier one of the same name. */
 export class Status extends Context.Service<
   Status,
   {

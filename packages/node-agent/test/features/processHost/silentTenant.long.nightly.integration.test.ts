@@ -15,6 +15,6 @@ it.skipIf(!rqlite.available)("rqlite is stopped in the middle of an endless stat
     "CREATE TABLE slow AS WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT count(*) FROM n"
   ])
   void httpAnswer(`${replica.url}/db/execute`, { method: "POST", body }).catch(String)
-  await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
-  assert.deepInclude(await node.stateOf(replica), { isRunning: false, isBroken: false })
+  await until("it stops", async () => !(await node.stateOf(replica)).isRunning)
+  assert.deepInclude(await node.stateOf(replica), { isOverLimit: true, isBroken: false })
 })

@@ -98,7 +98,8 @@ it.skipIf(!rqlite.available)(
     await until("it stops", async () => !(await node.stateOf(replica)).isRunning)
     await node.boot()
     await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
-    assert.deepInclude(await node.stateOf(replica), { isRunning: false, isBroken: false })
+    await until("it stops again", async () => !(await node.stateOf(replica)).isRunning)
+    assert.deepInclude(await node.stateOf(replica), { isOverLimit: true, isBroken: false })
     await node.host.tenants.configure(replica, { maxBytes: 2 ** 24 })
     await holds(rqlite, replica, ["a"])
   }

@@ -77,6 +77,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     statuses: 0,
     /** By group, the alarms that its status shows. */
     alarms: {} as Record<string, string[]>,
+    afterList: (_node: string) => {},
     /** The groups for which an inspection accepted no earlier result. */
     inspectedAtOnce: new Set<string>()
   }
@@ -218,7 +219,11 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   const hostOf = (node: string): ReplicaHost["Service"] => {
     const sound = {
       wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
-      list: async () => replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
+      list: async () => {
+        const listed = replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one))
+        state.afterList(node)
+        return listed
+      },
       disk: async () => undefined,
       diskFaults: async () => ({ isHung: false, timesFull: 0 }),
       cpu: async () => state.cpu,

@@ -178,6 +178,23 @@ it.effect.each([
   }).pipe(quickly)
 )
 
+it.effect("no recovery is advised for replicas that their hosts have stopped just after listing them", () =>
+  Effect.gen(function* () {
+    const { replicas, run, state } = yield* platform()
+    yield* run("group create acme --max-size 16MiB")
+    state.afterList = (node) =>
+      Object.assign(
+        replicas.find((one) => one.node === node),
+        { isOverLimit: true, isRunning: false }
+      )
+    for (let look = 0; look < 30; look++) {
+      assert.notInclude(yield* run("why replicas acme"), "group recover")
+      yield* Effect.sleep("200 millis")
+    }
+    assert.include(yield* run("why replicas acme"), "--max-size SIZE")
+  }).pipe(quickly)
+)
+
 it.effect("group set does not wait for a node that is down", () =>
   Effect.gen(function* () {
     const { replicas, run, says, state, stop } = yield* platform()

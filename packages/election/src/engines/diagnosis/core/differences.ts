@@ -1,6 +1,6 @@
 /** Compares members that should be alike. */
 
-/** The members that share one value of a setting in which the cluster differs. */
+/** The members that have one value. */
 export interface Side {
   readonly value: string
   readonly members: ReadonlyArray<string>

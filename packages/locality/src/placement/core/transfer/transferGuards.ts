@@ -62,7 +62,7 @@ export interface GuardState {
   readonly forgivenUntilMillis: number
 }
 
-/** The `GuardState` of a group that has not been observed yet. */
+/** Nothing was seen yet. */
 export const unguarded: GuardState = {
   leadership: undefined,
   wish: undefined,

@@ -1,6 +1,6 @@
-import type { GossipItem, UserEvent } from "../messages.ts"
 /** Encodes the items that are piggybacked on packets: announcements, accusations, leave messages and user events. */
-import type { Accusation, Departure, Evidence, MemberRecord } from "../table/memberRecord.ts"
+import type { Accusation, Departure, Evidence, MemberRecord } from "../memberRecord.ts"
+import type { GossipItem, UserEvent } from "../messages.ts"
 import { labelKey, wireLimits } from "./limits.ts"
 import {
   fail,

@@ -25,7 +25,7 @@ import {
   withGroupNamed
 } from "./core/platformReading.ts"
 import { inspectInTurn } from "./inspectInTurn.ts"
-import type { LastReports } from "./lastReports.ts"
+import type { LastReport, LastReports } from "./lastReports.ts"
 
 const inspectCall = PeerCall.make({
   name: "replicas.inspect",
@@ -103,13 +103,13 @@ export const readPlatform = Effect.fnUntraced(function* (
     const explain = Effect.fnUntraced(function* (member: EngineMember) {
       const node = nodeOfReplica(member.name, living) ?? ""
       if (member.silence === undefined || !living.has(node)) return member
-      const { groupReports, responds } = yield* reportOf(node, (last) => ({
-        maxAgeMillis: last.responds ? 1000 : 10_000
-      }))
-      const replicas = [...groupReports.values()].flatMap((one) =>
-        one.replicas.filter(({ name }) => name === member.name)
-      )
-      const hold = responds ? holdOfReplicas(replicas) : undefined
+      const replicasIn = ({ groupReports }: LastReport) =>
+        [...groupReports.values()].flatMap((one) => one.replicas.filter(({ name }) => name === member.name))
+      const known = yield* reportOf(node, (last) => ({ maxAgeMillis: last.responds ? 1000 : 10_000 }))
+      // A report in which the replica still responds is older than its stop, so the node must look again.
+      const refresh = known.responds ? replicasIn(known).find(({ view }) => view !== undefined)?.group : undefined
+      const report = refresh === undefined ? known : yield* reportOf(node, () => ({ maxAgeMillis: 0, refresh }))
+      const hold = report.responds ? holdOfReplicas(replicasIn(report)) : undefined
       return hold === undefined ? member : { ...member, hold }
     })
     return { ...reading, members: yield* Effect.forEach(reading.members, explain, { concurrency: 16 }) }

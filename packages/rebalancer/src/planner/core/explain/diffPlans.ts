@@ -1,7 +1,7 @@
 /** Finds what changed between two plans. */
 import type { Plan, ShardMove } from "../model/plan.ts"
 
-/** How the moves of two plans differ, as `diffPlans` returns it. */
+/** Moves by what became of them. */
 export interface PlanDifference {
   /** Only the later plan has them. */
   readonly added: ReadonlyArray<ShardMove>

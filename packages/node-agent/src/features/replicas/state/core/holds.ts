@@ -23,11 +23,12 @@ const forRoom = (replicas: ReadonlyArray<ReportedReplica>): string | undefined =
     : `a full disk has stopped the replicas on ${fewOf([...nodes].toSorted())}, and they start again by themselves once there is room; free some space there, or add some`
 }
 
-/** By the nodes' reports alone. The caller leaves out those of nodes that do not respond. */
+/**
+ * For replicas that do not respond, by the nodes' reports alone. The caller leaves out those of nodes that do not
+ * respond.
+ */
 export const holdOfReplicas = (replicas: ReadonlyArray<ReportedReplica>): string | undefined => {
-  const limited = replicas.find(
-    (one) => !one.isRunning && !one.isRetired && (one.isOverLimit === true || isSuspended(one))
-  )
+  const limited = replicas.find((one) => !one.isRetired && (one.isOverLimit === true || isSuspended(one)))
   return limited?.tenancy === undefined ? forRoom(replicas) : forLimit(limited.group, limited.tenancy)
 }
 

@@ -12,8 +12,13 @@ import type { Tenancy } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
-export const ownReplicas = ({ registered, replicas, strays, members }: CoordinatedGroup) =>
-  replicas.filter((one) => !isOutsider(one, registered) && (members.length === 0 || !strays.includes(one)))
+/** Without a leader, the list of members may be missing or older than the last join, so the record counts too. */
+export const ownReplicas = ({ identity, registered, replicas, strays, members }: CoordinatedGroup) =>
+  replicas.filter(
+    (one) =>
+      !isOutsider(one, registered) &&
+      (members.length === 0 || !strays.includes(one) || identity?.members.includes(one.name) === true)
+  )
 
 const largest = (sizes: ReadonlyArray<number | undefined>): number | undefined =>
   sizes.every((size) => size === undefined) ? undefined : Math.max(...sizes.map((size) => size ?? 0))

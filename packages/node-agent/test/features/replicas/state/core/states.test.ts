@@ -8,6 +8,7 @@ import { followEntry } from "../../../../../src/features/replicas/operations/cor
 import { mayDelete } from "../../../../../src/features/replicas/state/core/classifyReplica.ts"
 import { groupPhase } from "../../../../../src/features/replicas/state/core/groupPhase.ts"
 import { groupStatusOf } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
+import { holdOf } from "../../../../../src/features/replicas/state/core/holds.ts"
 import { knowledgeOf, mayServe } from "../../../../../src/features/replicas/state/core/mayServe.ts"
 import { nodeStatuses } from "../../../../../src/features/replicas/state/nodeStatuses.ts"
 
@@ -141,4 +142,16 @@ it("a deletion waits for a dead node, but not for one whose decommission is forg
   const entry = { deletions: [{ ids: ["A"], nodes: ["n3", "n4"], voters }] }
   const { deletions } = followEntry(entry, { cluster: { ...cluster, nodes }, status })
   assert.deepStrictEqual(deletions[0].nodes, ["n3"])
+})
+
+it("a replica over its limit holds its group back, although the only view is older than its join", () => {
+  const tenancy = { maxBytes: 2 ** 20 }
+  const { status } = snapshotOf(
+    [
+      replica("n1", { view: { ...n1.view, voters: ["n1", "n2"] } }),
+      replica("n3", { isRunning: false, isOverLimit: true, tenancy, view: undefined })
+    ],
+    { entry: { group: { ...spec, tenancy } } }
+  )
+  assert.include(holdOf(status), "exceeded its limit")
 })
