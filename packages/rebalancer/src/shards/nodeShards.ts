@@ -1,19 +1,20 @@
 /**
- * What one node says and answers about shards, for all names together: peers see one coordinator and one respondent per
- * node, however many kinds of shards its process runs.
+ * The calls about shards that one node sends and serves, for all spaces together. Peers see one coordinator and one set
+ * of handlers for each node, however many kinds of shards its process runs.
  */
+import { askLeader, Election } from "@coterie/election"
 import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Effect, type Scope } from "effect"
+import { Duration, Effect, type Scope } from "effect"
 
-import { answerQuestions } from "./answerQuestions.ts"
 import { handlersOf, makeSharedResource } from "./calls/sharedResource.ts"
-import { coordinateShards } from "./coordinator/coordinateShards.ts"
+import { coordinateShards, type ShardCoordinator } from "./coordinator/coordinateShards.ts"
 import type { ShardTiming } from "./coordinator/core/coordinatorState.ts"
+import { describeShards } from "./coordinator/describeShards.ts"
 import type { Answer, Ask, Renewal } from "./core/messages.ts"
-import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
+import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "./directoryMessages.ts"
 import { askCall, countDropped, renewCall } from "./shardMessages.ts"
-import type { DirectoryUnavailable, ShardsUnknown } from "./shardReports.ts"
+import { DirectoryUnavailable, type ShardsUnknown } from "./shardReports.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalShardSet {
@@ -23,13 +24,13 @@ export interface LocalShardSet {
 
 /** The node as its own shards use it. */
 export interface NodeShards {
-  /** The first user's timing. The coordinator uses it for all names. */
+  /** The timing of the first space or directory that was opened. The coordinator uses it for all spaces. */
   readonly timing: ShardTiming
-  /** Brings a renewal to a coordinator; undefined when there is no answer. */
+  /** Sends a renewal to a coordinator. Returns undefined if there is no response. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
   readonly open: (name: string, space: LocalShardSet) => Effect.Effect<void, never, Scope.Scope>
-  /** Returns once this node can stop and leave no shard waiting for the next coordinator. */
+  /** Returns once this node can stop without leaving a shard to wait for the next coordinator. */
   readonly mayStop: Effect.Effect<void>
   /** Asks the coordinator where shards are. */
   readonly describe: (
@@ -77,7 +78,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
       if (to === self) return coordinator.renew(self, renewal)
       return renewCall.call(calls, to, renewal).pipe(
         Effect.map((answer) => answer ?? undefined),
-        Effect.catch((failure) => Effect.as(noteUnanswered(failure), undefined))
+        Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined))
       )
     },
     open: (name, space) =>
@@ -94,13 +95,54 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
         () => Effect.sync(() => void spaces.delete(name))
       ),
     mayStop: coordinator.mayStop,
-    describe: yield* answerQuestions(coordinator)
+    describe: yield* serveDirectory(coordinator)
   } satisfies NodeShards
+})
+
+/** Most changes of leadership take less time than this. */
+const coordinatorTimeout = Duration.seconds(5)
+
+/**
+ * Serves other nodes' directory requests while this node coordinates, until the scope closes. Returns the function that
+ * sends a request to the current coordinator.
+ */
+const serveDirectory = Effect.fnUntraced(function* (coordinator: ShardCoordinator) {
+  const election = yield* Election
+  const calls = yield* PeerCalls
+  const { self } = election
+
+  const here = Effect.fnUntraced(function* (question: DirectoryQuestion) {
+    const answer = yield* coordinator.read((state, nowMillis) => describeShards(state, question, nowMillis))
+    if (answer !== undefined) return yield* Effect.fromResult(answer)
+    return yield* new DirectoryUnavailable({ detail: `${self} does not coordinate shards at the moment` })
+  })
+  yield* describeCall.serve(calls, here)
+
+  const ask = askLeader(describeCall, {
+    election,
+    calls,
+    here,
+    patience: coordinatorTimeout,
+    isTransient: ({ _tag }) => _tag === "DirectoryUnavailable"
+  })
+  return (question: DirectoryQuestion): Effect.Effect<DirectoryAnswer, DirectoryUnavailable | ShardsUnknown> =>
+    Effect.catchTag(ask(question), "NoLeader", ({ detail }) =>
+      Effect.flatMap(election.explainWait ?? Effect.undefined, (wait) =>
+        Effect.fail(
+          new DirectoryUnavailable({
+            detail:
+              wait === undefined
+                ? `${detail}, so the shards cannot be listed`
+                : `no process coordinates the shards: ${wait}`
+          })
+        )
+      )
+    )
 })
 
 const countUnreadable = countDropped("unreadable")
 
-const noteUnanswered = (failure: CallFailed): Effect.Effect<void> => {
+const reportFailedRenewal = (failure: CallFailed): Effect.Effect<void> => {
   if (failure.kind === "unreadable") return countUnreadable
   return failure.kind === "bad_message"
     ? Effect.logError("a renewal of shards could not be sent", failure).pipe(logSeldom("renewal not sent"))

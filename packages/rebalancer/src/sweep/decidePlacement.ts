@@ -1,13 +1,15 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
+import { fewOf } from "@coterie/election/rules"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
 import type { Planner } from "../Planner.ts"
 import type { DecidedPlan } from "../planner/core/explain/explain.ts"
-import { hasNodeToEmpty, withDrains } from "../planner/core/model/backlog.ts"
+import { hasNodeToEmpty, listUndone, withDrains } from "../planner/core/model/backlog.ts"
 import type { ClusterSnapshot } from "../planner/core/model/snapshot.ts"
+import { sayUnreadable } from "../planner/core/model/unmet.ts"
 import { type Deferrals, isRetry } from "./core/deferrals.ts"
-import { failuresIn, noteLeavingNodes } from "./core/failures.ts"
+import { failuresIn, noteLeavingNodes, sayBackoff } from "./core/failures.ts"
 import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
 import { findBusyNode, isRunning, ownCpuOf, withinLimits } from "./core/sweepLimits.ts"
 import type { DispatchState } from "./dispatchMoves.ts"
@@ -20,20 +22,19 @@ import { overridesUnreadable, readOverrides } from "./stillWanted.ts"
 import { explainSkip, type SkipReason } from "./SweepDecision.ts"
 import {
   checkGate,
+  countFailure,
   dispatching,
   runPlanner,
-  truncateDetail,
-  countFailure,
   skip,
   type SweepOutcome,
+  truncateDetail,
   unplannable
 } from "./sweepSteps.ts"
-import { warnOfObstacles } from "./warnOfObstacles.ts"
 
-/** The services that a decision over a placement is made from. */
+/** The services that `decidePlacement` reads. */
 export type PlacementInputs = ElectionGate | Placement | Planner
 
-/** A sweep looks for at least this many homes beyond its plan, because some copies may have none. */
+/** Beyond its plan, a sweep looks for a target for at least this many replicas, because some replicas may have none. */
 const evacuationsMin = 2000
 
 /** Decides one sweep, counting the moves in progress as done. */
@@ -54,12 +55,12 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   if (overrides === undefined) return { ...overridesUnreadable, isPremature: true }
   const running = renumber(earlier.running, read.success)
   const pending = pendingWith(read.success, running)
-  // Such as the moves that a former leader has started.
+  // Pending moves that this loop has not started, such as those of a former leader.
   const foreign = pending.length - running.filter(({ kind }) => kind !== "drop").length
-  const roomUnder = (most: number): number => Math.max(0, most - earlier.running.length - foreign)
-  const movesAtOnce = roomUnder(Math.min(options.maxMovesTotal, options.maxMovesPending))
+  const stepsLeftUnder = (most: number): number => Math.max(0, most - earlier.running.length - foreign)
+  const movesAtOnce = stepsLeftUnder(Math.min(options.maxMovesTotal, options.maxMovesPending))
   // `Dispatches` refuses and counts the steps beyond `maxMovesPending`, but it knows only its own.
-  const room = foreign > 0 ? movesAtOnce : roomUnder(options.maxMovesTotal)
+  const room = foreign > 0 ? movesAtOnce : stepsLeftUnder(options.maxMovesTotal)
   const drained = withDrains(read.success, overrides.drained)
   noteLeavingNodes(earlier.failures, drained)
   const snapshot: ClusterSnapshot = {
@@ -107,7 +108,7 @@ const planSteps = Effect.fnUntraced(function* (
   if (decided === undefined) return unplannable
   yield* Effect.yieldNow
   yield* reportPlan(decided)
-  // Retries that overlap could keep a waiting repair from its room forever.
+  // Overlapping retries could take up the limit on moves forever, and starve a waiting repair.
   const mayRetry = first.length >= repairs.wanted
   const ready = readySteps(decided.snapshot, decided.plan, [...running, ...first]).filter(
     (step) => mayRetry || !isRetry(deferrals, step)
@@ -115,10 +116,41 @@ const planSteps = Effect.fnUntraced(function* (
   if (first.length + ready.length === 0) return { ...skip(reasonToWait(decided, running, obstacles)), decided }
   yield* Effect.yieldNow
   const further = allowed(ready)
-  if (first.length + further.length > 0) return { ...limit({ first, further }, decided, room, options), decided }
+  if (first.length + further.length > 0)
+    return { ...dispatchWithinLimits({ first, further }, decided, room, options), decided }
   if (busy === undefined) return { ...skip(nothingToMove("operators paused the moves")), decided }
   yield* loopMetrics.failed("backpressure")
   return { ...skip({ _tag: "backpressure", ...busy }), decided }
+})
+
+/**
+ * An obstacle keeps the loop from balancing the whole cluster, whatever the plan says. Logs a warning for each
+ * obstacle, and returns a clause for each.
+ */
+const warnOfObstacles = Effect.fnUntraced(function* (
+  snapshot: ClusterSnapshot
+): Effect.fn.Return<ReadonlyArray<string>> {
+  const undone = listUndone(snapshot)
+  const obstacles = [
+    {
+      warning:
+        "Some shards have too few or too many replicas; give the MigrationDispatcher addReplica and dropReplica, or change them yourself",
+      detail: undone.length > 0 ? `the dispatcher cannot ${fewOf(undone)}` : undefined,
+      shards: undone.length
+    },
+    {
+      warning: "Some steps keep failing; the loop plans around them, and will try them again later",
+      detail: sayBackoff(snapshot)
+    },
+    {
+      warning: "A load cannot be read; the Placement must report a finite number of at least 0",
+      detail: sayUnreadable(snapshot)
+    }
+  ]
+  for (const { warning, ...fields } of obstacles)
+    if (fields.detail !== undefined)
+      yield* Effect.logWarning(warning).pipe(Effect.annotateLogs(fields), logSeldom(warning))
+  return obstacles.flatMap(({ detail }) => detail ?? [])
 })
 
 const nothingToMove = (detail: string): SkipReason => ({
@@ -144,8 +176,8 @@ const reasonToWait = (
   return rest ?? nothingToMove("the plan has no step that the dispatcher can take")
 }
 
-/** The plan counts the `first` steps as in progress, and has the `further` ones. */
-const limit = (
+/** The plan contains the `further` steps, and counts the `first` steps as in progress. */
+const dispatchWithinLimits = (
   { first, further }: Readonly<Record<"first" | "further", ReadonlyArray<Step>>>,
   { plan }: DecidedPlan,
   room: number,

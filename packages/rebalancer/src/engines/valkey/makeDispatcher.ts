@@ -8,15 +8,16 @@ import { Duration, Effect, type Semaphore } from "effect"
 import type { ElectionGate } from "../../sweep/ElectionGate.ts"
 import { DispatchFailed, type MigrationDispatcher, type PlannedMove } from "../../sweep/MigrationDispatcher.ts"
 import { checkDrain, drainRefusal } from "./checkDrain.ts"
-import { findOpenSlots } from "./core/clusterView.ts"
+import { type ClusterView, findOpenSlots } from "./core/clusterView.ts"
 import type { SlotMove } from "./core/cutJobs.ts"
+import { stepIn } from "./core/migrationSteps.ts"
+import { hasEnded } from "./core/replies.ts"
 import { toRanges } from "./core/slots.ts"
 import { makeJobHistory } from "./jobHistory.ts"
 import type { Cluster } from "./makeCluster.ts"
-import { makeGate } from "./makeGate.ts"
 import { makeInspector } from "./makeInspector.ts"
+import { countResume } from "./migrationMetrics.ts"
 import { moveSlots, type MoveWorld } from "./moveSlots.ts"
-import { makeNoteResumes } from "./noteResumes.ts"
 import { ClusterUnreachable } from "./readCluster.ts"
 import type { SlotMover } from "./SlotMover.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
@@ -28,31 +29,31 @@ export interface ClusterDispatcher {
   readonly gate: ElectionGate["Service"]
 }
 
-/** Makes the services. `settled` hears after each run which slots moved, and `turn` is held while they move. */
+/** Calls `onMoved` after each run with the slots that moved. Holds `turn` while slots are moving. */
 export const makeDispatcher = (
   cluster: Cluster,
-  settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>,
+  onMoved: (moved: ReadonlyArray<number>) => Effect.Effect<void>,
   turn: Semaphore.Semaphore
 ): ClusterDispatcher => {
   const { options } = cluster
-  let moving = 0
-  const noteResumes = makeNoteResumes()
+  let movingSlots = 0
+  const countResumes = makeResumeCounter()
   const rules = () => rulesOf(options())
   const history = makeJobHistory(rules)
-  const inspect = makeInspector(cluster, noteResumes)
+  const inspect = makeInspector(cluster, countResumes)
   const world = { ...cluster, rules, history, inspect }
 
   const move: SlotMover["Service"]["move"] = Effect.fn("Valkey.move")((moves, stillWanted) =>
     Effect.acquireUseRelease(
-      Effect.sync(() => void (moving += moves.length)),
+      Effect.sync(() => void (movingSlots += moves.length)),
       () =>
         turn.withPermits(1)(
           moveAll({ ...world, patienceMillis: Duration.toMillis(options().patience) }, moves, {
             stillWanted,
-            settled
+            onMoved
           })
         ),
-      () => Effect.sync(() => void (moving -= moves.length))
+      () => Effect.sync(() => void (movingSlots -= moves.length))
     )
   )
   const dispatchAll = (moves: ReadonlyArray<PlannedMove>) =>
@@ -60,6 +61,15 @@ export const makeDispatcher = (
       moves,
       Effect.succeed(() => true)
     )
+
+  const anyGroupElecting = Effect.gen(function* () {
+    if (movingSlots > 0) return { group: "moves", detail: `${movingSlots} slots are on their way` }
+    const view = yield* cluster.observe
+    // Moves may have begun while the cluster was being read.
+    if (movingSlots === 0) yield* countResumes(view)
+    const detail = yield* cluster.obstacleIn(view)
+    return detail === undefined ? undefined : { group: "valkey", detail }
+  }).pipe(Effect.catch(({ message }) => Effect.succeed({ group: "valkey", detail: message })))
 
   return {
     mover: {
@@ -79,8 +89,27 @@ export const makeDispatcher = (
           failure === undefined ? Effect.void : Effect.fail(failure)
         )
     },
-    gate: makeGate(cluster, () => moving, noteResumes)
+    gate: { anyGroupElecting }
   }
+}
+
+/**
+ * Counts the migrations that run on the servers although this process does not follow them, because a stopped process
+ * or an operator began them. Each migration counts once. Pass only views that were read while this process moved
+ * nothing.
+ */
+const makeResumeCounter = (): ((view: ClusterView) => Effect.Effect<void>) => {
+  const known = new Set<string>()
+  return ({ primaries }) =>
+    Effect.forEach(
+      primaries.flatMap(({ migrations }) => migrations),
+      (job) => {
+        if (job.operation !== "EXPORT" || hasEnded(job) || known.has(job.name)) return Effect.void
+        known.add(job.name)
+        return countResume(stepIn(job.state))
+      },
+      { discard: true }
+    )
 }
 
 const unreachable = (error: ClusterUnreachable | ValkeyCommandFailed): ClusterUnreachable =>
@@ -92,7 +121,7 @@ const moveAll = Effect.fnUntraced(function* (
   moves: ReadonlyArray<PlannedMove>,
   caller: {
     readonly stillWanted: Effect.Effect<(move: PlannedMove) => boolean>
-    readonly settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>
+    readonly onMoved: (moved: ReadonlyArray<number>) => Effect.Effect<void>
   }
 ) {
   const stillWanted = Effect.map(
@@ -107,7 +136,7 @@ const moveAll = Effect.fnUntraced(function* (
   )
   const bySlot = new Map(dropped.map((each) => [each.move.slot, each]))
   const moved = moves.map(({ shard }) => shard).filter((slot) => !bySlot.has(slot))
-  if (moved.length > 0) yield* caller.settled(moved)
+  if (moved.length > 0) yield* caller.onMoved(moved)
   return moves.flatMap((move) => {
     const stays = bySlot.get(move.shard)
     if (stays === undefined) return []

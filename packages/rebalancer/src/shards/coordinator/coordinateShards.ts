@@ -1,43 +1,45 @@
 /**
  * Coordinates the shards of the whole cluster while this node leads.
  *
- * It decides nothing itself: the core does. What the core decided is sent only if leadership still lasts right after
- * the decision.
+ * The core makes all decisions. This shell sends a decision only if the lease is still valid afterwards.
  */
 import type { LeaderLease } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
 import { driveCore, leaseClock } from "@coterie/election/driveCore"
-import type { NodeId } from "@coterie/membership"
-import { Clock, Deferred, Effect, Exit, Random, type Scope } from "effect"
+import { Membership, type NodeId } from "@coterie/membership"
+import { keepRunning, reportDefect } from "@coterie/membership/keepRunning"
+import { Clock, Deferred, Effect, Exit, Option, Random, Scope, Stream } from "effect"
 
+import { Decisions } from "../../overrides/Decisions.ts"
+import { makePlanner, Planner } from "../../Planner.ts"
 import type { Plan } from "../../planner/core/model/plan.ts"
+import type { ClusterSnapshot } from "../../planner/core/model/snapshot.ts"
+import { planShards } from "../../planner/core/planShards.ts"
 import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { countDropped } from "../shardMessages.ts"
 import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator } from "./core/coordinator.ts"
 import type { CoordinatorEffect, CoordinatorEvent, CoordinatorState, ShardTiming } from "./core/coordinatorState.ts"
 import { reportOwners } from "./ownerMetrics.ts"
-import { type PlanShardSet, planShardSets } from "./planShardSets.ts"
 import { takeTerms, type Term } from "./takeTerms.ts"
-import { watchCluster } from "./watchCluster.ts"
 
 export interface ShardCoordinator {
   /** Answers a renewal; undefined while this node does not lead. */
   readonly renew: (from: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /**
-   * Returns once this node can stop and leave no shard waiting for the next coordinator; at once while it does not
-   * lead.
+   * Returns once this node can stop without leaving a shard to wait for the next coordinator. Returns immediately if
+   * this node does not lead.
    */
   readonly mayStop: Effect.Effect<void>
   /** Reads what the coordinator knows, as of now; undefined while this node does not lead. */
-  readonly read: <A>(look: (state: CoordinatorState, nowMillis: number) => A) => Effect.Effect<A | undefined>
+  readonly read: <A>(select: (state: CoordinatorState, nowMillis: number) => A) => Effect.Effect<A | undefined>
 }
 
 /** A leadership of this node, and what the coordinator knows in it. */
-interface Leading {
+interface Leadership {
   readonly lease: LeaderLease["Service"]
   readonly state: CoordinatorState
-  readonly plan: PlanShardSet
-  /** Gets the term of a host that obeys a coordinator which the election has forgotten. */
+  readonly plan: PlanSpace
+  /** Completes with the term of a host that still obeys a coordinator which the election has forgotten. */
   readonly outranked: Deferred.Deferred<number>
 }
 
@@ -52,14 +54,39 @@ export const coordinateShards = Effect.fnUntraced(function* (
   const watch = yield* watchCluster
   const scope = yield* Effect.scope
   const nowMillis = yield* leaseClock
-  /** The latest leadership: one that continues it goes on with what it knew. */
-  let latest: Leading | undefined
+  /** The latest leadership of this node. A leadership that continues it keeps its state. */
+  let latest: Leadership | undefined
   let isLeading = false
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
-  const planned: Dependencies["planned"] = (state, space, plan) =>
-    // A plan of an earlier leadership is no longer wanted.
-    latest?.state === state ? driver.apply({ _tag: "Planned", space, plan }) : Effect.void
+  const perform = (
+    effect: CoordinatorEffect,
+    { lease, outranked, plan, state }: Leadership
+  ): Effect.Effect<unknown> => {
+    switch (effect._tag) {
+      case "Answer":
+        // `renew` sends it.
+        return Effect.void
+      case "Ask":
+        return Effect.when(requestRenewal(effect.to, effect.ask), isLeaseValid(lease))
+      case "Plan":
+        return plan(effect.space, effect.snapshot).pipe(
+          // With 100,000 moves, receiving the plan and applying it each block the event loop for a long time.
+          Effect.tap(Effect.yieldNow),
+          Effect.flatMap((made) =>
+            // A plan of an earlier leadership is no longer wanted.
+            latest?.state === state ? driver.apply({ _tag: "Planned", space: effect.space, plan: made }) : Effect.void
+          ),
+          Effect.forkIn(scope)
+        )
+      case "Outranked":
+        return Deferred.succeed(outranked, effect.term)
+      case "Probation":
+        return Effect.logWarning(probationWarning, { name: effect.space, node: effect.node, shard: effect.shard })
+      case "Dropped":
+        return countDropped(effect.reason)
+    }
+  }
 
   const driver = yield* driveCore<CoordinatorEvent, CoordinatorEffect>({
     nowMillis,
@@ -67,15 +94,14 @@ export const coordinateShards = Effect.fnUntraced(function* (
       latest === undefined ? [] : reporting(stepCoordinator(latest.state, event, nowMillis)),
     deadlineMillis: () => (isLeading && latest ? coordinatorDeadlineMillis(latest.state) : Infinity),
     tick: { _tag: "Tick" },
-    perform: (effect) =>
-      latest === undefined ? Effect.void : perform(effect, latest, { requestRenewal, planned, scope })
+    perform: (effect) => (latest === undefined ? Effect.void : perform(effect, latest))
   })
 
   const coordinate = Effect.fnUntraced(function* ({ lease, ...taken }: Term) {
     const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
     const state = known ?? startCoordinator({ ...taken, id: yield* drawId, timing }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
-    latest = { lease, state, outranked, plan: yield* planShardSets }
+    latest = { lease, state, outranked, plan: yield* makeSpacePlanner }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term: taken.term })
     isLeading = true
     yield* Effect.addFinalizer(() => Effect.sync(() => reporting(void (isLeading = false))))
@@ -85,61 +111,90 @@ export const coordinateShards = Effect.fnUntraced(function* (
 
   return {
     renew: Effect.fnUntraced(function* (from, renewal) {
-      // Of the moment before the decision: a later leadership does not vouch for it.
+      // Take the lease before the decision, because a later leadership does not make the decision valid.
       const lease = latest?.lease
       if (!isLeading) return undefined
       const effects = yield* driver.apply({ _tag: "Renewed", from, renewal })
       const decided = effects.find(({ _tag }) => _tag === "Answer")
-      return decided?._tag === "Answer" && (yield* holds(lease)) ? decided.answer : undefined
+      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) ? decided.answer : undefined
     }),
     mayStop: driver.until(() => !isLeading || latest === undefined || mayResign(latest.state)),
-    read: (look) => Effect.map(nowMillis, (now) => (isLeading && latest ? look(latest.state, now) : undefined))
+    read: (select) => Effect.map(nowMillis, (now) => (isLeading && latest ? select(latest.state, now) : undefined))
   } satisfies ShardCoordinator
 })
 
-/** What the coordinator acts with. */
-interface Dependencies {
-  readonly requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
-  readonly planned: (state: CoordinatorState, space: string, plan: Plan) => Effect.Effect<unknown>
-  readonly scope: Scope.Scope
-}
-
-const perform = (
-  effect: CoordinatorEffect,
-  { lease, outranked, plan, state }: Leading,
-  { planned, scope, requestRenewal }: Dependencies
-): Effect.Effect<unknown> => {
-  switch (effect._tag) {
-    case "Answer":
-      // `renew` sends it.
-      return Effect.void
-    case "Ask":
-      return Effect.when(requestRenewal(effect.to, effect.ask), holds(lease))
-    case "Plan":
-      return plan(effect.space, effect.snapshot).pipe(
-        // Receiving 100,000 moves and taking them in each take a long turn of the event loop.
-        Effect.tap(Effect.yieldNow),
-        Effect.flatMap((made) => planned(state, effect.space, made)),
-        Effect.forkIn(scope)
-      )
-    case "Outranked":
-      return Deferred.succeed(outranked, effect.term)
-    case "Probation":
-      return Effect.logWarning(onProbation, { name: effect.space, node: effect.node, shard: effect.shard })
-    case "Dropped":
-      return countDropped(effect.reason)
-  }
-}
-
-const onProbation =
+const probationWarning =
   "a shard that ran well before fails at its new owner, so it goes back. That process gets shards only on trial until one runs there; its log has the error"
 
 const drawId = Effect.zipWith(Clock.currentTimeMillis, Random.next, runName)
 
-/** Whether nobody else has coordinated since, so that what the coordinator knew still holds. */
-const isContinuedBy = (before: Leading, { continues, term }: LeaderLease["Service"]): boolean =>
+/** Whether no other node has coordinated in between, so that the earlier state still holds. */
+const isContinuedBy = (before: Leadership, { continues, term }: LeaderLease["Service"]): boolean =>
   before.lease.term >= (continues ?? term) && !Deferred.isDoneUnsafe(before.outranked)
 
-/** Whether the leadership lasts, by the clock. */
-const holds = (lease: LeaderLease["Service"] | undefined): Effect.Effect<boolean> =>
+const isLeaseValid = (lease: LeaderLease["Service"] | undefined): Effect.Effect<boolean> =>
   lease === undefined ? Effect.succeed(false) : Effect.map(Effect.exit(lease.check), Exit.isSuccess)
+
+/**
+ * The coordinator itself limits how many shards move at once, and a move takes only milliseconds. So a plan includes
+ * all moves, and a shard needs no cooldown.
+ */
+const plannerSettings = { maxMoves: Number.POSITIVE_INFINITY, rest: 0 }
+
+type PlanSpace = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
+
+/**
+ * Plans with the `Planner` that the layer was given, or else with one planner for each space, until the scope closes.
+ * Such a planner remembers the loads of its space, so that noise moves nothing.
+ */
+const makeSpacePlanner = Effect.gen(function* () {
+  const given = Option.getOrUndefined(yield* Effect.serviceOption(Planner))
+  const scope = yield* Effect.scope
+  const planners = new Map<string, Planner["Service"]>()
+  const plannerOf = Effect.fnUntraced(function* (name: string) {
+    const planner = given ?? planners.get(name) ?? (yield* Scope.provide(makePlanner(plannerSettings), scope))
+    planners.set(name, planner)
+    return planner
+  })
+  const plan: PlanSpace = (name, snapshot) =>
+    plannerOf(name).pipe(
+      Effect.flatMap((planner) => planner.plan(snapshot)),
+      Effect.catchCause((cause) =>
+        Effect.as(reportDefect("shard_planner", cause), planShards(snapshot, plannerSettings))
+      )
+    )
+  return plan
+})
+
+/**
+ * Passes the members and the operators' decisions to `apply`, now and at each change, until it is interrupted. A
+ * program without `Decisions` passes only the members.
+ */
+const watchCluster = Effect.gen(function* () {
+  const membership = yield* Membership
+  const decisions = yield* Effect.serviceOption(Decisions)
+
+  return Effect.fnUntraced(function* (apply: (event: CoordinatorEvent) => Effect.Effect<unknown>) {
+    const publishMembers = Effect.flatMap(membership.members, (members) =>
+      apply({
+        _tag: "Members",
+        members: members.map(({ id, state }) => ({ node: id, isAlive: state === "alive" }))
+      })
+    )
+    yield* membership.changes.pipe(
+      Stream.runForEach(() => publishMembers),
+      keepRunning("shards"),
+      Effect.forkScoped({ startImmediately: true })
+    )
+    if (Option.isSome(decisions))
+      yield* decisions.value.changes.pipe(
+        Stream.runForEach(({ drained, paused, pins }) =>
+          apply({ _tag: "Decided", decisions: { drained, pins, paused: paused !== null } })
+        ),
+        keepRunning("shards"),
+        Effect.forkScoped({ startImmediately: true })
+      )
+    yield* publishMembers
+    return yield* Effect.never
+  })
+})

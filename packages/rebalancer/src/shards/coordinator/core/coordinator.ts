@@ -7,7 +7,6 @@
  */
 import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
 import { isStateful } from "../../standbys/core/shardSetCopies.ts"
-import { announceOwners, isAnnouncing } from "./announceOwners.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
@@ -19,6 +18,7 @@ import type {
 } from "./coordinatorState.ts"
 import { expireHosts, isFree } from "./freeShards.ts"
 import { hasHeardAll } from "./hasHeardAll.ts"
+import { conditionOf } from "./hostCondition.ts"
 import { restartListing } from "./hostListing.ts"
 import { relieveHosts } from "./hotShards.ts"
 import { beginMoves } from "./moveShards.ts"
@@ -29,7 +29,7 @@ import { shardsOf, type Space, type SpaceHost } from "./space.ts"
 import { noteMembers } from "./takeOver.ts"
 import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
-/** A leader that has just been elected and knows nothing yet. Tell it the members at once, so that it can ask them. */
+/** The state of a newly elected coordinator. Send it `Members` immediately, so that it can ask the members to renew. */
 export const startCoordinator = (
   { hasPredecessor, id, term, timing, vacancyMillis = 0 }: CoordinatorOptions,
   nowMillis: number
@@ -55,7 +55,7 @@ export const stepCoordinator = (
   nowMillis: number
 ): ReadonlyArray<CoordinatorEffect> => {
   const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
-  for (const space of react(turn, event)) {
+  for (const space of applyEvent(turn, event)) {
     if (state.outageEndsAtMillis !== undefined) space.hasResumed ||= hasHeardAll(state, space)
     superviseProbation(turn, space)
     if (isStateful(space)) reconcileCopies(turn, space)
@@ -72,8 +72,8 @@ export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: Coor
   spaces.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
 
 /**
- * Whether every shard that was let go has its next owner, or nobody can take it. When a coordinator resigns earlier,
- * such a shard waits a whole lease: the next coordinator cannot know that nobody runs it.
+ * Whether every released shard has its next owner, or no host can take it. If a coordinator resigns earlier, such a
+ * shard waits for a whole lease, because the next coordinator cannot know that no host runs it.
  */
 export const mayResign = (state: CoordinatorState): boolean => {
   const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)
@@ -88,8 +88,33 @@ const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
   return !mayFindHome || !space.owners.some((owner, shard) => owner === -1 && space.tokens[shard] !== 0)
 }
 
+/**
+ * Once the moves are done, asks each host with an outdated table of owners to renew. If the coordinator stopped before
+ * that, calls and streams would wait for the next coordinator.
+ */
+const announceOwners = (turn: CoordinatorTurn, space: Space): void => {
+  if (space.moving.size + space.unowned > 0) return
+  for (const host of space.hosts.values())
+    if (hasOutdatedOwners(space, host) && conditionOf(turn.state, host, turn.nowMillis) !== "suspect")
+      want(turn, host.node)
+}
+
+/** Whether a live host has yet to fetch the new owners. A host that is stopping does not count, as it may never renew. */
+const isAnnouncing = ({ members, wanted }: CoordinatorState, space: Space): boolean =>
+  [...space.hosts.values()].some(
+    (host) =>
+      !host.draining &&
+      hasOutdatedOwners(space, host) &&
+      wanted.has(host.node) &&
+      members.get(host.node)?.isAlive === true
+  )
+
+/** In a stateful space, the table also changes when standbys change, so the owners have a version of their own. */
+const hasOutdatedOwners = ({ copies, log }: Space, { tableVersion = 0 }: SpaceHost): boolean =>
+  tableVersion < (copies?.ownersVersion ?? log.version)
+
 /** Returns the spaces in which something may have to move now. */
-const react = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> => {
+const applyEvent = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> => {
   const { state } = turn
   switch (event._tag) {
     case "Tick":
