@@ -1,6 +1,7 @@
 /** The listener for operators: probes, state, metrics. */
 import { createServer, type Server } from "node:http"
 import { createServer as createTlsServer } from "node:https"
+import type { Server as TlsServer } from "node:tls"
 
 import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
@@ -9,9 +10,12 @@ import { HttpIncomingMessage, HttpRouter, HttpServer, type HttpServerError, Prob
 import { PrometheusMetrics } from "effect/observability"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { plainLines } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
 import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { checkTlsFiles } from "../../runtime/credentials/certificates.ts"
+import type { FileSet } from "../../runtime/credentials/FilesInUse.ts"
 import { followFiles } from "../../runtime/credentials/followFiles.ts"
 import { CarriesFiles, CarriesSecrets } from "../apiOf.ts"
 import { ApiServer } from "../ApiServer.ts"
@@ -20,18 +24,17 @@ import { guardRoutes } from "../guard/guardRoutes.ts"
 import { Routes } from "../Routes.ts"
 import { mountGroups, routesMarked } from "./mountRoutes.ts"
 import { limitBodies } from "./uploads.ts"
-import { useCertificate } from "./useCertificate.ts"
 
-/** Most connections at once; further ones are closed at once. */
+/** Maximum number of open connections. Further connections are closed immediately. */
 const connectionsMax = 512
 
-/** The largest body of a request; those of this API hold a name. */
+/** Maximum size of a request's body. The bodies of this API are small. */
 const bodyMax = ByteSize.kibibytes(64)
 
 /** How long requests in progress may take to end when the agent stops. */
 const gracefulShutdownTimeout = Duration.seconds(2)
 
-/** Slow or huge requests are cut by the server itself, before anything of ours runs. */
+/** Node's server rejects slow or huge requests by itself, before any of our code runs. */
 export const limits = {
   connectionsCheckingInterval: 1_000,
   headersTimeout: 5_000,
@@ -73,15 +76,30 @@ const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
   return Layer.unwrap(Effect.as(followed, serveOn(server, ops, "api.ops")))
 }
 
+/** Serves new connections with this PEM certificate and key. If they are invalid, it fails and keeps the old ones. */
+const useCertificate = Effect.fnUntraced(function* (
+  server: TlsServer,
+  paths: FileSet,
+  { cert = "", key = "" }: FileSet
+) {
+  yield* checkTlsFiles(paths, { cert, key })
+  yield* Effect.try({
+    try: () => server.setSecureContext({ cert: plainLines(cert), key: plainLines(key) }),
+    catch: (cause) =>
+      `${paths.cert} and ${paths.key} cannot be used together: ${cause instanceof Error ? cause.message : String(cause)}`
+  })
+})
+
 /** Opens the address of the configuration's `key`. Fails with `AgentFailed` when it cannot. */
 export const serveOn = (server: Server, address: HostPort, key: string) => {
   server.maxConnections = connectionsMax
   server.on("drop", () => {
     Effect.runSync(Metric.update(droppedConnections, 1))
-    // Makes room for those who ask something; connections that never did are cut by the limits.
+    // Makes room for clients with a request. Connections that have never sent one are closed by `limits`.
     server.closeIdleConnections()
   })
-  // Released between the graceful end of requests and the wait for the last connection, so that no idle client holds the stop up.
+  // This finalizer runs after requests have had time to end, and before the server waits for its last connection.
+  // So an idle client cannot delay the stop.
   const closeConnections = Layer.effectDiscard(
     Effect.addFinalizer(() => Effect.sync(() => server.closeAllConnections()))
   )

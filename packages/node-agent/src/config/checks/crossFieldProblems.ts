@@ -1,7 +1,7 @@
 /**
- * The rules that relate keys of different sections, each answered with the key to change.
+ * The rules that relate keys of different sections. Each problem names the key to change.
  *
- * They run when every section is right by itself.
+ * The rules run once every section is valid by itself.
  */
 import { formatHostPort, isLoopback, isWildcard } from "@coterie/membership/hostPort"
 import { Duration, type Schema } from "effect"
@@ -10,7 +10,6 @@ import { formatDuration, issueAt } from "../configValues.ts"
 import { ownAddress } from "../ownAddress.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
 import { strategyName } from "../strategyNames.ts"
-import { addressProblems } from "./addressProblems.ts"
 import { swimProblems } from "./swimProblems.ts"
 
 type Rule = (config: RuntimeConfig) => ReadonlyArray<Schema.FilterIssue>
@@ -23,9 +22,48 @@ const ownEntry: Rule = ({ membership, node: { advertise, id } }) =>
       : []
   )
 
+/** Each address belongs to one node, and each node has one id. */
+const uniqueAddresses: Rule = (config) => {
+  const { membership, node } = config
+  const own = ownEndpoint(config)
+  const idAt = new Map<string, string>()
+  return membership.peers.flatMap(({ address, id }, index) => {
+    if (address === undefined) return []
+    const endpoint = endpointOf(address)
+    const other = idAt.get(endpoint)
+    idAt.set(endpoint, id)
+    if (other !== undefined && other !== id)
+      return [
+        {
+          path: ["membership", "peers", index, "address"],
+          issue: `is also the address of "${other}"; each node needs its own address`
+        }
+      ]
+    return endpoint === own && id !== node.id && membership.peers.every((peer) => peer.id !== node.id)
+      ? [
+          {
+            path: ["node", "id"],
+            issue: `"${node.id}" is listed as "${id}" in membership.peers, with this node's address; use one id, in the same letter case`
+          }
+        ]
+      : []
+  })
+}
+
+const ownEndpoint = ({ node, peer: { listen } }: RuntimeConfig): string | undefined => {
+  if (node.advertise !== undefined) return endpointOf(node.advertise)
+  return listen.port === 0 || isWildcard(listen.host) ? undefined : endpointOf(formatHostPort(listen))
+}
+
+/** Normalizes an address, which may have a scheme, a trailing slash, or capitals in the host name. */
+const endpointOf = (address: string): string => {
+  const url = URL.parse(address.includes("://") ? address : `http://${address}`)
+  return url === null ? address : `${url.host}${url.pathname.replace(/\/$/, "")}`
+}
+
 const election: Rule = ({ election, membership, node }) => {
   if (election.strategy === "none") return []
-  // Nothing is exchanged with static peers: everybody would elect itself, or wait for votes for ever.
+  // Static peers exchange no messages, so every node would elect itself, or wait for votes forever.
   if (membership.mode === "static" && membership.peers.some(({ id }) => id !== node.id))
     return [
       issueAt(
@@ -84,7 +122,7 @@ const listeners: Rule = (config) => [
     : [])
 ]
 
-/** Where peers send heartbeats. */
+/** Peers must be able to send heartbeats to this node. */
 const reachable: Rule = ({ membership, node, peer }) => [
   ...(node.advertise === undefined || /^https?:/.test(node.advertise)
     ? []
@@ -118,7 +156,7 @@ const engines: Rule = ({ backend, backends }) =>
     ? [issueAt(["backends"], "cannot be combined with backend; move that engine into this list")]
     : []
 
-const rules: ReadonlyArray<Rule> = [ownEntry, addressProblems, swimProblems, election, voters, listeners, engines]
+const rules: ReadonlyArray<Rule> = [ownEntry, uniqueAddresses, swimProblems, election, voters, listeners, engines]
 
 /** Problems between keys that are each valid on their own. Empty if there are none. */
 export const crossFieldProblems: Rule = (config) => rules.flatMap((rule) => rule(config))

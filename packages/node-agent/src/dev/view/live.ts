@@ -1,20 +1,23 @@
 /**
- * The demo at a terminal: a view that is drawn again and again, and keys. Without a terminal: a line for each change,
- * keys as lines.
+ * The live demo. At a terminal, it redraws a view and reacts to keys. Without a terminal, it prints a line for each
+ * change and reads keys from lines of input.
  */
+import { basename } from "node:path"
+
+import { shellLine } from "@coterie/election/rules"
 import { Console, Duration, Effect, Ref, Stdio, Stream, Terminal } from "effect"
 
+import { embeddedFolder } from "../../cli/process/nodeCommand.ts"
 import { emptyDemo } from "../core/demoState.ts"
 import { keyHelp, keysIn, type PendingKey, press } from "../core/keys.ts"
 import { Demo } from "../Demo.ts"
 import { writeForEver } from "../fleet/writer.ts"
 import { narrate } from "./narrate.ts"
 import { renderView } from "./renderView.ts"
-import { statusCommand } from "./statusCommand.ts"
 
 const frameInterval = Duration.millis(200)
 
-/** Another screen for the view, so that the terminal is as it was afterwards. */
+/** The view uses the alternate screen, so that the terminal is restored afterwards. */
 const enterScreen = "\u001B[?1049h\u001B[?25l"
 const leaveScreen = "\u001B[?25h\u001B[?1049l"
 const homeAndClear = "\u001B[H\u001B[J"
@@ -26,12 +29,24 @@ export const runLive = Effect.fnUntraced(function* (origin: string) {
   const { stdinIsTerminal, stdoutIsTerminal } = yield* Stdio.Stdio
   const pending = yield* Ref.make<PendingKey>(undefined)
   if ((yield* stdinIsTerminal) && (yield* stdoutIsTerminal)) {
-    return yield* Effect.raceAllFirst([pressKeys(pending), draw(pending, origin), writeForEver])
+    return yield* Effect.raceAllFirst([readKeyPresses(pending), draw(pending, origin), writeForEver])
   }
   yield* Console.log(`page: ${origin}/ui`)
   yield* Console.log(`in a second terminal: ${statusCommand(origin)}`)
-  return yield* Effect.raceAllFirst([typeKeys(pending), tell, writeForEver])
+  return yield* Effect.raceAllFirst([readKeyLines(pending), logChanges, writeForEver])
 })
+
+/** The command that shows the demo's status in another terminal. The demo forwards its request to a healthy node. */
+const statusCommand = (origin: string): string => shellLine([...programWords(), "status", "--endpoint", origin])
+
+/** After `npm run dev` or `npx coterie dev`, the other terminal has no `coterie` on its path. */
+const programWords = (): ReadonlyArray<string> => {
+  const { argv, argv0, execArgv, execPath } = process
+  const script = argv[1] ?? ""
+  if (script.startsWith(embeddedFolder)) return [argv0 === "coterie" ? argv0 : execPath]
+  const isInstalled = basename(script) === "coterie" && !script.includes("node_modules")
+  return isInstalled ? ["coterie"] : [execPath, ...execArgv.filter((flag) => flag.startsWith("--conditions=")), script]
+}
 
 const draw = Effect.fnUntraced(function* (pending: Pending, origin: string) {
   const demo = yield* Demo
@@ -53,7 +68,7 @@ const draw = Effect.fnUntraced(function* (pending: Pending, origin: string) {
   )
 })
 
-const tell = Effect.gen(function* () {
+const logChanges = Effect.gen(function* () {
   const demo = yield* Demo
   const ids = Object.keys(demo.latencies)
   let before = emptyDemo(ids, (yield* demo.state).firstLeader)
@@ -65,26 +80,26 @@ const tell = Effect.gen(function* () {
   return yield* line.pipe(Effect.andThen(Effect.sleep(frameInterval)), Effect.forever)
 })
 
-/** Obeys keys as they are pressed; ends with q, escape and ctrl-c. */
-const pressKeys = Effect.fnUntraced(function* (pending: Pending) {
+/** Handles keys as they are pressed. Ends at q, escape or ctrl-c. */
+const readKeyPresses = Effect.fnUntraced(function* (pending: Pending) {
   const terminal = yield* Terminal.Terminal
   const input = yield* terminal.readInput
   yield* Stream.fromQueue(input).pipe(
-    Stream.mapEffect(({ key }) => obey(pending, key.ctrl ? "" : key.name)),
+    Stream.mapEffect(({ key }) => handleKey(pending, key.ctrl ? "" : key.name)),
     Stream.takeUntil((quit) => quit),
     Stream.runDrain
   )
 }, Effect.scoped)
 
-/** Obeys the keys in each line, such as "k e"; ends with q, and goes on without keys when the input ends. */
-const typeKeys = Effect.fnUntraced(function* (pending: Pending) {
+/** Handles the keys in each line, such as "k e". Ends at q. When the input ends, the demo goes on without keys. */
+const readKeyLines = Effect.fnUntraced(function* (pending: Pending) {
   const { stdin } = yield* Stdio.Stdio
   const nodes = Object.keys((yield* Demo).latencies)
   const quit = yield* stdin.pipe(
     Stream.decodeText,
     Stream.splitLines,
     Stream.flatMap((line) => Stream.fromIterable(keysIn(line, nodes))),
-    Stream.mapEffect((key) => obey(pending, key)),
+    Stream.mapEffect((key) => handleKey(pending, key)),
     Stream.takeUntil((quit) => quit),
     Stream.runFold(
       () => false,
@@ -94,8 +109,8 @@ const typeKeys = Effect.fnUntraced(function* (pending: Pending) {
   if (!quit) return yield* Effect.never
 })
 
-/** Begins what a key asks for, and says whether it asks for the end. */
-const obey = Effect.fnUntraced(function* (pending: Pending, key: string) {
+/** Starts the key's action. Returns whether the key quits the demo. */
+const handleKey = Effect.fnUntraced(function* (pending: Pending, key: string) {
   const demo = yield* Demo
   const pressed = press(yield* Ref.get(pending), key, Object.keys(demo.latencies))
   yield* Ref.set(pending, pressed.pending)

@@ -1,6 +1,6 @@
 /** Formats the report of `coterie check` for the terminal. */
 import type { EngineReading } from "@coterie/election"
-import { plural } from "@coterie/election/rules"
+import { listed, plural } from "@coterie/election/rules"
 
 import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describeProblems.ts"
 import { describeStop } from "../../cli/print/describeStop.ts"
@@ -8,9 +8,10 @@ import { type Paint, plain } from "../../cli/print/output.ts"
 import { printable } from "../../cli/print/table.ts"
 import { proseMillis } from "../../core/shortDuration.ts"
 import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
+import { okToStop } from "../../runtime/engines/core/okToStop.ts"
+import { placeOf } from "../../runtime/engines/core/survival.ts"
 import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
 import type { CheckReport } from "./CheckReport.ts"
-import { describeSurvival } from "./describeSurvival.ts"
 import { describeTables } from "./describeTables.ts"
 
 export interface CheckView {
@@ -22,13 +23,13 @@ export interface CheckView {
 
 /** The verdict, the findings, and the tables. With `--without`, its answer is the verdict, and there is no table. */
 export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint): ReadonlyArray<string> => {
-  const { findings, muted = [], notes, okToStop, problems, status, unchecked } = report
+  const { findings, muted = [], notes, okToStop, problems, status, unchecked, unmeasured } = report
   const { isVerbose, reading, section } = view
-  // The next line has a single problem in full.
+  // A single problem appears in full on the next line, so the headline omits it.
   const verdict = headline(problems.length === 1 ? { ...report, reason: undefined } : report, view, paint)
   const found = [
     ...problemLines(problems, paint, findings),
-    // The verdict has counted the muted findings, which the last note does too.
+    // The last note counts the muted findings, which the verdict has done already.
     ...noteLines(isVerbose || muted.length === 0 ? notes : notes.slice(0, -1), paint, findings)
   ]
   if (okToStop !== undefined) return [...describeStop(okToStop, paint, isVerbose), "", verdict, ...found]
@@ -42,8 +43,32 @@ export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint
     ...tablesOf(report, view, paint),
     ...(gain === undefined ? [] : [printable(gain)]),
     ...caveats,
-    ...unmeasuredLines(report, view, paint)
+    ...(isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : [])
   ]
+}
+
+/**
+ * The line about the loss of a host or a zone. It promises survival only if everything that a failover depends on was
+ * read, and `ok-to-stop` would allow each host or zone to stop. If only the layout is known to be good, the line says
+ * how the replicas are spread. It is omitted if a finding is muted, because that finding could contradict it.
+ */
+const describeSurvival = (
+  { losses, muted = [], status }: CheckReport,
+  reading: EngineReading
+): ReadonlyArray<string> => {
+  if (status !== "ok" || muted.length > 0 || reading.groups.length === 0) return []
+  const spread = (["host", "zone"] as const)
+    .filter((kind) => reading.members.every((member) => placeOf(kind, member) !== undefined))
+    .map((kind) => ({ kind, domains: losses.filter((loss) => loss.kind === kind) }))
+    .filter(({ domains }) => domains.every(({ stops }) => stops.length === 0))
+  if (spread.length === 0) return []
+  const isRead = reading.unchecked.every(({ isOfFailOver }) => isOfFailOver !== true)
+  const survived = spread
+    .filter(({ domains }) => isRead && domains.every(({ members }) => okToStop(reading, members).isOk))
+    .map(({ kind }) => kind)
+  return survived.length > 0
+    ? [`It survives the loss of any one ${listed(survived, "or")}.`]
+    : [`Its members are spread over ${listed(spread.map(({ domains, kind }) => plural(domains.length, kind)))}.`]
 }
 
 /** The engine's own table, unless members are missing from it. */
@@ -53,9 +78,6 @@ const tablesOf = ({ groups }: CheckReport, { isVerbose, reading, section }: Chec
     : describeTables(reading, groups, paint, isVerbose)),
   ...(isVerbose ? (section?.details?.(paint) ?? []) : [])
 ]
-
-const unmeasuredLines = ({ unmeasured }: CheckReport, { isVerbose }: CheckView, paint: Paint) =>
-  isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : []
 
 /** The first line of each format: the engine, the verdict, and its reason. */
 export const headline = (report: CheckReport, { reading, title }: CheckView, paint: Paint = plain): string => {

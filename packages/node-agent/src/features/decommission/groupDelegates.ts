@@ -8,15 +8,18 @@ import { Effect, Result, Schema } from "effect"
 import { groupPhrase } from "../../core/groupPhrase.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
+import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { delegate } from "../../runtime/peers/delegate.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { GroupIntent } from "../drain/intents/Operation.ts"
 import { Groups } from "../groups/Groups.ts"
-import { localGroups } from "./localGroups.ts"
 import type { Fence } from "./makeFence.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
-/** The request says whether the caller only checks, as it is switched off itself. Earlier releases send null. */
+/**
+ * The request is true if the caller has the feature switched off, and so does only dry runs. Earlier releases send
+ * null.
+ */
 const listCall = PeerCall.make({
   name: "decommission.groups",
   request: Schema.NullOr(Schema.Boolean),
@@ -40,7 +43,7 @@ const MemberList = Schema.Struct({
 /** The members of a group, without their health. */
 export type MemberList = typeof MemberList.Type
 
-/** Longer than a reading with silent members and one change, by the drivers' deadlines. */
+/** The timeout exceeds the drivers' deadlines for a reading with unreachable members, plus one change. */
 const slow = { timeout: "45 seconds", isSlow: true, replyBytesMax: 4_194_304, error: Schema.String } as const
 
 const membersCall = PeerCall.make({
@@ -63,12 +66,12 @@ const stepCall = PeerCall.make({
 })
 
 /**
- * The agents that answer now, this one first, each with its groups or why it names none. Membership lists a killed
- * agent as alive for seconds.
+ * The agents that respond now, beginning with this agent. Each has its groups, or the reason why it lists none.
+ * Membership alone would not do, because it lists a killed agent as alive for seconds.
  */
 export type Survey = ReadonlyMap<string, Result.Result<ReadonlyArray<string>, string>>
 
-/** Failures are sentences. */
+/** Each method fails with a message for the operator. */
 export interface GroupDelegates {
   readonly survey: Effect.Effect<Survey>
   /** Asks the first of these agents that can read the group. */
@@ -96,28 +99,60 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
     const { answers } = yield* gather(agents, (agent) => orReason(listAt(agent, isEnabled() ? null : true)))
     return new Map(answers.map(({ agent, value }) => [agent, value]))
   })
-  /** A delegate is kept while it can read, as it counts how long a member has been silent. */
+  /**
+   * The delegate of each group. It stays the same while it can read the group, because it counts how long a member has
+   * been unreachable.
+   */
   const delegates = new Map<string, string>()
   const step = Effect.fnUntraced(function* (order: GroupOrder) {
     const { group } = order.intent
     const known = delegates.get(group)
     delegates.delete(group)
     const at = (agent: string) => Effect.tap(stepAt(agent, order), () => Effect.sync(() => delegates.set(group, agent)))
-    const isThere = known !== undefined && (yield* living).includes(known)
-    const first = isThere ? yield* Effect.result(at(known)) : undefined
+    const isAlive = known !== undefined && (yield* living).includes(known)
+    const first = isAlive ? yield* Effect.result(at(known)) : undefined
     if (first?._tag === "Success") return first.success
-    return yield* anyOf(group, agentsWith(group, yield* survey), at)
+    return yield* firstResponse(group, agentsWith(group, yield* survey), at)
   })
   return {
     survey,
     step,
-    members: (group, agents) => anyOf(group, agents, (agent) => membersAt(agent, group))
+    members: (group, agents) => firstResponse(group, agents, (agent) => membersAt(agent, group))
   } satisfies GroupDelegates
 })
 
+/**
+ * The groups of this agent's own engines. With several engines, a group's name begins with its engine's name. Groups
+ * whose replicas another feature moves are left out, because the drain removes those from the node.
+ */
+const localGroups = Effect.gen(function* () {
+  const engines = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
+  const listOf = Effect.fnUntraced(function* (engine: OpenEngine) {
+    if (engine.isHosted()) return []
+    const groups = yield* Effect.mapError((yield* driverOf(engine)).list, ({ message }) => message)
+    return groups.map((group) => engine.prefix + group)
+  })
+  return {
+    list: Effect.map(Effect.forEach(engines, listOf), (groups) => groups.flat()),
+    read: Effect.fnUntraced(function* (group: string) {
+      const engine = engines.find(({ prefix }) => group.startsWith(prefix))
+      if (engine === undefined) return yield* Effect.fail("it has no such group")
+      const driver = yield* driverOf(engine)
+      return yield* Effect.mapError(driver.read(group.slice(engine.prefix.length)), ({ reason }) => reason.message)
+    })
+  }
+})
+
+const driverOf = ({ kind, members }: OpenEngine) =>
+  Effect.filterOrFail(
+    Effect.mapError(members, ({ message }) => message),
+    (driver) => driver !== undefined,
+    () => `the members of an engine of kind ${kind} cannot be changed`
+  )
+
 const notEnabled = "decommission.enabled is not set there, or it is of an older release"
 
-/** An agent's groups, or why it names none. Fails only if the agent is silent. */
+/** Returns an agent's groups, or the reason why it lists none. Fails only if the agent does not respond. */
 const orReason = (list: Effect.Effect<ReadonlyArray<string>, CallFailed | string>) =>
   Effect.matchEffect(list, {
     onSuccess: (groups) => Effect.succeed(Result.succeed(groups)),
@@ -135,7 +170,7 @@ export const agentsWith = (group: string, survey: Survey): ReadonlyArray<string>
 export const unreadableRemedy =
   "if it has lost its quorum, start the voters that coterie engine shows as unreachable: no member can be changed without one"
 
-const anyOf = Effect.fnUntraced(function* <A>(
+const firstResponse = Effect.fnUntraced(function* <A>(
   group: string,
   agents: ReadonlyArray<string>,
   ask: (agent: string) => Effect.Effect<A, CallFailed | string>

@@ -2,7 +2,7 @@ import { type Member, Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Clock, Effect } from "effect"
 
-import { forwardTo } from "../../api/forward.ts"
+import { askFor, forwardTo } from "../../api/forward.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { leaderUnavailable, NotThere } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
@@ -11,14 +11,14 @@ import { arePeersProven } from "../../config/peerTrust.ts"
 import { Health } from "../../Health.ts"
 import { isDraining, versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { gather } from "../../runtime/peers/gather.ts"
 import { OverridesApi } from "./api.ts"
 import { storeBatch } from "./batch/storeBatch.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
 import { drainedAs, findNode } from "./nodeNames.ts"
 import { orderDrain, outlookOf, overridesForDrain, undrainNotesOf } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
-import type { NodeDrainReport } from "./responses.ts"
-import { versionsReport } from "./versionsReport.ts"
+import { type NodeDrainReport, OverridesReport, type VersionsReport } from "./responses.ts"
 import { Workloads } from "./Workloads.ts"
 
 export const serveOverrides = serve(OverridesApi, {
@@ -56,6 +56,38 @@ export const serveOverrides = serve(OverridesApi, {
   resume: () => override({ _tag: "resume" })
 })
 
+/** Reports which version of the decisions each agent has. An agent that does not respond has a `detail` instead. */
+const versionsReport = Effect.gen(function* () {
+  const { members, self } = yield* Membership
+  const latest = yield* (yield* Overrides).latest()
+  const agents = (yield* members).filter(
+    ({ metadata, state }) => state !== "left" && (state === "dead" || versionLabel in metadata)
+  )
+  const dead = new Set(agents.filter(({ state }) => state === "dead").map(({ id }) => id))
+  const { answers, silent } = yield* gather(
+    agents.map(({ id }) => id),
+    (node) => versionAt(node, dead.has(node))
+  )
+  const found = [
+    ...answers.map(({ agent, value }) => ({ node: agent, version: value })),
+    ...silent.map(({ agent, error }) => ({ node: agent, detail: error }))
+  ]
+  return {
+    schema: "steering-versions/v1",
+    node: self,
+    asOf: yield* asOf,
+    // Without a leader, the version of the newest copy is reported.
+    version: Math.max(latest.version, ...answers.map(({ value = 0 }) => value)),
+    agents: found.toSorted((one, other) => (one.node < other.node ? -1 : 1))
+  } satisfies VersionsReport
+})
+
+const versionAt = Effect.fnUntraced(function* (node: string, isDead: boolean) {
+  if (node === (yield* Membership).self) return (yield* (yield* Overrides).current).version
+  if (isDead) return yield* Effect.fail("its agent is dead")
+  return (yield* askFor(node, { schema: OverridesReport, url: "/v1/steering/local" })).version
+})
+
 const keptDecisions = Overrides.use(({ required }) => Effect.mapError(required, (detail) => new NotThere({ detail })))
 
 /** Where the agents keep no overrides, an agent can still drain its own node, until it restarts. */
@@ -64,17 +96,17 @@ const isLocalOnly = Effect.fnUntraced(function* (node: string) {
 })
 
 /**
- * Returns the names whose drains it took back. A node that is drained under its own name is not looked for under
- * others.
+ * Returns the names whose drains it has ended. It looks for other names of the node only if the node is not drained
+ * under its own.
  */
 const orderUndrain = Effect.fnUntraced(function* (node: string) {
   const { members, self } = yield* Membership
   const before = yield* (yield* Overrides).latest()
-  const drainsByItself = node === self && (yield* members).some((member) => member.id === self && isDraining(member))
-  const undrained = drainsByItself || before.drained.includes(node) ? [node] : yield* drainedAs(node, before)
+  const isDrainingLocally = node === self && (yield* members).some((member) => member.id === self && isDraining(member))
+  const undrained = isDrainingLocally || before.drained.includes(node) ? [node] : yield* drainedAs(node, before)
   if (node === self) yield* (yield* Health).cancelDrain
   let decided = before
-  // Also without a known drain: `before` may be this node's own, older copy.
+  // Undrain even if no drain is known, because `before` may be this node's outdated copy.
   if (!(yield* isLocalOnly(node)))
     for (const name of undrained.length > 0 ? undrained : [node])
       decided = yield* decide({ _tag: "undrain", node: name })

@@ -1,21 +1,23 @@
-/** Makes a drain wait until the node leads no group. */
+/** Groups as a workload: a drain waits until the node leads no group, and a batch may pin a group's leader. */
+import { fewOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
+import { NotThere, TargetUnfit } from "../../api/problems.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import type { Workload } from "../drain/responses.ts"
-import { Workloads, type WorkloadSource } from "../drain/Workloads.ts"
-import { checkGroupPin } from "./checkGroupPin.ts"
+import { type CheckedPin, Workloads, type WorkloadSource } from "../drain/Workloads.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
+import { findTarget } from "./core/target.ts"
 import { unreadGroups } from "./core/unreadGroups.ts"
 import { Groups } from "./Groups.ts"
 
 const byHand =
   "this agent does not transfer leaders (locality.mode, locality.policy): run coterie leader GROUP --transfer NODE"
 
-/** Only for its own node can an agent say that it moves no leaders, or that the engine does not let it. */
+/** An agent knows only for its own node whether leaders are moved automatically, and whether the engine refuses that. */
 export const groupWorkloads = Effect.gen(function* () {
   const { observer, placer } = yield* Groups
   const { members, self } = yield* Membership
@@ -65,4 +67,45 @@ export const groupWorkloads = Effect.gen(function* () {
     checkPin: (pin, decided) =>
       "group" in pin ? Effect.provideContext(checkGroupPin(pin.group, pin.node, decided), services) : Effect.undefined
   } satisfies WorkloadSource
+})
+
+/**
+ * Checks a batch's request to pin a group's leader, and returns the replica that `node` stands for. A pin transfers
+ * nothing by itself; the agents' placement follows it.
+ */
+const checkGroupPin = Effect.fnUntraced(function* (group: string, node: string, { drained }: Decided) {
+  const { observer, placer } = yield* Groups
+  const { groups } = yield* observer.situation
+  const view = groups.find((known) => known.group === group)
+  if (view === undefined) {
+    const known =
+      groups.length === 0
+        ? "no agent manages an engine with groups"
+        : `known: ${fewOf(groups.map((other) => other.group))}`
+    return yield* new NotThere({ detail: `there is no group ${group}; ${known}` })
+  }
+  const members = yield* (yield* Membership).members
+  const target = findTarget(
+    view,
+    node,
+    members.map(({ address, id }) => ({ id, address, isDraining: drained.includes(id) }))
+  )
+  if (target._tag === "Unfit") {
+    const { detail, reason } = target
+    return yield* reason === "unknownMember" ? new NotThere({ detail }) : new TargetUnfit({ detail, reason })
+  }
+  const { replica } = target
+  // `findTarget` accepts the present leader even on a draining node.
+  const draining = view.replicas
+    .filter(({ id }) => id === replica)
+    .flatMap(nodesOfReplica(members))
+    .find((name) => drained.includes(name))
+  if (draining !== undefined)
+    return yield* new TargetUnfit({
+      detail: `${draining} is draining and would give leadership up again`,
+      reason: "draining"
+    })
+  const moves = view.leader === replica || (yield* placer)?.evacuates === true
+  const note = `this agent does not transfer leaders (locality.mode, locality.policy): coterie pin group ${group} ${node} moves the leader`
+  return { node: replica, notes: moves ? [] : [note] } satisfies CheckedPin
 })

@@ -1,4 +1,7 @@
 /** `coterie lead`: takes part in an election, and runs the command or serves `/leader`. */
+import { once } from "node:events"
+import { createServer } from "node:http"
+
 import { Election } from "@coterie/election"
 import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
@@ -25,7 +28,6 @@ import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
 import type { LeadFlags } from "./flags.ts"
 import { leadSettings } from "./leadSettings.ts"
 import { type ScheduledRun, scheduledRun } from "./scheduledRun.ts"
-import { serveLeader } from "./serveLeader.ts"
 import { routeSignals } from "./signals.ts"
 import { failWithoutStore, watchForHolder } from "./skipIfHeld.ts"
 import { supervise, type Supervision } from "./supervise.ts"
@@ -35,7 +37,8 @@ const sidecarAddress = { host: "127.0.0.1", port: 4040 }
 /** Runs until the command has ended or a signal stops it. Ends the process with the command's exit code. */
 export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   const { command, handOver, listen, skipIfHeld } = flags
-  // Node makes a pipe non-blocking when it first uses it, for the command too. Starting the command undoes that, so it must come second.
+  // On first use, Node makes the stderr pipe non-blocking, which also affects the command. Starting the command
+  // undoes that, so stderr must be used first.
   const isTerminal = process.stderr.isTTY
   // A closed pipe must not end this process while it holds the lease.
   process.stderr.on("error", () => {})
@@ -58,13 +61,13 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
-    const once = yield* onceOf(period, { lease, name: settings.name }, holder?.held)
+    const singleRun = yield* singleRunOf(period, { lease, name: settings.name }, holder?.held)
     // cron mails whatever a job prints.
-    if (isTerminal || once === undefined) yield* Effect.forkScoped(sayWhoLeads(election))
+    if (isTerminal || singleRun === undefined) yield* Effect.forkScoped(printOtherLeaders(election))
     const work =
       command.length === 0
         ? Effect.raceFirst(Effect.as(stopped, exitCode.ok), quit)
-        : runCommand({ command, handOver, signals, stopped, lease: settings.lease }, quit, once)
+        : runCommand({ command, handOver, signals, stopped, lease: settings.lease }, quit, singleRun)
     return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
   }).pipe(
     Effect.scoped,
@@ -81,15 +84,15 @@ const isWrongOption = Schema.is(OptionInvalid)
 /** The exit code after a signal that came while no command ran. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143 } satisfies Record<StopReason, number>
 
-/** How a run that is started by cron ends without its command. */
-interface Once {
-  /** Each ends the wait with an exit code. */
+/** The settings of a command that runs at most once, as under cron. */
+interface SingleRun {
+  /** Each of these ends the wait for leadership with an exit code, and the command does not run. */
   readonly giveUp: ReadonlyArray<Effect.Effect<number, CliFailure>>
   readonly scheduled: ScheduledRun | undefined
 }
 
 /** Undefined unless a flag says that the command runs at most once. */
-const onceOf = Effect.fnUntraced(function* (
+const singleRunOf = Effect.fnUntraced(function* (
   period: Duration.Duration | undefined,
   { lease, name }: { readonly lease: TickLease; readonly name: string },
   held: Effect.Effect<void> | undefined
@@ -97,14 +100,14 @@ const onceOf = Effect.fnUntraced(function* (
   const scheduled = period === undefined ? undefined : yield* scheduledRun(name, period, lease)
   const giveUp =
     held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
-  return scheduled === undefined && held === undefined ? undefined : ({ giveUp, scheduled } satisfies Once)
+  return scheduled === undefined && held === undefined ? undefined : ({ giveUp, scheduled } satisfies SingleRun)
 })
 
 /** Runs the command whenever this process leads, until it ends by itself or by a signal. `quit` ends only the wait. */
 const runCommand = Effect.fnUntraced(function* (
   supervision: Supervision,
   quit: Effect.Effect<number>,
-  once: Once | undefined
+  singleRun: SingleRun | undefined
 ) {
   const election = yield* Election
   let wasStopped = false
@@ -114,7 +117,7 @@ const runCommand = Effect.fnUntraced(function* (
       return signalCodes[signal]
     }),
     quit,
-    ...(once?.giveUp ?? [])
+    ...(singleRun?.giveUp ?? [])
   ]
   for (;;) {
     let hasStarted = false as boolean
@@ -124,11 +127,11 @@ const runCommand = Effect.fnUntraced(function* (
     const lead = Effect.gen(function* () {
       const { code, problem, wasCut } = yield* supervise(supervision, () => (hasStarted = true))
       if (problem !== undefined)
-        yield* Console.error(`coterie: cannot run ${supervision.command[0]}: ${inWords(problem)}`)
+        yield* Console.error(`coterie: cannot run ${supervision.command[0]}: ${explainSpawnError(problem)}`)
       return { code: wasCut ? undefined : code, wasStopped }
     })
     const run =
-      once?.scheduled?.(lead) ??
+      singleRun?.scheduled?.(lead) ??
       Effect.catchTag(
         election.whileLeader(Effect.map(lead, ({ code }) => code)),
         "LeadershipLost",
@@ -138,17 +141,45 @@ const runCommand = Effect.fnUntraced(function* (
     if (code !== undefined) return code
     if (!hasStarted) continue
     const detail = "the lease was lost or not renewed in time, so the command was stopped"
-    if (once !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
+    if (singleRun !== undefined) return yield* new CliFailure({ code: exitCode.underWay, detail })
     yield* Console.error(`coterie: ${detail}; it starts again when this process leads`)
   }
 })
 
+/** Serves `/leader` until the scope closes. The status is 200 while this process leads, and 503 otherwise. */
+const serveLeader = Effect.fnUntraced(function* (
+  { leadership, self }: Election["Service"],
+  { host, port }: { readonly host: string; readonly port: number }
+) {
+  const run = Effect.runSyncWith(yield* Effect.context())
+  const server = createServer((request, response) => {
+    if (request.url?.split("?")[0] !== "/leader")
+      return void response.writeHead(404).end("only /leader is served here\n")
+    const { leader = null, term } = run(leadership)
+    const isLeader = leader === self
+    response.writeHead(isLeader ? 200 : 503, {
+      "content-type": "application/json",
+      "cache-control": "no-store"
+    })
+    response.end(`${JSON.stringify({ isLeader, token: isLeader ? term : null, leader })}\n`)
+  })
+  yield* Effect.addFinalizer(() => Effect.sync(() => server.close().closeAllConnections()))
+  yield* Effect.tryPromise({
+    try: () => once(server.listen(port, host), "listening"),
+    catch: (cause) =>
+      new CliFailure({
+        code: exitCode.internal,
+        detail: `cannot serve /leader (${String(cause)}); choose another address with --listen`
+      })
+  })
+})
+
 /** The file was there at the start, so a bare ENOENT would mislead. */
-const inWords = (problem: string) =>
+const explainSpawnError = (problem: string) =>
   problem === "ENOENT" ? "the file, or the interpreter in its #! line, was not found" : problem
 
-/** Without it, a person would not know why nothing happens. */
-const sayWhoLeads = ({ changes, self }: Election["Service"]) =>
+/** Tells the user why the command is not running here. */
+const printOtherLeaders = ({ changes, self }: Election["Service"]) =>
   Stream.runForEach(changes, ({ leader }) =>
     leader === undefined || leader === self ? Effect.void : Console.error(`coterie: ${leader} leads`)
   )

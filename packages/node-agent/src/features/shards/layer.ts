@@ -1,5 +1,6 @@
 /** Starts the feature `shards`. */
 import { Election } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
 import { PeerCalls } from "@coterie/membership"
 import { DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
@@ -7,6 +8,7 @@ import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
 import { Context, Effect, Layer } from "effect"
 import { HttpApiMiddleware } from "effect/http-api"
 
+import { leaderUnavailable, NotThere } from "../../api/problems.ts"
 import { Routes, serve } from "../../api/Routes.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
@@ -15,7 +17,6 @@ import { override, unpin } from "../drain/decide.ts"
 import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { ShardPinsApi } from "./api.ts"
-import { mayPin } from "./checkPin.ts"
 
 /** Provides `ShardDirectory` if the election gives fencing tokens, and serves the routes in any case. */
 export const shardsLayer = (config: RuntimeConfig) =>
@@ -29,14 +30,15 @@ export const shardsLayer = (config: RuntimeConfig) =>
       yield* (yield* Routes).add({ group: ShardsGroup, handlers })
       yield* serve(ShardPinsApi, {
         pinShard: ({ params, payload: { node } }) =>
-          Effect.andThen(mayPin(directory, { ...params, node }), override({ _tag: "pin", ...params, node })),
+          Effect.andThen(checkShardPin(directory, { ...params, node }), override({ _tag: "pin", ...params, node })),
         unpinShard: ({ params }) => unpin(params)
       })
       yield* (yield* Workloads).register({
         kind: "shards",
         isCounted: true,
         on: (node) => shardsOn(directory ?? noDirectory, node),
-        checkPin: (pin) => ("space" in pin ? Effect.as(mayPin(directory, pin), { node: pin.node }) : Effect.undefined)
+        checkPin: (pin) =>
+          "space" in pin ? Effect.as(checkShardPin(directory, pin), { node: pin.node }) : Effect.undefined
       })
       const provided: Context.Context<never> =
         directory === undefined ? Context.empty() : Context.make(ShardDirectory, directory)
@@ -53,14 +55,45 @@ const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
   return Context.get(yield* Layer.build(layer), ShardDirectory)
 })
 
-const absent = Effect.fail(
+/**
+ * Refuses a pin that would have no effect, so that a wrong name is reported immediately. The shard must exist, and the
+ * node must run shards of its space.
+ */
+const checkShardPin = Effect.fnUntraced(function* (
+  shards: ShardDirectory["Service"] | undefined,
+  { node, shard, space }: { readonly space: string; readonly shard: number; readonly node: string }
+) {
+  if (shards === undefined)
+    return yield* new NotThere({
+      detail: "this agent knows of no shards; they need election.strategy: voters or store"
+    })
+  const found = yield* shards.list({ space, order: "number", from: shard, limit: 1 }).pipe(
+    Effect.catchTags({
+      ShardsUnknown: ({ detail }) => Effect.fail(new NotThere({ detail })),
+      DirectoryUnavailable: ({ detail }) => Effect.fail(leaderUnavailable({ detail }))
+    })
+  )
+  if (found.shards.length === 0)
+    return yield* new NotThere({ detail: `${space} has the shards 0 to ${found.space.shards - 1}` })
+  const running = found.space.processes.filter(({ capacity }) => capacity > 0).map((process) => process.node)
+  if (!running.includes(node))
+    return yield* new NotThere({
+      detail: `${node} runs no shards of ${space}; choose ${listed(running, "or")}`
+    })
+})
+
+const unavailable = Effect.fail(
   new DirectoryUnavailable({
     detail:
       "the agents coordinate shards only with an election that gives fencing tokens; set election.strategy to voters or store"
   })
 )
 
-const noDirectory: ShardDirectory["Service"] = { spaces: absent, list: () => absent, explain: () => absent }
+const noDirectory: ShardDirectory["Service"] = {
+  spaces: unavailable,
+  list: () => unavailable,
+  explain: () => unavailable
+}
 
 /** The shards that a member's own process runs, by name. */
 const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {

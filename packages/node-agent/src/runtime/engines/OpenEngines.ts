@@ -13,7 +13,6 @@ import type { Engines } from "./Engines.ts"
 import type { EngineSession } from "./EngineSession.ts"
 import { followLogin } from "./followLogin.ts"
 import type { MemberRemover } from "./MemberRemover.ts"
-import { newestDriver } from "./newestDriver.ts"
 import { openSession } from "./openSession.ts"
 
 /** One configured engine. */
@@ -21,7 +20,7 @@ export interface OpenEngine {
   /** Its `name` in `backends`, or else its kind. */
   readonly name: string
   readonly kind: string
-  /** Begins the ids of its groups; empty unless several engines have groups. */
+  /** The prefix of its groups' ids. It is empty unless several engines have groups. */
   readonly prefix: string
   /** The session with the newest credentials. */
   readonly session: () => EngineSession
@@ -29,7 +28,7 @@ export interface OpenEngine {
   readonly login: () => EngineLogin
   /** Whether `members` gives a driver. Reading this opens nothing. */
   readonly canChangeMembers: boolean
-  /** These two change members, so they are opened at their first use. */
+  /** `members` and `remover` can change the members of a group, so they are opened only at their first use. */
   readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>
   readonly remover: Effect.Effect<MemberRemover | undefined, AgentFailed>
   /**
@@ -60,7 +59,7 @@ export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, k
   const opened = yield* Effect.forEach(enginesOf(config), (at) => openEngine(at, kinds[at.engine.kind] ?? { keys: {} }))
   const drivers = opened.flatMap(({ name, session }) => {
     const { groups } = session()
-    return groups === undefined ? [] : [[name, newestDriver(() => session().groups ?? groups)] as const]
+    return groups === undefined ? [] : [[name, delegatingDriver(() => session().groups ?? groups)] as const]
   })
   const isSeveral = drivers.length > 1
   const layers = drivers.map(([name, driver]) => [name, Layer.succeed(ConsensusGroups, driver)] as const)
@@ -71,6 +70,37 @@ export const openEngines = Effect.fnUntraced(function* (config: RuntimeConfig, k
       : drivers[0]?.[1]
   } satisfies OpenEngines["Service"]
 })
+
+type Driver = ConsensusGroups["Service"]
+
+/**
+ * Passes each call to the driver with the newest credentials. All those drivers are of one kind, so they have the same
+ * optional members.
+ */
+const delegatingDriver = (current: () => Driver): Driver => {
+  const { confirmed, engine, inspect, readable, readsAnyReplica, rttRows, statuses, stepDown } = current()
+  const call = <A, E>(use: (driver: Driver) => Effect.Effect<A, E>) => Effect.suspend(() => use(current()))
+  return {
+    engine,
+    readsAnyReplica,
+    get capabilities() {
+      return current().capabilities
+    },
+    list: call((driver) => driver.list),
+    skipped: call((driver) => driver.skipped ?? Effect.succeed([])),
+    status: (group) => call((driver) => driver.status(group)),
+    statuses: statuses && call((driver) => driver.statuses ?? statuses),
+    reachability: (group) => call((driver) => driver.reachability(group)),
+    probe: (group, replica) => call((driver) => driver.probe(group, replica)),
+    transferLeadership: (...order) => call((driver) => driver.transferLeadership(...order)),
+    stepDown: stepDown && ((...order) => call((driver) => (driver.stepDown ?? stepDown)(...order))),
+    rttRows: rttRows && ((group) => call((driver) => (driver.rttRows ?? rttRows)(group))),
+    confirmed: confirmed && ((group) => call((driver) => (driver.confirmed ?? confirmed)(group))),
+    readable: readable && ((group) => call((driver) => (driver.readable ?? readable)(group))),
+    inspect: inspect && ((options) => call((driver) => (driver.inspect ?? inspect)(options))),
+    engineOf: (group) => current().engineOf?.(group)
+  }
+}
 
 const openEngine = Effect.fnUntraced(function* ({ engine, path }: EngineAt, kind: EngineKind) {
   const key = path.join(".")

@@ -3,7 +3,6 @@ import { listed } from "@coterie/election/rules"
 
 import type { EngineAddress } from "../../../runtime/engines/EngineAddress.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
-import { addressIn } from "./pastedAddress.ts"
 
 /** A kind of engine that can be found at an address. */
 export interface FindableKind extends EngineKind {
@@ -18,7 +17,7 @@ export const findableKinds = (kinds: Readonly<Record<string, EngineKind>>): Read
     kind.address === undefined ? [] : [{ ...kind, name, title: kind.title ?? name, address: kind.address }]
   )
 
-/** The end of a sentence about a server that was not found; empty if every kind has an `address`. */
+/** The end of the message about a server that was not found. It is empty if every kind has an `address`. */
 export const unfindable = (kinds: Readonly<Record<string, EngineKind>>): string => {
   const names = Object.keys(kinds).filter((name) => kinds[name]?.address === undefined)
   return names.length === 0 ? "" : `; to find ${listed(names, "or")}, its defineEngine needs an address`
@@ -49,7 +48,7 @@ export const anyOf = (kinds: ReadonlyArray<FindableKind>): string =>
 export const usualPort = ({ address }: EngineKind): number | undefined =>
   address?.usualPort ?? Object.values(address?.schemes ?? {})[0]?.port
 
-/** For sentences about a wrong port. */
+/** Lists the usual ports, for messages about a wrong port. */
 export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string => {
   const ports = [...new Set(kinds.map((kind) => `${usualPort(kind)} for ${kind.title}`))]
   return `the usual ${ports.length === 1 ? "port is" : "ports are"} ${listed(ports)}`
@@ -62,7 +61,7 @@ export interface Target {
   readonly host: string
   /** 0 for a Unix socket. */
   readonly port: number
-  /** host:port, or the path of a Unix socket; the only part that sentences may show. */
+  /** host:port, or the path of a Unix socket. Messages may show only this part. */
   readonly address: string
   readonly username: string | undefined
   readonly password: string | undefined
@@ -72,11 +71,11 @@ export interface Target {
 export const isSocket = ({ address }: Pick<Target, "address">): boolean => /^\.{0,2}\//.test(address)
 
 /**
- * The addresses of a list with commas. A password may hold commas too, so a login ends at the last @ before the next
- * scheme.
+ * Splits a comma-separated list of addresses. A password may contain commas too, so the credentials end at the last @
+ * before the next scheme.
  */
 export const splitAddresses = (text: string): ReadonlyArray<string> =>
-  addressIn(text)
+  fromPasted(text)
     .split(/,\s*(?=[a-z+]+:\/\/)/i)
     .flatMap((part) => {
       const [, name = "", login = "", hosts = "", query = ""] = partsOf(part) ?? []
@@ -86,23 +85,45 @@ export const splitAddresses = (text: string): ReadonlyArray<string> =>
         .map((host) => name + login + host.trim() + query)
     })
 
+const unquoted = (text: string): string => text.trim().replace(/^(["'`])(.*)\1$/s, "$2")
+
 /**
- * Scheme, login, place and query, each with its separator. The login ends at the last @ before a query with a password,
- * so that no password needs escapes.
+ * Extracts an address from the forms in which hosting providers print it: in quotes, in a line of an env file, in a
+ * command for `redis-cli -u`, or as a .NET connection string.
+ */
+const fromPasted = (pasted: string): string => {
+  const text = unquoted(unquoted(pasted).replace(/^(export )?[A-Z][A-Z\d_]*=(?=["']?[a-z+]+:\/\/)/, ""))
+  const [, url] = /^(?:redis|valkey)-cli\s(?:.*\s)?(?:-u|--uri)\s+(\S+)/.exec(text) ?? []
+  if (url !== undefined)
+    return /\s--tls(\s|$)/.test(text) ? unquoted(url).replace(/^(redis|valkey):/, "$1s:") : unquoted(url)
+  const [, hosts, settings] = /^([^@/=]+?:\d+),([a-z]+=.*)$/is.exec(text) ?? []
+  return hosts === undefined || settings === undefined ? text : fromConnectionString(hosts, settings)
+}
+
+/** Takes settings such as `password=abc,ssl=True`. */
+const fromConnectionString = (hosts: string, settings: string): string => {
+  const valueOf = (name: string) => new RegExp(`(?:^|,)${name}=([^,]*)`, "i").exec(settings)?.[1] ?? ""
+  const login = ["user", "password"].map((name) => encodeURIComponent(valueOf(name))).join(":")
+  return `${/^true$/i.test(valueOf("ssl")) ? "rediss" : "redis"}://${login}@${hosts}`
+}
+
+/**
+ * Splits an address into scheme, credentials, host with port, and query, each with its separator. The credentials end
+ * at the last @ before a query with a password, so that no password needs escaping.
  */
 const partsOf = (text: string) =>
   /^([a-z][a-z\d+.-]*:\/\/|unix:)?((?:(?![?&]password=).)*@)?([^?]*)(.*)$/is.exec(text.trim())
 
-/** The target, or a sentence that repeats nothing of the text: it may hold a password. */
+/** Returns the target or an error message. The message never quotes the text, which may contain a password. */
 export const parseTarget = (text: string, kinds: ReadonlyArray<FindableKind>): Target | string => {
-  const [, prefix = "", login = "", place = "", search = ""] = partsOf(text) ?? []
-  // A + in a password is no space.
+  const [, prefix = "", login = "", hostPort = "", search = ""] = partsOf(text) ?? []
+  // A + in a password does not stand for a space.
   const query = new URLSearchParams(search.replaceAll("+", "%2B"))
-  const said = parseScheme(prefix.toLowerCase(), query, kinds)
-  if (typeof said === "string") return said
-  const address = prefix.startsWith("unix") && !isSocket({ address: place }) ? `./${place}` : place
-  const found = isSocket({ address }) ? { host: "", port: 0, address } : parsePlace(place, said.port, kinds)
-  return typeof found === "string" ? found : { scheme: said.scheme, ...found, ...parseLogin(login, query) }
+  const parsed = parseScheme(prefix.toLowerCase(), query, kinds)
+  if (typeof parsed === "string") return parsed
+  const address = prefix.startsWith("unix") && !isSocket({ address: hostPort }) ? `./${hostPort}` : hostPort
+  const found = isSocket({ address }) ? { host: "", port: 0, address } : parseHostPort(hostPort, parsed.port, kinds)
+  return typeof found === "string" ? found : { scheme: parsed.scheme, ...found, ...parseLogin(login, query) }
 }
 
 const parseLogin = (login: string, query: URLSearchParams): Pick<Target, "password" | "username"> => {
@@ -134,12 +155,12 @@ const parseScheme = (
   }
 }
 
-const parsePlace = (
-  place: string,
+const parseHostPort = (
+  hostPort: string,
   defaultPort: number | undefined,
   kinds: ReadonlyArray<FindableKind>
 ): Pick<Target, "address" | "host" | "port"> | string => {
-  const url = URL.parse(`tcp://${place}`)
+  const url = URL.parse(`tcp://${hostPort}`)
   if (url === null || !isDialable(url))
     return "expected the address of one node, such as 10.0.0.1:4001, [fd00::1]:2379 or nats://10.0.0.1:4222"
   // A database's number makes no difference to a server's health.

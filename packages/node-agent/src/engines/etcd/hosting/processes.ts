@@ -1,9 +1,15 @@
-/** How the built-in host runs etcd. */
-import { readdir, rm } from "node:fs/promises"
+/** How the built-in host runs etcd, and how it founds a group: empty, from a backup, or from a survivor. */
+import { createHash } from "node:crypto"
+import { createReadStream } from "node:fs"
+import { readdir, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
+import { buffer } from "node:stream/consumers"
+import { pipeline } from "node:stream/promises"
 
-import { Effect } from "effect"
+import { formatBytes } from "@coterie/election/rules"
+import { Duration, Effect } from "effect"
 
+import { oldestOf, seriesOf } from "../../../core/releases.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
   EngineProcesses,
@@ -12,23 +18,30 @@ import type {
   PlacedReplica,
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
-import { type Access, awaitResponse } from "../../askReplica.ts"
+import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, withValue } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
+import { adminOf } from "./adminOf.ts"
 import { checkPages } from "./checkPages.ts"
-import { checkSnapshot } from "./checkSnapshot.ts"
-import { clearAlarms } from "./clearAlarms.ts"
-import { checkCopiedDatabase, isCopiedDatabase } from "./copiedDatabase.ts"
 import { gaugeOf } from "./core/gaugeOf.ts"
-import { fitQuota } from "./fitQuota.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
-import { etcdVersions } from "./versions.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
   program: "etcd",
-  versions: etcdVersions(() => ({ engine: login(), key })),
+  versions: {
+    flag: "--version",
+    pattern: /^etcd Version: (\d+\.\d+\.\d+)/m,
+    // A member that is two minor versions ahead writes log entries on which the others panic.
+    accepts: (version) => ({ from: seriesOf(version, -1), before: seriesOf(version, 1) }),
+    ofGroup: (members) =>
+      Effect.forEach(
+        members,
+        (member) => clusterVersionAt({ engine: login(), key }, member.slice(member.indexOf("=") + 1)),
+        { concurrency: "unbounded" }
+      ).pipe(Effect.map(oldestOf))
+  },
   isDefragmenting: (dataDirectory) =>
     Effect.promise(async () => {
       const names = await readdir(join(dataDirectory, "member/snap")).catch(() => [])
@@ -39,7 +52,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
     stream: ({ url }) => streamSnapshot({ engine: login(), key }, url),
     findDamage: checkPages
   },
-  // etcd would send the traffic between its members to a proxy, and it talks to nobody else.
+  // etcd would send the traffic between its members through the proxy, and it has no other use for one.
   ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)|^(HTTPS?_PROXY|https?_proxy)$/,
   restoreSpace: 2,
   dataMarker: walPath,
@@ -62,6 +75,17 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   addAccount: ({ url }) => addAccount({ engine: login(), key }, url),
   lastEntry: (_, dataDirectory) => Effect.map(readLog(dataDirectory), ({ last }) => last)
 })
+
+/**
+ * The cluster's version is that of its oldest member, or the target of `etcdctl downgrade enable`. A new cluster
+ * reports 3.0.0 until it has decided.
+ */
+const clusterVersionAt = (access: Access, url: string) =>
+  askReplica(access, `${url}/version`).pipe(
+    Effect.timeout("2 seconds"),
+    Effect.map((response) => /"etcdcluster":"(?!3\.0\.)(\d+\.\d+)/.exec(response?.body ?? "")?.[1]),
+    Effect.orElseSucceed(() => undefined)
+  )
 
 const tlsFilesIn = (flags: ReadonlyArray<string>, prefix: string) => ({
   ca: pathIn(flags, `${prefix}trusted-ca-file`),
@@ -98,7 +122,7 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
     data._tag === "empty" ? { isCompacting: false, warnings: [] } : yield* restore(founding, data, access)
   yield* founding.launch(awaitResponse(access, `${founding.replica.url}/metrics`, hasLeader))
   if (data._tag !== "backup") return warnings
-  // A defragmentation needs its room.
+  // Deleting the backup frees the disk space that a defragmentation needs.
   yield* attempt("delete the backup", () => rm(data.file))
   const { url } = founding.replica
   return [
@@ -109,10 +133,10 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
   ]
 })
 
-/** More than the revisions that clients can have seen since the backup: 1,500 writes a second for a week. */
+/** Exceeds the revisions that clients can have seen since the backup: it covers 1,500 writes a second for a week. */
 const revisionBump = 1_000_000_000
 
-/** A restore gives the cluster a new id and forgets its members, which shuts the old ones out. */
+/** A restore gives the cluster a new id and an empty list of members, so the old members cannot rejoin. */
 const restore = Effect.fnUntraced(function* (
   founding: Founding,
   data: Exclude<FoundingData, { readonly _tag: "empty" }>,
@@ -126,7 +150,8 @@ const restore = Effect.fnUntraced(function* (
   const isOld = /Version: 3\.4\./.test(yield* founding.run(program, ["--version"]))
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
-  // The checksum was computed over whatever the member's disk held. A check that cannot run stops no restore.
+  // The checksum does not reveal damage on the member's disk. A check that cannot run does not stop the restore.
+  // goes on.
   const damage = hasChecksum ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined) : undefined
   if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []
@@ -146,8 +171,62 @@ const restore = Effect.fnUntraced(function* (
     `--initial-cluster-token=${replica.token}`,
     ...(canBump ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : [])
   ])
-  const unbumped = `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
-  return { isCompacting: canBump, warnings: canBump ? warnings : [...warnings, unbumped] }
+  const revisionWarning = `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
+  return { isCompacting: canBump, warnings: canBump ? warnings : [...warnings, revisionWarning] }
+})
+
+const boltMagic = Buffer.from("edda0ced", "hex")
+
+const hashBytes = 32
+
+const snapshotRemedy = "give the whole file that etcdctl snapshot save has written"
+
+const readBackup = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("read the backup", run)
+
+/** Fails unless the file is a complete snapshot of etcd: a bbolt database, followed by its SHA-256. */
+const checkSnapshot = Effect.fnUntraced(function* (file: string) {
+  const magic = yield* readBackup(() => buffer(createReadStream(file, { start: 16, end: 19 })))
+  if (!magic.equals(boltMagic)) return yield* Effect.fail(`the file is not a backup of etcd; ${snapshotRemedy}`)
+  const isWhole = yield* readBackup(async (signal) => {
+    const start = (await stat(file)).size - hashBytes
+    if (start <= 0) return false
+    const hash = createHash("sha256")
+    await pipeline(createReadStream(file, { end: start - 1 }), hash, { signal })
+    return (await buffer(hash)).equals(await buffer(createReadStream(file, { start })))
+  })
+  if (!isWhole)
+    return yield* Effect.fail(`the backup is cut off or damaged, as its checksum does not match; ${snapshotRemedy}`)
+})
+
+/** Offsets in each of bbolt's two meta pages. */
+const metaOffsets = { magic: 16, pageBytes: 24, pages: 56, end: 80 }
+
+/**
+ * Whether the file is a copy of a member's `member/snap/db`, which is a bbolt database without a snapshot's checksum. A
+ * file that lacks pages is not.
+ */
+const isCopiedDatabase = (file: string): Effect.Effect<boolean, string> =>
+  readBackup(async () => {
+    const { size } = await stat(file)
+    const head = await buffer(createReadStream(file, { end: 2 ** 17 }))
+    if (size < metaOffsets.end || head.readUInt32LE(metaOffsets.magic) !== 0xed0c_daed) return false
+    const pageBytes = head.readUInt32LE(metaOffsets.pageBytes)
+    const fits = (page: number) =>
+      page + metaOffsets.end <= head.length &&
+      Number(head.readBigUInt64LE(page + metaOffsets.pages)) * pageBytes <= size
+    return size % pageBytes === 0 && fits(0) && fits(pageBytes)
+  })
+
+/** `snapshot status` walks all pages. Returns warnings. */
+const checkCopiedDatabase = Effect.fnUntraced(function* (founding: Founding, tool: string, file: string) {
+  const status = yield* Effect.mapError(
+    founding.run(tool, ["snapshot", "status", "--write-out=json", file]),
+    (why) => `the database is damaged; copy member/snap/db of a stopped member, or give a snapshot (${why})`
+  )
+  // Other programs use bbolt too, and their files would restore as an empty group.
+  if (status.includes('"revision":0,'))
+    return yield* Effect.fail("the database holds no keys of etcd; give a snapshot, or a member's member/snap/db")
+  return ["the file has no checksum, like a copy of member/snap/db; such a copy may lack the member's last writes"]
 })
 
 /**
@@ -170,3 +249,48 @@ const replay = Effect.fnUntraced(function* (founding: Founding, copy: string, ac
     "--backend-batch-limit=1"
   ])
 })
+
+/** A database that fills this share of its quota is defragmented first, or it might accept only a few writes. */
+const defragmentAtShare = 0.8
+
+const hasCompacted = (metrics: string): boolean =>
+  gaugeOf(metrics, "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count") !== 0
+
+/**
+ * A restored database above its quota would refuse every write. The file's size proves nothing, because it includes
+ * history and free pages.
+ *
+ * Fails if the data cannot fit, and returns warnings. `isCompacting` means that the restore has told etcd to drop the
+ * history, which etcd does after its start.
+ */
+const fitQuota = Effect.fnUntraced(function* (access: Access, url: string, isCompacting: boolean) {
+  const measure = Effect.map(askReplica(access, `${url}/metrics`), (response) => {
+    const size = gaugeOf(response?.body ?? "", "etcd_mvcc_db_total_size_in_bytes")
+    // A negative quota means no limit.
+    const quota = gaugeOf(response?.body ?? "", "etcd_server_quota_backend_bytes")
+    return { quota, share: size / quota, size }
+  })
+  if ((yield* measure).share >= defragmentAtShare) {
+    if (isCompacting) yield* awaitResponse(access, `${url}/metrics`, hasCompacted)
+    yield* (yield* adminOf(access, url)).defragment(Duration.minutes(30))
+  }
+  const { quota, share, size } = yield* measure
+  if (Number.isNaN(share)) return ["could not check whether the backup fits the quota"]
+  if (share < defragmentAtShare) return []
+  const sentence = `the backup's data needs ${formatBytes(size)}, and the quota is ${formatBytes(quota)}; raise --quota-backend-bytes in the profile, or the group's --max-size`
+  return share < 1 ? [sentence] : yield* Effect.fail(sentence)
+}, Effect.scoped)
+
+const alarmAdvice: Readonly<Record<string, string>> = {
+  NOSPACE: "if the alarm returns, delete keys or raise --quota-backend-bytes in the profile",
+  CORRUPT: "the old members had different data, so check the group's keys"
+}
+
+/** A snapshot keeps the alarms of its old members, which would make the restored group refuse writes. Returns warnings. */
+const clearAlarms = Effect.fnUntraced(function* (access: Access, url: string) {
+  const admin = yield* adminOf(access, url)
+  const alarms = yield* admin.alarms
+  const names = new Set(alarms.map(({ alarm }) => alarm))
+  yield* Effect.forEach(alarms, admin.disarm)
+  return [...names].map((name) => `cleared the backup's alarm ${name}; ${alarmAdvice[name] ?? "check the group"}`)
+}, Effect.scoped)

@@ -1,6 +1,6 @@
 /** How the built-in host runs rqlite. */
 import { createReadStream } from "node:fs"
-import { readFile, rm, stat } from "node:fs/promises"
+import { readdir, readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
@@ -9,9 +9,12 @@ import { pageVerdict, type QuickCheck } from "@coterie/election/pageCheck"
 import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Option, Schema } from "effect"
 
+import { isWithin } from "../../../core/releases.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
+  CountedSize,
   EngineProcesses,
+  EngineVersions,
   Founding,
   FoundingData,
   PlacedReplica,
@@ -22,11 +25,8 @@ import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } fr
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
-import { Count, countSize } from "./countSize.ts"
-import { snapshotSince } from "./snapshotSince.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { lockoutProblem, usersProblem } from "./usersProblem.ts"
-import { rqliteVersions } from "./versions.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
   program: "rqlited",
@@ -37,7 +37,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     findDamage: checkPages
   },
   snapshotSince,
-  // The file, the database, and its snapshot.
+  // A restore needs space for the backup, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",
   electionTimeoutMillis: (flags) =>
@@ -64,7 +64,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     (isSet(flags, "join-as") ? undefined : usersProblem(text, login().username, key)),
   withTenancy: (flags, { clientCaFile }) => withValue(flags, "-http-ca-cert", clientCaFile),
   countSize: ({ url }) => countSize(url, { engine: login(), key }),
-  // With ATTACH and VACUUM INTO.
+  // Clients name files in ATTACH and VACUUM INTO.
   clientsNameFiles: true,
   peersIn: (command) => entriesOf(command, "join"),
   foundingPeers: () => [],
@@ -72,6 +72,33 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   found: (founding, data) => found(founding, data, { engine: login(), key }),
   lastEntry: ({ url }) => lastEntry(url, { engine: login(), key })
 })
+
+/** Version 10 upgrades older data in place, but cannot join an older cluster. */
+const rqliteVersions: EngineVersions = {
+  flag: "-version",
+  // A build from the sources may know only its major version.
+  pattern: /^rqlited v?(\d+(?:\.\d+)*)/m,
+  accepts: (version, start) => {
+    if (isWithin(version, { before: "10" })) return { before: "10" }
+    return start === "join" ? { from: "10" } : {}
+  }
+}
+
+/** The first letter of this directory's name differs between releases of rqlite. */
+const snapshotStores = /^\w?snapshots$/
+
+/**
+ * Finds a snapshot that was completed at or after this time. A snapshot is a directory named TERM-INDEX-TIME, with the
+ * suffix `.tmp` until it is complete.
+ */
+const snapshotSince = (dataDirectory: string, millis: number) =>
+  attempt(`read the snapshots in ${dataDirectory}`, async () => {
+    for (const store of (await readdir(dataDirectory)).filter((name) => snapshotStores.test(name)))
+      for (const name of await readdir(join(dataDirectory, store)))
+        // The rename that completes a snapshot sets this time.
+        if (/^\d+-\d+-\d+$/.test(name) && (await stat(join(dataDirectory, store, name))).ctimeMs >= millis) return name
+    return undefined
+  })
 
 const electionFlags = ["raft-election-timeout", "raft-heartbeat-timeout", "raft-timeout"]
 
@@ -157,19 +184,19 @@ const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
   if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")
   const result = quickCheckIn(checked)
   const verdict = pageVerdict(result)
-  const said = "row" in result ? result.row : result.error
+  const output = "row" in result ? result.row : result.error
   if (verdict === "brokenPages")
     return yield* Effect.fail(
       "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"
     )
   if (verdict === "schema")
     return yield* Effect.fail(
-      `rqlite cannot read the backup's schema (${said}); the backup is damaged, or needs a later rqlite`
+      `rqlite cannot read the backup's schema (${output}); the backup is damaged, or needs a later rqlite`
     )
   if (verdict === "unchecked")
-    return [`warning: rqlite could not check the backup (${said}), so it may be damaged; check the group's data`]
-  // A connection that only reads calls a sound full-text index damaged.
-  return verdict === "sound" || /fts\d/i.test(said) ? [] : [`warning: PRAGMA quick_check reports: ${said}`]
+    return [`warning: rqlite could not check the backup (${output}), so it may be damaged; check the group's data`]
+  // On a read-only connection, SQLite reports a sound full-text index as damaged.
+  return verdict === "sound" || /fts\d/i.test(output) ? [] : [`warning: PRAGMA quick_check reports: ${output}`]
 })
 
 const decodeResults = Schema.decodeOption(
@@ -191,7 +218,46 @@ const quickCheckIn = ({ body, status }: { readonly body: string; readonly status
   return row === undefined ? { error: error ?? `HTTP status ${status}` } : { row }
 }
 
-const Status = Schema.fromJsonString(
+/** Some releases report counts as numbers, and others as text. */
+const Count = Schema.Union([Schema.Int, Schema.FiniteFromString])
+
+const OpenStore = Schema.Struct({
+  fsm_index: Count,
+  leader: Schema.Struct({ node_id: Schema.String }),
+  raft: Schema.Struct({
+    state: Schema.String,
+    applied_index: Count,
+    commit_index: Count,
+    fsm_pending: Count,
+    transport: Schema.optionalKey(Schema.Struct({ leader_commit_index: Schema.optionalKey(Count) }))
+  }),
+  sqlite3: Schema.Struct({ db_size: Count })
+})
+
+const decodeSizeStatus = Schema.decodeEffect(
+  Schema.fromJsonString(
+    Schema.Struct({ store: Schema.Union([Schema.Struct({ open: Schema.Literal(false) }), OpenStore]) })
+  )
+)
+
+/** A node that has just started has no commit index until its leader sends it entries. */
+const isBehind = ({ leader, raft }: typeof OpenStore.Type): boolean => {
+  if (leader.node_id === "" || raft.commit_index === 0) return true
+  const committed = Math.max(raft.commit_index, raft.transport?.leader_commit_index ?? 0)
+  return raft.state !== "Leader" && (raft.fsm_pending > 0 || raft.applied_index < committed)
+}
+
+/** Asks a replica for the size of its database. Its files can be three times as large, for example after a `VACUUM`. */
+const countSize = Effect.fnUntraced(function* (url: string, access: Access): Effect.fn.Return<CountedSize, string> {
+  const response = yield* askReplica(access, `${url}/status`)
+  if (response === undefined) return {}
+  const { store } = yield* Effect.mapError(decodeSizeStatus(response.body), () => `${url} does not show its size`)
+  if (!("raft" in store)) return {}
+  const log = { applied: store.fsm_index, committed: store.raft.commit_index }
+  return { bytes: store.sqlite3.db_size, log: isBehind(store) ? undefined : log }
+})
+
+const LogStatus = Schema.fromJsonString(
   Schema.Struct({
     store: Schema.Struct({ raft: Schema.Struct({ last_log_term: Count, last_log_index: Count }) })
   })
@@ -200,7 +266,7 @@ const Status = Schema.fromJsonString(
 const lastEntry = Effect.fnUntraced(function* (url: string, access: Access) {
   const response = yield* askReplica(access, `${url}/status`)
   const { store } = yield* Effect.mapError(
-    Schema.decodeEffect(Status)(response?.body ?? ""),
+    Schema.decodeEffect(LogStatus)(response?.body ?? ""),
     () => `${url} does not show its log`
   )
   return { term: store.raft.last_log_term, index: store.raft.last_log_index }

@@ -1,20 +1,22 @@
-/** Checks a batch against the leader's decisions, and has the leader store it if they are still the same. */
+/** Checks a batch against the leader's decisions. The leader stores the batch if its decisions have not changed since. */
 import { Membership } from "@coterie/membership"
+import type { Decided, Decision } from "@coterie/rebalancer"
 import { Effect, Schedule } from "effect"
 
 import { leaderUnavailable, MutationRefused } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import { Health } from "../../../Health.ts"
 import { askedBy, changeableDecisions } from "../decide.ts"
+import { outlookOf, undrainNotesOf } from "../orderDrain.ts"
+import { reasonsIn } from "../responses.ts"
 import { Workloads } from "../Workloads.ts"
 import { type Batch, BatchRefused, type BatchReport, BatchUnconfirmed } from "./Batch.ts"
 import { checkBatch } from "./checkBatch.ts"
-import { drainNotes } from "./drainNotes.ts"
 
 /** Another operator's change may come between the check and the write. The batch is then checked again. */
 const recheck = Schedule.upTo(Schedule.jittered(Schedule.spaced("50 millis")), { duration: "5 seconds" })
 
-/** Returns when the batch is stored. Only after `BatchUnconfirmed` may a failed batch have been stored. */
+/** Returns when the batch is stored. After `BatchUnconfirmed` it may have been stored; after any other error it was not. */
 export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {
   const { decided, decisions, notes } = yield* Effect.retry(checkAndStore(batch), {
     schedule: recheck,
@@ -74,3 +76,34 @@ const versionChanged = (expected: number, current: number) =>
     reason: "versionChanged",
     detail: `the decisions are at version ${current}, not ${expected}; read them and try again`
   })
+
+/** The batch is already stored, so a hanging engine must not make the request time out. */
+const notesTimeout = "10 seconds"
+
+/**
+ * The warnings that `coterie drain` and `coterie undrain` would print for the batch. If the batch names several nodes,
+ * each warning begins with its node.
+ */
+const drainNotes = Effect.fnUntraced(function* (decisions: ReadonlyArray<Decision>, decided: Decided) {
+  const changes = decisions.filter((decision) => decision._tag === "drain" || decision._tag === "undrain")
+  const notes = yield* Effect.forEach(
+    changes,
+    ({ _tag, node }) =>
+      (_tag === "drain" ? notesOfDrain(node, decided) : undrainNotesOf(node, decided)).pipe(
+        Effect.timeoutOrElse({
+          duration: notesTimeout,
+          orElse: () =>
+            Effect.succeed([`the engine did not answer in time; coterie drain ${node} --dry-run shows what is there`])
+        }),
+        Effect.map((sentences = []) => sentences.map((text) => (changes.length > 1 ? `${node}: ${text}` : text)))
+      ),
+    { concurrency: "unbounded" }
+  )
+  return notes.flat()
+})
+
+const notesOfDrain = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const holds = yield* (yield* Workloads).on(node, decided)
+  const { notes = [] } = yield* outlookOf(node, decided)
+  return [...reasonsIn(holds), ...notes]
+})

@@ -10,11 +10,14 @@ import type { HttpServerResponse } from "effect/http"
 import { Caller } from "../../../api/Caller.ts"
 import { forwardTo, mayAskAgain } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
-import { EngineUnavailable, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
+import { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import { engineTimeout, silence } from "../../../runtime/engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { pinOf } from "../../drain/core/pins.ts"
+import { decide } from "../../drain/decide.ts"
+import { Overrides } from "../../drain/Overrides.ts"
 import { findTarget, type Neighbour } from "../core/target.ts"
 import {
   agentOfLeader,
@@ -27,40 +30,45 @@ import {
 import { Groups } from "../Groups.ts"
 import type { GroupTransferReport } from "../responses.ts"
 import { noteHandOver } from "./noteTransfer.ts"
-import { pinLeader, mayPinLeader } from "./pinLeader.ts"
 import { endingOf } from "./recentTransfers.ts"
 import { whoDrains } from "./whoDrains.ts"
 
 /** A requested transfer. `to` is a replica, or the node whose agent is beside it. */
-interface Wanted {
+interface TransferRequest {
   readonly group: string
   readonly to: string
-  /** The agents keep it there. */
+  /** Whether to pin the leader to the target. */
   readonly stay?: boolean
 }
 
-/** The same with `to` as a replica, the replica beside this agent, and the term that it reports. */
-interface Move extends Wanted {
+/**
+ * A request whose `to` is a replica. `from` is the replica beside this agent, and `fromTerm` is the term that it
+ * reports.
+ */
+interface Move extends TransferRequest {
   readonly from: string | undefined
   readonly fromTerm: number | undefined
 }
 
 /** Agents learn the new leader within this time, so a second transfer can follow at once. */
-const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
+const untilLeaderIsKnown = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
 
 /** Responds with the resulting leader. */
-export const transferGroup = (wanted: Wanted) =>
+export const transferGroup = (wanted: TransferRequest) =>
   Effect.andThen(
-    Effect.repeat(isTargetUnheard(wanted.to), { schedule: hearing, while: (unheard) => unheard }),
+    Effect.repeat(isTargetUnheard(wanted.to), { schedule: untilLeaderIsKnown, while: (unheard) => unheard }),
     transferOnce(wanted).pipe(
-      Effect.retry({ schedule: hearing, while: ({ _tag }) => _tag === "NoLeaderYet" }),
+      Effect.retry({ schedule: untilLeaderIsKnown, while: ({ _tag }) => _tag === "NoLeaderYet" }),
       Effect.catchTag("NoLeaderYet", ({ problem }) => Effect.fail(problem)),
-      Effect.repeat({ schedule: hearing, while: asksAgain })
+      Effect.repeat({ schedule: untilLeaderIsKnown, while: shouldRetry })
     )
   )
 
-/** Only the agent that the operator asked tries again: another one may not hand the request on, however long it waits. */
-const asksAgain = Effect.fnUntraced(function* (response: HttpServerResponse.HttpServerResponse) {
+/**
+ * Only the agent that the operator called retries. Another agent may not forward the request again, however long it
+ * waits.
+ */
+const shouldRetry = Effect.fnUntraced(function* (response: HttpServerResponse.HttpServerResponse) {
   return mayAskAgain(response) && (yield* Caller).via === undefined
 })
 
@@ -71,35 +79,40 @@ const isTargetUnheard = Effect.fnUntraced(function* (name: string) {
 })
 
 /** One attempt, along the route that `routeTransfer` chooses. */
-const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
+const transferOnce = Effect.fnUntraced(function* (wanted: TransferRequest) {
   const { group } = wanted
   const { engine, observer } = yield* Groups
   const cluster = yield* observer.situation
   const view = cluster.groups.find((known) => known.group === group)
   const to = view === undefined ? wanted.to : yield* targetIn(view, wanted.to)
-  const forward = view === undefined ? Effect.fail(noSuchGroup(cluster.groups)) : handOn(view, view.leader)
+  const forward = view === undefined ? Effect.fail(noSuchGroup(cluster.groups)) : forwardToLeader(view, view.leader)
   const { from, isLedElsewhere, skipsEngine } = routeTransfer(cluster, group, (yield* Membership).self)
   if (engine === undefined || skipsEngine) return yield* forward
   // Read first: a transfer that gets no answer cannot safely be repeated elsewhere.
   const status = yield* Effect.result(readStatus(engine, group))
-  if (Result.isFailure(status)) return yield* isLedElsewhere ? forward : whyNot(status.failure, cluster.groups, view)
+  if (Result.isFailure(status))
+    return yield* isLedElsewhere ? forward : failUnreadable(status.failure, cluster.groups, view)
   return yield* askEngine(engine, { ...wanted, from, fromTerm: status.success.term, to }, view)
 })
 
-/** What to say when the engine does not report the group, and no other agent can take the request. */
-const whyNot = (problem: ReturnType<typeof refusal>, groups: ReadonlyArray<GroupView>, view: GroupView | undefined) => {
+/** The error when the engine does not report the group, and no other agent can take the request. */
+const failUnreadable = (
+  problem: ReturnType<typeof refusal>,
+  groups: ReadonlyArray<GroupView>,
+  view: GroupView | undefined
+) => {
   if (view !== undefined) return Effect.fail(new NoLeaderYet({ problem }))
   return Effect.fail(problem._tag === "NotThere" || groups.length === 0 ? problem : noSuchGroup(groups))
 }
 
-/** Hands over here, or hands the request on when the engine names another leader. */
+/** Transfers leadership here, or forwards the request if the engine names another leader. */
 const askEngine = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
   move: Move,
   view: GroupView | undefined
 ) {
   const { group, stay = false, to } = move
-  if (stay) yield* mayPinLeader
+  if (stay) yield* requirePins
   const outcome = yield* Effect.result(transferHere(engine, move))
   if (Result.isSuccess(outcome)) {
     if (outcome.success.outcome === "moved") yield* pinLeader(group, stay ? to : undefined)
@@ -107,13 +120,26 @@ const askEngine = Effect.fnUntraced(function* (
   }
   const { reason } = outcome.failure
   return reason._tag === "NotLeader" && view !== undefined
-    ? yield* handOn(view, reason.leader)
+    ? yield* forwardToLeader(view, reason.leader)
     : yield* refusal(outcome.failure)
 })
 
+/** Fails with `MutationRefused` if the agents cannot store a pin. */
+const requirePins = Overrides.use(({ required }) =>
+  Effect.mapError(required, (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` }))
+)
+
+/** Pins the group to this replica; without a replica, unpins it. */
+const pinLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
+  const pin = pinOf(group)
+  if (replica !== undefined) return void (yield* decide({ _tag: "pin", ...pin, node: replica }))
+  const isPinned = (yield* (yield* Overrides).current).pins.some(({ space }) => space === pin.space)
+  if (isPinned) yield* decide({ _tag: "unpin", ...pin })
+})
+
 /**
- * The engine beside this agent is silent, and the others know of no leader elsewhere: they may be electing one. Nothing
- * was done.
+ * The engine beside this agent does not respond, and the other agents know of no leader elsewhere. An election may be
+ * under way. Nothing was changed.
  */
 class NoLeaderYet extends Data.TaggedError("NoLeaderYet")<{ readonly problem: ReturnType<typeof refusal> }> {}
 
@@ -146,7 +172,7 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
 })
 
 /** Forwards the request to the agent beside the leader. */
-const handOn = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
+const forwardToLeader = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
   const { group } = view
   if (leader === undefined)
     return yield* new EngineUnavailable({
@@ -170,7 +196,7 @@ const transferHere = Effect.fnUntraced(function* (
   const { cause, end } = yield* noteHandOver({ group, to })
   const outcome = yield* engine.transferLeadership(group, to).pipe(
     Effect.onExit((exit) => end(endingOf(exit, fromTerm))),
-    // Who leads already can be kept there.
+    // A replica that already leads can still be pinned.
     Effect.catchIf(
       ({ reason }) => stay && reason._tag === "AlreadyLeader",
       () => Effect.succeed<TransferOutcome>({ _tag: "Moved", leader: to, term: undefined })

@@ -1,9 +1,21 @@
 /** Runs `LeaderLocality` over the groups that this agent decides about. */
 import { ConsensusGroups } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/election/rules"
-import { EngineProbe, HeartbeatRowExchange, LeaderLocality, TcpConnectProbe } from "@coterie/locality"
+import {
+  type Decision,
+  EngineProbe,
+  HeartbeatRowExchange,
+  LeaderLocality,
+  type LocalityAction,
+  type RttProbe,
+  SwimRttProbe,
+  TcpConnectProbe
+} from "@coterie/locality"
+import { placeOf } from "@coterie/locality/core/engineReading"
+import { Membership, type PeerCalls } from "@coterie/membership"
 import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
 
+import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { hostOf } from "../../../core/hostOf.ts"
 import { Health } from "../../../Health.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
@@ -12,18 +24,17 @@ import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { causeOf } from "../../groups/core/leaderChanges.ts"
+import { nodesOfReplica } from "../../groups/core/planNodes.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
 import { avoidRestarts } from "./avoidRestarts.ts"
 import { makeDataReading } from "./dataReading.ts"
-import { drainedPlaces } from "./drainedPlaces.ts"
 import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
 import { groupsDecidedHere } from "./groupsDecidedHere.ts"
 import { leaderAfter } from "./leaderAfter.ts"
-import { rememberTransfer } from "./rememberTransfer.ts"
-import { swimRtt } from "./swimRtt.ts"
 import { makeTransferCause } from "./transferCause.ts"
 import { udpEcho } from "./udpEcho.ts"
 
@@ -92,7 +103,7 @@ const buildLocality = Effect.fnUntraced(function* (
     self: config.node.id
   })
   const layer = LeaderLocality.layer(optionsOf(config, parts), {
-    ...(yield* drainedPlaces(checked.passedOver)),
+    draining: yield* drainedPlaces(checked.passedOver),
     dataReading: yield* makeDataReading(config.drain.deadline),
     checkTransfer: (group, to) => cause({ group, to }),
     // The host alone would not do: behind a proxy, all replicas have the same one.
@@ -105,8 +116,34 @@ const buildLocality = Effect.fnUntraced(function* (
 })
 
 /**
- * The groups whose last transfer the engine did not permit. The newest decision does not tell, because it only waits
- * for the next attempt.
+ * The places that operators have drained. No agent gives leadership to an engine node there, even if that node has no
+ * agent that could announce the drain. The replicas that are `passedOver` count as drained.
+ */
+const drainedPlaces = Effect.fnUntraced(function* (passedOver: Effect.Effect<ReadonlyArray<string>>) {
+  const overrides = yield* Overrides
+  const membership = yield* Membership
+  const { observer } = yield* Groups
+  return Effect.gen(function* () {
+    const drained = [...(yield* overrides.current).drained, ...(yield* passedOver)]
+    if (drained.length === 0) return new Set<string>()
+    const nodesOf = nodesOfReplica(yield* membership.members)
+    const replicas = (yield* observer.layout).groups.flatMap((group) => group.replicas)
+    return new Set(replicas.filter((replica) => nodesOf(replica).some((node) => drained.includes(node))).map(placeOf))
+  })
+})
+
+/** Measures round trips with calls between the agents, over SWIM. */
+const swimRtt: Layer.Layer<RttProbe, never, Membership | PeerCalls> = Layer.unwrap(
+  Effect.map(Membership, ({ members }) =>
+    SwimRttProbe.layer({
+      memberOf: (target) => Effect.map(members, (all) => colocatedMember(all)(target)?.id)
+    })
+  )
+)
+
+/**
+ * Tracks the groups whose last transfer the engine refused for lack of permission. The newest decision does not show
+ * that, because it only waits for the next attempt.
  */
 const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   const denials = new Map<string, string>()
@@ -124,14 +161,28 @@ const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Ser
 /** Writes this agent's transfers into the events and the history. */
 const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   const events = yield* EventLog
-  const groups = yield* Groups
-  yield* Stream.runForEach(locality.decisions, (decision) => {
+  const { history, observer } = yield* Groups
+  const record = Effect.fnUntraced(function* (decision: Decision) {
+    const { action, group, leader: from } = decision
+    if (action._tag !== "Transfer") return
     const event = { _tag: "locality", decision }
-    return decision.action._tag === "Transfer"
-      ? Effect.andThen(events.record(event), rememberTransfer(groups, decision))
-      : Effect.void
-  }).pipe(Effect.forkScoped({ startImmediately: true }))
+    yield* events.record(event)
+    const next = newLeader(action)
+    if (next === undefined) return
+    const cause = causeOf({ group, ...next }, yield* observer.ownHandOvers)
+    yield* history.record([{ group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }])
+  })
+  yield* Stream.runForEach(locality.decisions, record).pipe(Effect.forkScoped({ startImmediately: true }))
 })
+
+const newLeader = ({ outcome, target }: Extract<LocalityAction, { readonly _tag: "Transfer" }>) => {
+  if (outcome._tag !== "moved" && outcome._tag !== "movedElsewhere") return undefined
+  const { term } = outcome
+  return {
+    to: outcome._tag === "moved" ? target : outcome.leader,
+    ...(term === undefined ? {} : { term })
+  }
+}
 
 const reportLocality = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   yield* (yield* Status).show(

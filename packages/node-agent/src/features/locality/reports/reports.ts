@@ -1,5 +1,11 @@
-/** Where leaders sit, in the shapes of the API: why, how far from each other their places are, and what if. */
-import { freshnessAt, type GroupExplanation, LeaderLocality } from "@coterie/locality"
+/** The API's reports about leader placement: explanations, round trips, what-if plans and decisions. */
+import {
+  freshnessAt,
+  type GroupExplanation,
+  type GroupPlanReport,
+  LeaderLocality,
+  type PlanNode
+} from "@coterie/locality"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect, Option } from "effect"
 
@@ -8,7 +14,7 @@ import { asOf } from "../../../api/responses.ts"
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
-import { explainLostQuorum, isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
+import { explainLostQuorum, isQuorumLost, silentVoters } from "../../../runtime/engines/groups/core/quorum.ts"
 import { judgeGroups } from "../../../runtime/engines/groups/groupsReading.ts"
 import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import { Status } from "../../../runtime/status/Status.ts"
@@ -16,7 +22,6 @@ import { planNodes } from "../../groups/core/planNodes.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { GroupsReport } from "../../groups/responses.ts"
 import type { DecisionsReport, ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
-import { currentPlans } from "./currentPlans.ts"
 import { placesIn, rttLinks } from "./rttLinks.ts"
 
 /** This agent's own locality; undefined if it places no leaders. */
@@ -66,7 +71,7 @@ const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExp
   voters: []
 })
 
-/** Who leads the group now, unless the explanation says so, or the engine does not. */
+/** Returns the current leader if it differs from the one in the explanation, and the engine responds. */
 const leaderSince = Effect.fnUntraced(function* (explanation: GroupExplanation) {
   const { engine: consensusGroups } = yield* Groups
   if (consensusGroups === undefined) return undefined
@@ -82,14 +87,14 @@ export const rttReport = Effect.fnUntraced(function* (groups: GroupsReport) {
   const matrix = yield* locality.matrix
   const nowMillis = yield* monotonicMillis
   const replicas = replicasIn(groups)
-  const beside = colocatedMember(yield* knownMembers)
+  const memberBeside = colocatedMember(yield* knownMembers)
   return {
     schema: "rtt/v1",
     ...(yield* head),
     places: placesIn(matrix).map((place) => {
       const there = replicas.filter(({ address, id }) => (address || id) === place)
-      const zone = there.map((replica) => beside(replica)?.zone).find((known) => known !== undefined)
-      return { place, zone, replicas: distinct(there) }
+      const zone = there.map((replica) => memberBeside(replica)?.zone).find((known) => known !== undefined)
+      return { place, zone, replicas: distinctIds(there) }
     }),
     links: rttLinks(matrix, freshnessAt(locality.options, nowMillis))
   } satisfies RttReport
@@ -117,6 +122,41 @@ export const localityPlanReport = Effect.fnUntraced(function* (
   } satisfies LocalityPlanReport
 })
 
+/** Stands for all unreachable voters of a group. It cannot clash with a node id, because ids have no spaces. */
+const silentName = "silent voters"
+
+/**
+ * Adjusts the plans to the engine's current state, because the planner's last evaluation may be minutes old.
+ * Unreachable voters count as down, and groups that have another leader by now are left out.
+ */
+const currentPlans = Effect.fnUntraced(function* (
+  locality: Pick<LeaderLocality["Service"], "plan">,
+  { assumptions, nodes }: { readonly assumptions: ReadonlyArray<string>; readonly nodes: ReadonlyArray<PlanNode> },
+  groups: ReadonlyArray<GroupView>
+) {
+  const plans = byGroup(yield* locality.plan(assumptions, nodes))
+  for (const { group, leader } of groups) {
+    const planned = plans.get(group)?.before.leader
+    if (leader !== undefined && planned !== undefined && leader !== planned) plans.delete(group)
+  }
+  const degraded = groups.filter((view) => plans.has(view.group) && silentVoters(view).length > 0)
+  // Groups on the same nodes share one run of the planner.
+  for (const same of Map.groupBy(degraded, (view) => JSON.stringify(silentVoters(view))).values()) {
+    const known = [...nodes, { name: silentName, replicas: same.slice(0, 1).flatMap(silentVoters) }]
+    const down = `${silentName} down`
+    const now = byGroup(yield* locality.plan([down], known))
+    const then = byGroup(yield* locality.plan([down, ...assumptions], known))
+    for (const { group } of same) {
+      const before = now.get(group)?.after
+      const plan = then.get(group)
+      if (before !== undefined && plan !== undefined) plans.set(group, { ...plan, before })
+    }
+  }
+  return [...plans.values()]
+})
+
+const byGroup = (plans: ReadonlyArray<GroupPlanReport>) => new Map(plans.map((plan) => [plan.group, plan]))
+
 const knownMembers = Effect.gen(function* () {
   const membership = yield* Membership
   return (yield* membership.members).map(({ address, id, metadata }) => ({
@@ -128,7 +168,7 @@ const knownMembers = Effect.gen(function* () {
 
 const replicasIn = ({ groups }: GroupsReport) => groups.flatMap(({ nonVoters, voters }) => [...voters, ...nonVoters])
 
-const distinct = (replicas: ReadonlyArray<{ readonly id: string }>): ReadonlyArray<string> =>
+const distinctIds = (replicas: ReadonlyArray<{ readonly id: string }>): ReadonlyArray<string> =>
   [...new Set(replicas.map(({ id }) => id))].toSorted()
 
 /** The latest decisions, newest last. */

@@ -3,11 +3,13 @@ import { randomUUID } from "node:crypto"
 
 import { Duration, Effect, Exit } from "effect"
 
+import { ask } from "../../../cli/client/askAgent.ts"
 import { note } from "../../../cli/print/output.ts"
+import { OverridesApi } from "../../drain/api.ts"
+import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { drainsOf } from "../core/progress.ts"
 import type { Renewal, RestartProgress } from "../responses.ts"
 import { askRestart } from "./askAgents.ts"
-import { awaitDrain } from "./awaitDrain.ts"
 import { NotYet, patiently } from "./waiting.ts"
 
 const renewInterval = Duration.seconds(5)
@@ -23,12 +25,13 @@ export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string
     Effect.catch(() => note("the agents do not answer; they end this restart's drain after 20 s"))
   )
   yield* Effect.addFinalizer((exit) => (Exit.isSuccess(exit) ? Effect.void : Effect.asVoid(giveUp)))
-  // A renewal that is refused shows at the next `save`, which comes before each command.
+  // A refused renewal is noticed at the next `save`, which comes before each command.
   yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(renew({})), renewInterval)))
   const drained = new Set<string>()
   const save = Effect.fnUntraced(function* (next: RestartProgress, limit: Duration.Duration) {
     const { unfinished } = yield* patiently(limit, renew({ progress: next }))
-    // A leader of an earlier release drains only the first agent, so its answer counts.
+    // A leader of an earlier release drains only the first agent, so wait for the drains that the leader's response
+    // lists.
     for (const agent of unfinished === undefined ? [] : drainsOf(unfinished)) {
       if (!drained.has(agent)) yield* awaitDrain(agent, limit)
       drained.add(agent)
@@ -38,8 +41,8 @@ export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string
 })
 
 /**
- * A runner that was killed keeps its turn for a while, and is waited out. One that renews its turn is alive, and
- * refuses us.
+ * Claims the turn. A killed runner keeps its turn for a while, so the claim waits until that turn expires. If the other
+ * runner renews its turn, it is alive, and the claim is refused.
  */
 const claim = Effect.fnUntraced(function* (runner: string, nodes: ReadonlyArray<string>, limit: Duration.Duration) {
   let lastSilentMs = -1
@@ -57,3 +60,21 @@ const claim = Effect.fnUntraced(function* (runner: string, nodes: ReadonlyArray<
   const progress: RestartProgress = unfinished ?? { done: [], left: nodes }
   return progress
 })
+
+/** An agent that places leaders picks better successors than we do, so it gets this many polls to move them itself. */
+const pollsForGroups = 5
+
+/** Waits until the agent's leadership and shards have left it. */
+const awaitDrain = (id: string, limit: Duration.Duration) => {
+  let polls = 0
+  const attempt = Effect.gen(function* () {
+    const { draining, holds } = yield* ask(OverridesApi, (agent) => agent.steering.nodeDrain({ params: { id } }))
+    if (!draining) return yield* new NotYet({ reason: `the agent ${id} has not heard of its drain` })
+    polls += 1
+    const leaving = holds.filter(
+      ({ kind, stays }) => stays === undefined && (kind !== "group" || polls <= pollsForGroups)
+    )
+    if (leaving.length > 0) return yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
+  })
+  return patiently(limit, attempt)
+}

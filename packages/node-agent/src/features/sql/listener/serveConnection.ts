@@ -5,26 +5,28 @@ import type { Socket } from "node:net"
 import { Effect, Queue } from "effect"
 
 import { encodeMessages, int32, type Message } from "../core/framing.ts"
-import { messageBytesMax, openingOf, problemMessage, stringsOf } from "../core/messages.ts"
+import { messageBytesMax, openingOf, problemIn, problemMessage, stringsMessage, stringsOf } from "../core/messages.ts"
+import { settingProblem } from "../core/rewrite.ts"
 import { sqlState } from "../core/SqlProblem.ts"
+import { literal } from "../core/tokens.ts"
 import type { StartEngine } from "../engine/engineStarter.ts"
 import { messageReader } from "../messageReader.ts"
+import { checkLevel } from "../session/answerEngine.ts"
 import { makeSession, type Session, type SessionOptions, startupMessage } from "../session/Session.ts"
 import { SqlError, sqlError } from "../SqlError.ts"
-import { applySettings } from "./applySettings.ts"
 
 /** What the connections of a listener share. */
 export interface Listener extends SessionOptions {
   readonly password: string
   readonly takeEngine: StartEngine
   /**
-   * The clients that have logged in, by the key that cancels their query. One has no session while its engine is
+   * The clients that have logged in, by the key that cancels their query. A client has no session while its engine is
    * starting.
    */
   readonly sessions: Map<string, Session | undefined>
 }
 
-/** Each has an engine, which takes some 200 MB. */
+/** Each connection has its own engine, which takes about 200 MB. */
 const connectionsMax = 4
 
 /** As in PostgreSQL. */
@@ -33,13 +35,13 @@ const loginTimeout = "10 seconds"
 
 /** Query, the messages of the extended protocol, and Terminate. */
 const clientTypes = "QPBDECHSX"
-/** No table takes COPY FROM. As in PostgreSQL, data that follows a refused one is dropped. */
+/** No table accepts COPY FROM. As in PostgreSQL, the data that follows a refused COPY is dropped. */
 const copyTypes = "dcf"
 
 type Client = ReturnType<typeof clientOf>
 
 const clientOf = (socket: Socket) => {
-  // The reader then finds the end of the stream.
+  // After an error, the reader sees the end of the stream.
   socket.on("error", () => undefined)
   const write = (bytes: Buffer) =>
     Effect.callback<void>((resume) => void socket.write(bytes, () => resume(Effect.void)))
@@ -59,7 +61,7 @@ const clientOf = (socket: Socket) => {
 /** Ends with the connection. Its engine, and with it an open transaction, ends first. */
 export const serveConnection = (socket: Socket, listener: Listener) => {
   const client = clientOf(socket)
-  return Effect.scoped(converse(client, listener)).pipe(
+  return Effect.scoped(runConnection(client, listener)).pipe(
     Effect.catch(({ problem }) =>
       Effect.timeoutOption(Effect.andThen(client.send([problemMessage("FATAL", problem)]), client.finish), "2 seconds")
     ),
@@ -67,7 +69,7 @@ export const serveConnection = (socket: Socket, listener: Listener) => {
   )
 }
 
-const converse = Effect.fnUntraced(function* (client: Client, listener: Listener) {
+const runConnection = Effect.fnUntraced(function* (client: Client, listener: Listener) {
   const { sessions } = listener
   const settings = yield* Effect.timeoutOrElse(logIn(client, listener), {
     duration: loginTimeout,
@@ -89,7 +91,7 @@ const converse = Effect.fnUntraced(function* (client: Client, listener: Listener
     const session = makeSession(yield* listener.takeEngine, listener)
     sessions.set(key, session)
     yield* client.send([
-      ...(yield* greeting(session, settings)),
+      ...(yield* startSession(session, settings)),
       { type: "K", body: secret },
       { type: "Z", body: Buffer.from("I") }
     ])
@@ -104,7 +106,7 @@ const receive = Effect.fnUntraced(function* (client: Client, inbox: Queue.Queue<
     const message = yield* client.read({ types: clientTypes + copyTypes, bytesMax: messageBytesMax })
     if (message === undefined) return
     if (!copyTypes.includes(message.type)) yield* Queue.offer(inbox, message)
-    // What came before a Terminate still runs, also if the client does not wait for it.
+    // Messages before a Terminate still run, even if the client does not wait for them.
     if (message.type === "X") return yield* Effect.never
   }
 })
@@ -136,10 +138,26 @@ const cleartextPassword = 3
 
 const digest = (text: string): Buffer => createHash("sha256").update(text).digest()
 
-/** Starts the session with the client's settings, and returns AuthenticationOk and the server's parameters. */
-const greeting = Effect.fnUntraced(function* (session: Session, settings: ReadonlyMap<string, string>) {
+/**
+ * Starts the session with the settings of the client's startup message. As in PostgreSQL, RESET and DISCARD ALL return
+ * to those values. Returns AuthenticationOk and the server's parameters. Fails for a setting that SET would refuse.
+ */
+const startSession = Effect.fnUntraced(function* (session: Session, settings: ReadonlyMap<string, string>) {
   const messages: Array<Message> = []
   yield* session.run(startupMessage, (more) => Effect.sync(() => void messages.push(...more)))
-  messages.push(...(yield* applySettings(session, settings)))
+  const query = (text: string) =>
+    session.run(stringsMessage("Q", text), (more) => {
+      messages.push(...more)
+      const error = more.find(({ type }) => type === "E")
+      return error === undefined ? Effect.void : Effect.fail(new SqlError({ problem: problemIn(error) }))
+    })
+  for (const [name, value] of settings) {
+    const problem = settingProblem(name, value, checkLevel)
+    if (problem !== undefined) return yield* new SqlError({ problem })
+    // `setDefault` cannot report an error, so the value is tried first.
+    yield* query(`BEGIN; SELECT set_config(${literal(name)}, ${literal(value)}, true); ROLLBACK; BEGIN`)
+    yield* session.setDefault(name, value)
+    yield* query("COMMIT")
+  }
   return messages.filter(({ type }) => type === "R" || type === "S")
 })
