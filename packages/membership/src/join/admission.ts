@@ -2,7 +2,7 @@
 import { Effect, Schedule, Schema, Stream } from "effect"
 
 import { Membership } from "../Membership.ts"
-import { seedIsLeaving } from "../swim/core/seedFailure.ts"
+import { seedIsLeaving } from "../swim/core/joining/seedFailure.ts"
 import { Swim } from "../swim/Swim.ts"
 
 /** The cluster does not accept this process as a member. Retrying with the same options does not help. */

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs"
 import { Effect, Schema } from "effect"
 
 import { replaceFileSync } from "../platform/replaceFile.ts"
-import { generationMax } from "./core/memberKey.ts"
+import { generationMax } from "./core/table/memberKey.ts"
 
 /** The generation cannot be kept; nothing was started. */
 export class GenerationFileFailed extends Schema.TaggedError<GenerationFileFailed>()("GenerationFileFailed", {

@@ -1,12 +1,12 @@
 /** Streams that others open to this node, each within bounds of number, bytes and time. */
 import type { Fiber } from "effect"
 
-import { viewHash } from "./core/comparison.ts"
-import { syncRefusal } from "./core/eligibility.ts"
-import type { MemberRecord } from "./core/memberRecord.ts"
 import type { Ack, NotMe, Ping, SyncRefused } from "./core/messages.ts"
-import { isMe } from "./core/probe.ts"
+import { isMe } from "./core/probing/probe.ts"
 import type { SwimEffect } from "./core/swimState.ts"
+import { viewHash } from "./core/sync/comparison.ts"
+import { syncRefusal } from "./core/table/eligibility.ts"
+import type { MemberRecord } from "./core/table/memberRecord.ts"
 import { decodeCallMessage } from "./core/wire/callCodec.ts"
 import { decodeHeader, type Sender } from "./core/wire/frameHeader.ts"
 import { encodeRefusal, type RefusalReason } from "./core/wire/refusal.ts"

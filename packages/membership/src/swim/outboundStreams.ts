@@ -1,10 +1,10 @@
 /** Streams that this node opens: push/pulls, and pings beside the helpers. */
 import { Effect, Result } from "effect"
 
+import { decisiveFailure, type SeedFailure, seedFailure } from "./core/joining/seedFailure.ts"
 import { instanceHash } from "./core/messages.ts"
-import { decisiveFailure, type SeedFailure, seedFailure } from "./core/seedFailure.ts"
 import type { SwimEffect } from "./core/swimState.ts"
-import { memberViews } from "./core/view.ts"
+import { memberViews } from "./core/table/view.ts"
 import type { StreamMessage } from "./core/wire/streamCodec.ts"
 import { ask, type Talk } from "./outboundTalk.ts"
 import { lingerMillis, type StreamNet } from "./streamNet.ts"

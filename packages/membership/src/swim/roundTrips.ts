@@ -2,7 +2,7 @@
 import { Duration } from "effect"
 
 import type { MemberChanged, SwimNews } from "./core/changes.ts"
-import { isPresent } from "./core/memberKey.ts"
+import { isPresent } from "./core/table/memberKey.ts"
 import type { RoundTrip } from "./Swim.ts"
 
 /** Measurements of one member that are kept: the least of them is the least disturbed. */

@@ -2,10 +2,10 @@
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata } from "../Membership.ts"
 import type { MemberChanged } from "./core/changes.ts"
-import { explainChange } from "./core/explain.ts"
-import type { MemberRecord } from "./core/memberRecord.ts"
 import type { SwimState } from "./core/swimState.ts"
-import { type MemberView, memberViews } from "./core/view.ts"
+import { explainChange } from "./core/table/explain.ts"
+import type { MemberRecord } from "./core/table/memberRecord.ts"
+import { type MemberView, memberViews } from "./core/table/view.ts"
 
 export interface SwimMembers {
   readonly list: () => ReadonlyArray<Member>

@@ -2,9 +2,9 @@
 import { Effect } from "effect"
 
 import type { Keyring } from "../keyring/Keyring.ts"
-import { explainDoubt, explainFact } from "./core/explain.ts"
-import { pickAlive } from "./core/memberTable.ts"
-import { memberView } from "./core/view.ts"
+import { explainDoubt, explainFact } from "./core/table/explain.ts"
+import { pickAlive } from "./core/table/memberTable.ts"
+import { memberView } from "./core/table/view.ts"
 import { wireLimits } from "./core/wire/limits.ts"
 import type { RoundTrips } from "./roundTrips.ts"
 import { AddressInvalid, BroadcastRefused, NotDead, Swim } from "./Swim.ts"

@@ -1,8 +1,6 @@
 /** Everything that SWIM can put on the wire, as arbitraries within the bounds of the core. */
 import * as fc from "fast-check"
 
-import { generationMax } from "../../src/swim/core/memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "../../src/swim/core/memberRecord.ts"
 import {
   bucketsMax,
   type GossipItem,
@@ -10,6 +8,8 @@ import {
   type SyncEntry,
   type UserEvent
 } from "../../src/swim/core/messages.ts"
+import { generationMax } from "../../src/swim/core/table/memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "../../src/swim/core/table/memberRecord.ts"
 import { type CallMessage, callRefusals } from "../../src/swim/core/wire/callCodec.ts"
 import type { PacketBody } from "../../src/swim/core/wire/packetCodec.ts"
 import type { StreamMessage } from "../../src/swim/core/wire/streamCodec.ts"

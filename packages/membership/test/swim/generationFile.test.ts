@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { generationMax } from "../../src/swim/core/memberKey.ts"
+import { generationMax } from "../../src/swim/core/table/memberKey.ts"
 import { nextGeneration } from "../../src/swim/generationFile.ts"
 
 const generationFile = Effect.acquireRelease(

@@ -1,7 +1,7 @@
-/** Random messages as members send them, about few members, so that they meet each other in the state of a node. */
-import { generationMax } from "@coterie/membership/-/src/swim/core/memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
 import type { GossipItem, PacketMessage, SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
+/** Random messages as members send them, about few members, so that they meet each other in the state of a node. */
+import { generationMax } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 import { callRefusals, type CallMessage } from "@coterie/membership/-/src/swim/core/wire/callCodec.ts"
 import { wireLimits } from "@coterie/membership/-/src/swim/core/wire/limits.ts"
 import type { PacketBody } from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"

@@ -1,6 +1,6 @@
 /** Counts what a run shows: how soon the gone are noticed, and who is given up that lives. */
 import type { MemberChanged, SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
-import { compareProcesses } from "@coterie/membership/-/src/swim/core/memberKey.ts"
+import { compareProcesses } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
 
 import type { Member } from "./Member.ts"
 import type { Observer, SwimWorld } from "./SwimWorld.ts"

@@ -3,7 +3,7 @@
  * is gone or cut off.
  */
 import type { SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
-import { isMe } from "@coterie/membership/-/src/swim/core/probe.ts"
+import { isMe } from "@coterie/membership/-/src/swim/core/probing/probe.ts"
 import type { SwimEffect, SwimEvent } from "@coterie/membership/-/src/swim/core/swimState.ts"
 
 import type { Links } from "./Links.ts"

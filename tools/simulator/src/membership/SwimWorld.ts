@@ -6,13 +6,13 @@
  * and an inbox that its core asks for.
  */
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
 import type { PacketSizes } from "@coterie/membership/-/src/swim/core/messages.ts"
 import type { SwimOptions } from "@coterie/membership/-/src/swim/core/options.ts"
-import { makeRoster } from "@coterie/membership/-/src/swim/core/roster.ts"
 import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
 import { nextDeadlineMillis, step } from "@coterie/membership/-/src/swim/core/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
+import { makeRoster } from "@coterie/membership/-/src/swim/core/table/roster.ts"
 import { DelayQueue } from "@coterie/tools-wan/hub/DelayQueue"
 
 import { makeRandom, type Random } from "../Random.ts"

@@ -5,9 +5,9 @@
  * `watchedMax` members a sample is watched, evenly spread: the copies alone would be as large as the world.
  */
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
-import { shownAs } from "@coterie/membership/-/src/swim/core/memberTable.ts"
 import type { SwimState, Trouble } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
+import { shownAs } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 import {
   Announcements,

@@ -1,6 +1,6 @@
 /** Whether all members that live see the same. */
-import type { MemberKey } from "@coterie/membership/-/src/swim/core/memberKey.ts"
-import { keyAt, shownAs, slotOf } from "@coterie/membership/-/src/swim/core/memberTable.ts"
+import type { MemberKey } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
+import { keyAt, shownAs, slotOf } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 import { type Complaint, keyText } from "./invariants.ts"
 import type { Member } from "./Member.ts"

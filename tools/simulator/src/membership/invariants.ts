@@ -4,9 +4,9 @@
  * They compare keys by a rule of their own, so that a mistake in the core's order shows here.
  */
 import type { ChangeName, MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/memberKey.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
 import type { MemberTable, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 
 /** What a check has to say. */
 export type Complaint = string | undefined

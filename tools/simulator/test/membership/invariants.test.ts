@@ -1,7 +1,7 @@
 /** Every check says nothing about what is right, and something about the rule that it is there for when that is broken. */
 import type { MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
-import { putRecord, putTrouble } from "@coterie/membership/-/src/swim/core/memberTable.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
+import { putRecord, putTrouble } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 import { assert, describe, it } from "vitest"
 
 import { disagreement } from "../../src/membership/agreement.ts"

@@ -1,7 +1,7 @@
-/** How a call or its answer goes out: as one packet where it fits, else over a stream of its own. */
-import type { MemberFact } from "../core/memberRecord.ts"
 import type { SwimState } from "../core/swimState.ts"
-import { memberView } from "../core/view.ts"
+/** How a call or its answer goes out: as one packet where it fits, else over a stream of its own. */
+import type { MemberFact } from "../core/table/memberRecord.ts"
+import { memberView } from "../core/table/view.ts"
 import type { CallMessage } from "../core/wire/callCodec.ts"
 import { packetSizes } from "../core/wire/packetCodec.ts"
 import { callParts } from "../core/wire/streamCodec.ts"

@@ -1,7 +1,7 @@
-/** What a node reports to the application: changes to members, and its own health. */
-import type { MemberStanding } from "./memberKey.ts"
-import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
 import type { UserEvent } from "./messages.ts"
+/** What a node reports to the application: changes to members, and its own health. */
+import type { MemberStanding } from "./table/memberKey.ts"
+import type { Accusation, Departure, MemberFact, MemberRecord } from "./table/memberRecord.ts"
 
 /**
  * What happened to a member. `Restarted`: a newer process took its place; `Recovered`: it refuted; `Updated`: it

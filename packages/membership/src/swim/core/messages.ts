@@ -5,7 +5,7 @@
  * answered. A stream carries one `StreamMessage` exchange. All integers are unsigned; `seq` and hashes have 32 bits.
  * Peers are named by their id in the (authenticated) header of the packet or stream, which is not part of the message.
  */
-import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
+import type { Accusation, Departure, MemberFact, MemberRecord } from "./table/memberRecord.ts"
 
 /** The process that a ping is meant for; another process at its address must not answer for it. */
 export interface PingTarget {

@@ -1,15 +1,15 @@
-/** Handles packets. Piggybacked facts are applied first, so that the response reflects them. */
-import { viewHash } from "./comparison.ts"
-import { compareProcesses } from "./memberKey.ts"
-import { slotOf } from "./memberTable.ts"
-import { merge } from "./merge.ts"
+import { gossip, send } from "./dissemination/outbox.ts"
+import { onUserEvent } from "./dissemination/userEvents.ts"
+import { merge } from "./merging/merge.ts"
 import { instanceHash, type Ack, type NotMe, type Ping } from "./messages.ts"
-import { gossip, send } from "./outbox.ts"
-import { isMe, onAnswer, onNack } from "./probe.ts"
+import { isMe, onAnswer, onNack } from "./probing/probe.ts"
+import { onPingReq, onRelayAnswer } from "./probing/relay.ts"
 import { allowed } from "./rateWindow.ts"
-import { onPingReq, onRelayAnswer } from "./relay.ts"
 import type { Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
-import { onUserEvent } from "./userEvents.ts"
+/** Handles packets. Piggybacked facts are applied first, so that the response reflects them. */
+import { viewHash } from "./sync/comparison.ts"
+import { compareProcesses } from "./table/memberKey.ts"
+import { slotOf } from "./table/memberTable.ts"
 
 type Received = Extract<SwimEvent, { _tag: "Received" }>
 

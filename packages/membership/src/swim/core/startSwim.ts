@@ -1,14 +1,14 @@
 /** A node that has just started: a cluster of one until it joins or is joined. */
-import { makeGossipQueue } from "./dissemination.ts"
-import type { MemberRecord } from "./memberRecord.ts"
-import { makeMemberTable, putRecord } from "./memberTable.ts"
+import { makeGossipQueue } from "./dissemination/gossipQueue.ts"
 import type { PacketSizes } from "./messages.ts"
 import type { SwimOptions } from "./options.ts"
-import { startProbeOrder } from "./probeOrder.ts"
+import { startProbeOrder } from "./probing/probeOrder.ts"
 import { makeRateWindow } from "./rateWindow.ts"
-import { makeRoster, type Roster } from "./roster.ts"
 import { firstDue } from "./schedule.ts"
 import type { SwimCounters, SwimState } from "./swimState.ts"
+import type { MemberRecord } from "./table/memberRecord.ts"
+import { makeMemberTable, putRecord } from "./table/memberTable.ts"
+import { makeRoster, type Roster } from "./table/roster.ts"
 
 /** What a node is started with. */
 export interface SwimStart {

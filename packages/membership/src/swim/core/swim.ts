@@ -1,3 +1,8 @@
+import { onGossipDue } from "./dissemination/gossip.ts"
+import { broadcast } from "./dissemination/userEvents.ts"
+import { makeGood, onStall } from "./health/stall.ts"
+import { onGenerationDue, update } from "./identity/announce.ts"
+import { onChecked } from "./identity/identity.ts"
 /**
  * SWIM with Lifeguard: membership and liveness by random probes, indirect probes, refutable suspicion, and gossip.
  *
@@ -5,22 +10,17 @@
  * shell delivers packets and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the
  * effects. It makes no decisions.
  */
-import { join } from "./admission.ts"
-import { onGenerationDue, update } from "./announce.ts"
-import { onExchangesDue, onSyncDue, onSyncEntries, onSyncFailed, onSyncRequested } from "./antiEntropy.ts"
-import { onGossipDue } from "./gossip.ts"
-import { onChecked } from "./identity.ts"
-import { forceLeave, leave, onLeaveDue } from "./leave.ts"
-import { onHealDue, onSeedsDue } from "./partitionHeal.ts"
-import { onProbeDue, onSendFailed, onStreamAnswer } from "./probe.ts"
+import { join } from "./joining/admission.ts"
+import { forceLeave, leave, onLeaveDue } from "./joining/leave.ts"
+import { failureOf } from "./joining/seedFailure.ts"
+import { onProbeDue, onSendFailed, onStreamAnswer } from "./probing/probe.ts"
+import { onRelaysDue } from "./probing/relay.ts"
 import { onReceived } from "./receive.ts"
-import { onRelaysDue } from "./relay.ts"
-import { failureOf } from "./seedFailure.ts"
-import { makeGood, onStall } from "./stall.ts"
+import { onVerdictsDue } from "./suspicion/verdicts.ts"
 import type { Due, SwimEffect, SwimEvent, SwimState, Turn } from "./swimState.ts"
-import { sweep } from "./tombstones.ts"
-import { broadcast } from "./userEvents.ts"
-import { onVerdictsDue } from "./verdicts.ts"
+import { onExchangesDue, onSyncDue, onSyncEntries, onSyncFailed, onSyncRequested } from "./sync/antiEntropy.ts"
+import { onHealDue, onSeedsDue } from "./sync/partitionHeal.ts"
+import { sweep } from "./table/tombstones.ts"
 
 /** Applies one event, and returns what to do in order. `nowMillis` is monotonic, `random` uniform in [0, 1). */
 export const step = (

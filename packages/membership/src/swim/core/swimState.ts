@@ -11,9 +11,8 @@
  * step returns (effects, records, facts) is never changed afterwards, so it is shared rather than copied.
  */
 import type { SwimNews } from "./changes.ts"
-import type { GossipQueue } from "./dissemination.ts"
-import type { MemberProcess } from "./memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "./memberRecord.ts"
+import type { GossipQueue } from "./dissemination/gossipQueue.ts"
+import type { SeedFailure, SyncFailure } from "./joining/seedFailure.ts"
 import type {
   GossipItem,
   PacketMessage,
@@ -26,11 +25,12 @@ import type {
   SyncRequest
 } from "./messages.ts"
 import type { SwimOptions } from "./options.ts"
-import type { ProbeOrder } from "./probeOrder.ts"
+import type { ProbeOrder } from "./probing/probeOrder.ts"
 import type { RateWindow } from "./rateWindow.ts"
-import type { Roster } from "./roster.ts"
-import type { SeedFailure, SyncFailure } from "./seedFailure.ts"
-import type { Suspicion } from "./suspicion.ts"
+import type { Suspicion } from "./suspicion/suspicion.ts"
+import type { MemberProcess } from "./table/memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "./table/memberRecord.ts"
+import type { Roster } from "./table/roster.ts"
 
 /** What is held against a member: a view differs from the shared record by this, or not at all. */
 export interface Trouble {

@@ -1,10 +1,10 @@
 /** Random stories: what holds after every step, and that all who live agree once the faults are over. */
 import { assert, describe, it } from "@effect/vitest"
 
-import { compareKeys, type MemberKey } from "../../../src/swim/core/memberKey.ts"
-import { keyAt, shownAs } from "../../../src/swim/core/memberTable.ts"
 import type { SwimState } from "../../../src/swim/core/swimState.ts"
-import { heldSlots } from "../../../src/swim/core/syncEntries.ts"
+import { heldSlots } from "../../../src/swim/core/sync/syncEntries.ts"
+import { compareKeys, type MemberKey } from "../../../src/swim/core/table/memberKey.ts"
+import { keyAt, shownAs } from "../../../src/swim/core/table/memberTable.ts"
 import { randomFrom, SwimWorld } from "./swimWorld.ts"
 
 const ids = ["n1", "n2", "n3", "n4", "n5", "n6"]

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { instanceHash } from "../../../src/swim/core/messages.ts"
-import { suspicionMinMillis } from "../../../src/swim/core/suspicion.ts"
+import { suspicionMinMillis } from "../../../src/swim/core/suspicion/suspicion.ts"
 import { SwimWorld } from "./swimWorld.ts"
 
 const without = (ids: ReadonlyArray<string>, ...gone: ReadonlyArray<string>) => ids.filter((id) => !gone.includes(id))

@@ -2,15 +2,15 @@
 import { assert } from "@effect/vitest"
 
 import type { SwimNews } from "../../../src/swim/core/changes.ts"
-import { takeItems } from "../../../src/swim/core/dissemination.ts"
-import type { MemberStanding } from "../../../src/swim/core/memberKey.ts"
-import type { MemberFact, MemberRecord } from "../../../src/swim/core/memberRecord.ts"
-import { keyAt, shownAs, slotOf } from "../../../src/swim/core/memberTable.ts"
+import { takeItems } from "../../../src/swim/core/dissemination/gossipQueue.ts"
 import type { GossipItem, PacketMessage } from "../../../src/swim/core/messages.ts"
 import { type SwimOptions, swimProfiles } from "../../../src/swim/core/options.ts"
 import { startSwim } from "../../../src/swim/core/startSwim.ts"
 import { nextDeadlineMillis, step } from "../../../src/swim/core/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "../../../src/swim/core/swimState.ts"
+import type { MemberStanding } from "../../../src/swim/core/table/memberKey.ts"
+import type { MemberFact, MemberRecord } from "../../../src/swim/core/table/memberRecord.ts"
+import { keyAt, shownAs, slotOf } from "../../../src/swim/core/table/memberTable.ts"
 import { randomFrom, recordOf, sizes } from "./swimWorld.ts"
 
 export const evidence = { cause: "silence", helpers: 3, nacks: 3, stream: true, confirmations: 0 } as const

@@ -2,15 +2,15 @@
 import { assert } from "@effect/vitest"
 
 import type { MemberChanged, SwimNews } from "../../../src/swim/core/changes.ts"
-import { explainChange } from "../../../src/swim/core/explain.ts"
-import type { MemberRecord } from "../../../src/swim/core/memberRecord.ts"
 import type { PacketSizes, PingTarget, SyncAnswer, SyncRefused } from "../../../src/swim/core/messages.ts"
 import { type SwimOptions, swimProfiles } from "../../../src/swim/core/options.ts"
-import { isMe } from "../../../src/swim/core/probe.ts"
+import { isMe } from "../../../src/swim/core/probing/probe.ts"
 import { startSwim } from "../../../src/swim/core/startSwim.ts"
 import { nextDeadlineMillis, step } from "../../../src/swim/core/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "../../../src/swim/core/swimState.ts"
-import { memberViews } from "../../../src/swim/core/view.ts"
+import { explainChange } from "../../../src/swim/core/table/explain.ts"
+import type { MemberRecord } from "../../../src/swim/core/table/memberRecord.ts"
+import { memberViews } from "../../../src/swim/core/table/view.ts"
 
 /** Numbers in [0, 1) that only depend on the seed. */
 export const randomFrom = (seed: number): (() => number) => {

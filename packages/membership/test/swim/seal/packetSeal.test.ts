@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fc from "fast-check"
 
-import { generationMax } from "../../../src/swim/core/memberKey.ts"
+import { generationMax } from "../../../src/swim/core/table/memberKey.ts"
 import { headerBytes } from "../../../src/swim/core/wire/frameHeader.ts"
 import { packetSizes } from "../../../src/swim/core/wire/packetCodec.ts"
 import type { FrameKeys } from "../../../src/swim/seal/frameTrust.ts"

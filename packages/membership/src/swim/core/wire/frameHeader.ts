@@ -4,7 +4,7 @@
  * The magic number and the version have the same position in all versions, so that a receiver can always tell a foreign
  * datagram from one of another release.
  */
-import type { MemberProcess } from "../memberKey.ts"
+import type { MemberProcess } from "../table/memberKey.ts"
 import {
   type Decoded,
   fail,

@@ -4,7 +4,7 @@
  * The first failure is kept and ends the input, so every later read returns a harmless default and every loop stops.
  * Each value has exactly one encoding, and any other is rejected.
  */
-import { generationMax } from "../memberKey.ts"
+import { generationMax } from "../table/memberKey.ts"
 import { wireLimits } from "./limits.ts"
 import { readUtf8 } from "./utf8.ts"
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { generationMax } from "../../../../src/swim/core/memberKey.ts"
 import type { GossipItem } from "../../../../src/swim/core/messages.ts"
+import { generationMax } from "../../../../src/swim/core/table/memberKey.ts"
 import { decodeHeader, type FrameHeader, writeHeader } from "../../../../src/swim/core/wire/frameHeader.ts"
 import { writeItem } from "../../../../src/swim/core/wire/itemCodec.ts"
 import { decodePacketBody } from "../../../../src/swim/core/wire/packetCodec.ts"

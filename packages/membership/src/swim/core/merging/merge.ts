@@ -1,0 +1,202 @@
+/**
+ * Merges news about a member into this node's view.
+ *
+ * Gossip arrives late, twice and out of order, yet all nodes must end with the same view. So every fact has a key
+ * (`memberKey.ts`), and the larger key wins, whichever came first. If n1 hears "n2 is alive at incarnation 5" and then
+ * "n2 is dead at 4", n2 stays alive, and n1 sends the newer fact back. `stateTable.ts` has a row for each case. The row
+ * says what to store, whether to gossip it, whom to correct, and what to tell the application; this file carries that
+ * out.
+ *
+ * A death is the one fact that is not taken on trust, because applications move data when they hear of it. For a member
+ * that is alive or suspect here, it first counts as a suspicion, which the member can refute:
+ *
+ * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition, each
+ *   side would otherwise adopt the other side's verdicts on its own healthy members. The member fails only if that
+ *   suspicion times out.
+ * - A death from fresh gossip may come from a member that is nearly cut off. It is accepted once this node's own
+ *   suspicion is old enough; `suspicion.ts` explains why.
+ */
+import type { ChangeName } from "../changes.ts"
+import { spread } from "../dissemination/outbox.ts"
+import { isOldNews } from "../health/stall.ts"
+import { aboutSelf } from "../identity/refute.ts"
+import { acceptsVerdictAt, confirmSuspicion, startSuspicion, type Suspicion } from "../suspicion/suspicion.ts"
+import { emit, type Source, type SwimState, type Trouble, type Turn } from "../swimState.ts"
+import { hasRoomFor, refusal } from "../table/eligibility.ts"
+import { compareKeys, compareProcesses, isPresent, type MemberStanding } from "../table/memberKey.ts"
+import {
+  type Accusation,
+  type Departure,
+  type MemberFact,
+  type MemberRecord,
+  sameAttributes
+} from "../table/memberRecord.ts"
+import { putRecord, putTrouble, recordAt, shownAs, slotOf } from "../table/memberTable.ts"
+import { boundTombstones } from "../table/tombstones.ts"
+import { echo } from "./echo.ts"
+import { type Row, rowFor, rows } from "./stateTable.ts"
+
+/** Merges one fact into the view. */
+export const merge = (turn: Turn, told: MemberFact, source: Source): void => {
+  const { nowMillis, state } = turn
+  if (told.id === state.self.id) return aboutSelf(turn, told, source)
+  if (told.kind !== "dead" || source.via === "self" || !canRefute(state, told.id)) return apply(turn, told, source)
+  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(turn, { ...told, kind: "suspect" }, source)
+  weighVerdict(turn, told, source)
+}
+
+/** A process that is known only by rumour has no suspicion that could expire. */
+const canRefute = (state: SwimState, id: string): boolean => {
+  const slot = slotOf(state.table, id)
+  return slot !== undefined && isPresent(shownAs(state.table, slot))
+}
+
+/** The running suspicion of exactly the accused incarnation. */
+const suspicionOf = ({ table }: SwimState, accusation: Accusation): Suspicion | undefined => {
+  const trouble = table.troubles.get(slotOf(table, accusation.id) ?? -1)
+  const isSame = trouble !== undefined && compareKeys(trouble.fact, { ...accusation, kind: "suspect" }) === 0
+  return isSame ? trouble.suspicion : undefined
+}
+
+const weighVerdict = (turn: Turn, verdict: Accusation, source: Source): void => {
+  const { nowMillis, state } = turn
+  // A verdict confirms no running suspicion: its author's timer has expired, but the author may never have probed the member.
+  if (suspicionOf(state, verdict) === undefined) apply(turn, { ...verdict, kind: "suspect" }, source)
+  const suspicion = suspicionOf(state, verdict)
+  // The member has refuted it already.
+  if (suspicion === undefined) return
+  const acceptedAt = acceptsVerdictAt(suspicion, verdict.evidence.confirmations)
+  if (acceptedAt <= nowMillis) return apply(turn, verdict, source)
+  if (acceptedAt >= suspicion.deadlineMillis) return
+  suspicion.deadlineMillis = acceptedAt
+  state.due.verdicts = Math.min(state.due.verdicts, acceptedAt)
+  // Little time is left, so the member must not depend on gossip to hear of it.
+  echo(turn, verdict, "subject", source)
+}
+
+const apply = (turn: Turn, fact: MemberFact, source: Source): void => {
+  const { table } = turn.state
+  const slot = slotOf(table, fact.id)
+  const trouble = slot === undefined ? undefined : table.troubles.get(slot)
+  const record = slot === undefined ? undefined : table.records[slot]
+  const row = rowFor(record, trouble, fact, source.from === fact.id)
+  if (row === rows.isConfirmed) return confirm(turn, fact, trouble?.suspicion, source)
+  if (row === rows.nothingNew) return noteViolation(turn.state, fact, record)
+  if (isAccepted(turn, fact, slot, row)) follow(turn, fact, row, source)
+}
+
+const follow = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
+  if (row.take !== "nothing") takeUp(turn, fact, row, source)
+  if (row.spread && source.isCommon !== true) spread(turn, fact)
+  if (row.echo !== "nobody") echo(turn, fact, row.echo, source)
+  if (row.take === "rumour" || row.take === "doubt") boundTombstones(turn)
+}
+
+const isAccepted = ({ state }: Turn, fact: MemberFact, slot: number | undefined, { take }: Row): boolean => {
+  if (fact.kind !== "alive" || take === "nothing") return true
+  if (take !== "record" && !hasRoomFor(state, fact.id)) {
+    state.counters.membersRefusedFull += 1
+    return false
+  }
+  const record = slot === undefined ? undefined : recordAt(state.table, slot)
+  if (record !== undefined && compareProcesses(fact, record) === 0) return true
+  if (refusal(state, fact) === undefined) return true
+  state.counters.membersRejected += 1
+  return false
+}
+
+/** What a push/pull repeats is nobody's independent word. */
+const confirm = (turn: Turn, fact: MemberFact, suspicion: Suspicion | undefined, { via }: Source): void => {
+  if (via === "sync" || suspicion === undefined || !("by" in fact)) return
+  if (!confirmSuspicion(suspicion, fact.by)) return
+  const { due } = turn.state
+  // Late confirmations end it now: a deadline in the past would look as if this process had stood still.
+  suspicion.deadlineMillis = Math.max(turn.nowMillis, suspicion.deadlineMillis)
+  due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
+  spread(turn, fact)
+}
+
+/** One process said two things at one incarnation. */
+const noteViolation = ({ counters }: SwimState, fact: MemberFact, record: MemberRecord | undefined): void => {
+  if (record === undefined || fact.kind !== "alive" || compareKeys(fact, record) !== 0) return
+  if (!sameAttributes(fact, record)) counters.protocolViolations += 1
+}
+
+const takeUp = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
+  const { due, table } = turn.state
+  const known = slotOf(table, fact.id)
+  const before = known === undefined ? undefined : shownAs(table, known)
+  const recordBefore = known === undefined ? undefined : table.records[known]
+  const slot = fact.kind === "alive" ? takeRecord(turn, fact, row) : takeDoubt(turn, fact, row, source)
+  const suspicion = table.troubles.get(slot)?.suspicion
+  if (suspicion !== undefined) due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
+  const isUpdated =
+    before !== undefined && fact.kind === "alive" && recordBefore !== undefined && !sameAttributes(fact, recordBefore)
+  const changes = isUpdated ? row.changes : row.changes.filter((change) => change !== "Updated")
+  report(turn, slot, { fact, changes, previous: before })
+}
+
+/** Tells the application, each change from where the one before ended. */
+const report = (
+  turn: Turn,
+  slot: number,
+  told: {
+    readonly fact: MemberFact
+    readonly changes: ReadonlyArray<ChangeName>
+    readonly previous: MemberStanding | undefined
+  }
+): void => {
+  const { table } = turn.state
+  let { previous } = told
+  for (const change of told.changes) {
+    const current: MemberStanding | undefined = standingAfter[change] ?? previous
+    emit(turn, {
+      _tag: "MemberChanged",
+      change,
+      id: told.fact.id,
+      previous,
+      current,
+      fact: change === "Suspected" ? (table.troubles.get(slot)?.fact ?? told.fact) : told.fact,
+      record: recordAt(table, slot),
+      atMillis: turn.nowMillis
+    })
+    previous = current
+  }
+}
+
+const standingAfter: Readonly<Partial<Record<ChangeName, MemberStanding>>> = {
+  Joined: "alive",
+  Restarted: "alive",
+  Recovered: "alive",
+  Suspected: "suspect",
+  Failed: "dead",
+  Left: "left"
+}
+
+const takeRecord = (turn: Turn, record: MemberRecord, row: Row): number => {
+  const { table } = turn.state
+  const slot = slotOf(table, record.id)
+  const trouble = slot === undefined || row.take === "alive" ? undefined : table.troubles.get(slot)
+  if (trouble === undefined || row.take === "record") return putRecord(table, record, trouble)
+  const suspicion = suspect(turn, trouble.fact, table.present + 1)
+  return putRecord(table, record, { ...trouble, hidden: false, shown: undefined, suspicion })
+}
+
+const takeDoubt = (turn: Turn, fact: Accusation | Departure, row: Row, source: Source): number => {
+  const { nowMillis, state } = turn
+  const known = slotOf(state.table, fact.id)
+  const standing = known === undefined ? undefined : shownAs(state.table, known)
+  const hidden = row.take === "rumour" || (known !== undefined && standing === undefined)
+  return putTrouble(state.table, fact.id, (slot): Trouble => ({
+    slot,
+    fact,
+    hidden,
+    shown: hidden && (standing === "dead" || standing === "left") ? standing : undefined,
+    sinceMillis: nowMillis - source.ageMillis,
+    suspicion: hidden || fact.kind !== "suspect" ? undefined : suspect(turn, fact, state.table.present)
+  }))
+}
+
+/** `n` counts the member itself, also when it was hidden so far. */
+const suspect = ({ nowMillis, state }: Turn, fact: Accusation | Departure, n: number): Suspicion =>
+  startSuspicion(state.options, n, fact.by, nowMillis)
