@@ -38,7 +38,8 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
   let last: LastJoin = { lastJoin: undefined }
   let settle: (() => void) | undefined
 
-  const isOpen = () => [...state.exchanges.values()].some(({ reason }) => reason === "join") && failure === undefined
+  const isOpen = () =>
+    [...state.sync.exchanges.values()].some(({ reason }) => reason === "join") && failure === undefined
 
   const departed = Effect.callback<void>((resume) => {
     if (state.phase !== "leaving") return resume(Effect.void)
@@ -107,9 +108,9 @@ const checkSeeds = (seeds: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<s
 const backOff = ({ options }: SwimState) =>
   Schedule.min([Schedule.exponential("1 second"), Schedule.spaced(Duration.millis(options.seedIntervalMillis))])
 
-const outcomeOf = (news: SwimNews, { joinFailure }: SwimState): LastJoin | undefined => {
+const outcomeOf = (news: SwimNews, { joining }: SwimState): LastJoin | undefined => {
   if (news._tag === "JoinSucceeded") return { lastJoin: "answered" }
   if (news._tag !== "JoinFailed") return undefined
   const { detail, reason, refusal } = news
-  return { lastJoin: reason, joinFailure: { detail, refusal, isCurable: joinFailure?.isCurable === true } }
+  return { lastJoin: reason, joinFailure: { detail, refusal, isCurable: joining.failure?.isCurable === true } }
 }

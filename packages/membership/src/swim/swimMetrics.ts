@@ -90,7 +90,7 @@ export const makeSwimMetrics = (context: Context.Context<never>, state: SwimStat
         raise(coreCounter(name), name, state.counters[name])
       }
       raise(forgotten, "forgotten", trust.senders.forgotten())
-      if (news("awareness", state.awareness) !== undefined) health.updateUnsafe(state.awareness, context)
+      if (news("awareness", state.health.awareness) !== undefined) health.updateUnsafe(state.health.awareness, context)
       const { dead, left, present, suspects } = state.table
       const counts = { present, suspects, dead, left }
       if (Struct.keys(counts).filter((name) => news(name, counts[name]) !== undefined).length > 0) {

@@ -52,8 +52,8 @@ export const makeSwimOperations = (
       })
     ),
     health: Effect.sync(() => ({
-      score: state.awareness,
-      isolated: state.isolated,
+      score: state.health.awareness,
+      isolated: state.health.isolated,
       phase: state.phase,
       ...passages.lastJoin()
     })),

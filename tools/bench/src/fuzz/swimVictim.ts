@@ -120,16 +120,16 @@ const checkEffect = (effect: SwimEffect): void => {
 }
 
 const checkState = (state: SwimState): void => {
-  const { dead, ghosts, left, present } = state.table
+  const { dead, left, present, rumoured } = state.table
   const counts = {
     members: [present + dead + left, options.membersMax + options.tombstonesMax + 1],
-    ghosts: [ghosts, options.ghostsMax],
+    "rumoured members": [rumoured, options.ghostsMax],
     tombstones: [dead + left, options.tombstonesMax],
-    "queued items": [state.queue.entries.size, 4 * options.membersMax],
-    relays: [state.relays.size, 4096],
-    exchanges: [state.exchanges.size, 64],
-    "user events": [state.userEvents.size, 4096],
-    "seed ids": [state.seedIds.size, 1024]
+    "queued items": [state.dissemination.queue.entries.size, 4 * options.membersMax],
+    relays: [state.probing.relays.size, 4096],
+    exchanges: [state.sync.exchanges.size, 64],
+    "user events": [state.dissemination.userEvents.size, 4096],
+    "seed ids": [state.sync.seedIds.size, 1024]
   } as const
   for (const [name, [count, most]] of Object.entries(counts)) {
     if (count > most) throw new RangeError(`${count} ${name}; at most ${most} are allowed`)

@@ -5,9 +5,9 @@
  * `watchedMax` members a sample is watched, evenly spread: the copies alone would be as large as the world.
  */
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { SwimState, Trouble } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
 import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
-import { shownAs } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
+import { reportedAs, type Trouble } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 import {
   Announcements,
@@ -82,7 +82,7 @@ export class Watch implements Observer {
 
   /** A step is over. */
   stepped(member: Member, state: SwimState): void {
-    const { entries } = state.queue
+    const { entries } = state.dissemination.queue
     this.queueMax = Math.max(this.queueMax, entries.size)
     const shadow = this.#shadows.get(member)
     if (shadow === undefined) {
@@ -127,7 +127,7 @@ export class Watch implements Observer {
     if (record !== undefined) this.#complain(member, this.#announcements.complaint(record))
     shadow.facts[slot] = fact
     if (slot === state.selfSlot) return
-    const shown = shownAs(table, slot)
+    const shown = reportedAs(table, slot)
     const told = shadow.paths.standing(fact.id)
     if (shown !== told) {
       this.#complain(member, `shows ${fact.id} as ${shown ?? "nothing"}, has told of it as ${told ?? "nothing"}`)

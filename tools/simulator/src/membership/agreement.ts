@@ -1,6 +1,6 @@
 /** Whether all members that live see the same. */
 import type { MemberKey } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
-import { keyAt, shownAs, slotOf } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
+import { keyAt, reportedAs, slotOf } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 import { type Complaint, keyText } from "./invariants.ts"
 import type { Member } from "./Member.ts"
@@ -28,7 +28,7 @@ export const disagreement = (members: ReadonlyArray<Member>): Complaint => {
 const disagreementOf = ({ state }: Member, subject: Member): Complaint => {
   if (state === undefined) return undefined
   const slot = slotOf(state.table, subject.id)
-  const shown = slot === undefined ? undefined : shownAs(state.table, slot)
+  const shown = slot === undefined ? undefined : reportedAs(state.table, slot)
   if (subject.state?.phase !== "member") {
     return shown === "alive" || shown === "suspect" ? `${subject.id} is gone and shown ${shown}` : undefined
   }

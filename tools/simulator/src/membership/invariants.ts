@@ -1,12 +1,13 @@
+import type { ChangeName, MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
+import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 /**
  * What must hold in every member at all times, as checks that each say what is wrong, or nothing.
  *
  * They compare keys by a rule of their own, so that a mistake in the core's order shows here.
  */
-import type { ChangeName, MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { MemberTable, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
-import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
+import type { MemberTable } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 /** What a check has to say. */
 export type Complaint = string | undefined
@@ -132,7 +133,7 @@ export const packetFits = (bytes: number, bytesMax: number): Complaint =>
   bytes > bytesMax ? `sends ${bytes} bytes, more than ${bytesMax}` : undefined
 
 /** At most one fact per member waits to be told; `user` events come on top. */
-export const queueIsBounded = ({ queue }: Pick<SwimState, "queue">, membersMax: number): Complaint => {
+export const queueIsBounded = ({ dissemination: { queue } }: SwimState, membersMax: number): Complaint => {
   const facts = queue.entries.size - queue.userEvents
   return facts > membersMax ? `queues ${facts} facts about ${membersMax} members` : undefined
 }
@@ -140,13 +141,13 @@ export const queueIsBounded = ({ queue }: Pick<SwimState, "queue">, membersMax: 
 /** The counts beside the views are those of the views. */
 export const countsAreRight = (table: MemberTable): Complaint => {
   const counts = { alive: 0, suspect: 0, dead: 0, left: 0, hidden: 0 }
-  for (const { fact, hidden, shown } of table.troubles.values()) {
-    counts[hidden ? (shown ?? "hidden") : fact.kind] += 1
+  for (const { fact, isRumour, lastReported } of table.troubles.values()) {
+    counts[isRumour ? (lastReported ?? "hidden") : fact.kind] += 1
   }
   for (const [slot, record] of table.records.entries()) {
     if (record !== undefined && !table.troubles.has(slot)) counts.alive += 1
   }
-  const held = [table.present, table.suspects, table.dead, table.left, table.ghosts].join(" ")
+  const held = [table.present, table.suspects, table.dead, table.left, table.rumoured].join(" ")
   const right = [counts.alive + counts.suspect, counts.suspect, counts.dead, counts.left, counts.hidden].join(" ")
   return held === right ? undefined : `counts ${held}, holds ${right}`
 }

@@ -82,7 +82,7 @@ export const runMembership = ({
     packetsPerNodeSecond: world.packets / nodes / (world.now / 1000),
     overflows: world.overflows,
     queueMax: watch.queueMax,
-    awarenessMax: Math.max(0, ...world.live.map(({ state }) => state?.awareness ?? 0)),
+    awarenessMax: Math.max(0, ...world.live.map(({ state }) => state?.health.awareness ?? 0)),
     traceHash: world.traceHash
   }
 }

@@ -207,7 +207,7 @@ describe("a run notices a broken rule", () => {
       putTrouble(stateOf(member).table, id, (slot) => ({
         slot,
         fact,
-        hidden: false,
+        isRumour: false,
         sinceMillis: 0,
         suspicion: undefined
       }))
@@ -237,9 +237,9 @@ describe("packets, queues and counts", () => {
       assert.isUndefined(countsAreRight(state.table))
       assert.isUndefined(disagreement([member]))
       const item = recordAt(member, 0)
-      state.queue.entries.set("n2", { name: "n2", item, bytes: 90, lane: 1, transmits: 0, live: true })
+      state.dissemination.queue.entries.set("n2", { name: "n2", item, bytes: 90, lane: 1, transmits: 0, live: true })
       assert.match(queueIsBounded(state, 0) ?? "", /1 facts about 0 members/)
-      state.queue.entries.clear()
+      state.dissemination.queue.entries.clear()
       checked += 1
     })
     assert.strictEqual(checked, 1)

@@ -14,7 +14,7 @@ export interface MemberChanged {
   readonly _tag: "MemberChanged"
   readonly change: ChangeName
   readonly id: string
-  /** Undefined for a member that was not shown before. */
+  /** Undefined for a member that was not reported before. */
   readonly previous: MemberStanding | undefined
   /** Undefined for one that is forgotten. */
   readonly current: MemberStanding | undefined

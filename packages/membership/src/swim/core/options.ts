@@ -34,7 +34,7 @@ export interface SwimOptions {
   readonly streamPings: boolean
   /** Largest packet, 512 to 65507 bytes, as `PacketSizes` counts them. */
   readonly packetBytesMax: number
-  /** Most members that are alive, suspect or shown as dead or left. */
+  /** Most members that are alive, suspect or reported as dead or left. */
   readonly membersMax: number
   /** Most subjects known by rumour only; the oldest goes first. */
   readonly ghostsMax: number

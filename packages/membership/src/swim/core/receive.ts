@@ -73,7 +73,7 @@ const isKnown = ({ table }: SwimState, id: string, sender: Ping["sender"]): bool
 /** Sends this node's record to a member that does not know it, once a second. */
 const introduce = (turn: Turn, { address, from }: Received): void => {
   const { state } = turn
-  if (state.phase === "member" && allowed(state.introductionWindow, from, 1, turn.nowMillis)) {
+  if (state.phase === "member" && allowed(state.dissemination.introductionWindow, from, 1, turn.nowMillis)) {
     send(turn, { id: from, address }, gossip, state.self)
   }
 }

@@ -41,7 +41,7 @@ const soonMillisMin = 1000
 
 /** Brings the next push/pulls forward: this node, or the side that it found again, has much to hear and to tell. */
 export const syncSoon = ({ nowMillis, random, state }: Turn): void => {
-  state.soonMillis = 2 * soonMillisMin
+  state.sync.earlyIntervalMillis = 2 * soonMillisMin
   state.due.sync = nowMillis + jittered(soonMillisMin, random)
 }
 

@@ -1,11 +1,14 @@
 /** A node that has just started: a cluster of one until it joins or is joined. */
-import { makeGossipQueue } from "./dissemination/gossipQueue.ts"
+import { startDissemination } from "./dissemination/disseminationState.ts"
+import { startHealth } from "./health/healthState.ts"
+import { startIdentity } from "./identity/identityState.ts"
+import { startJoining, startLeaving } from "./joining/joiningState.ts"
 import type { PacketSizes } from "./messages.ts"
 import type { SwimOptions } from "./options.ts"
-import { startProbeOrder } from "./probing/probeOrder.ts"
-import { makeRateWindow } from "./rateWindow.ts"
+import { startProbing } from "./probing/probingState.ts"
 import { firstDue } from "./schedule.ts"
 import type { SwimCounters, SwimState } from "./swimState.ts"
+import { startSync } from "./sync/syncState.ts"
 import type { MemberRecord } from "./table/memberRecord.ts"
 import { makeMemberTable, putRecord } from "./table/memberTable.ts"
 import { makeRoster, type Roster } from "./table/roster.ts"
@@ -35,47 +38,20 @@ export const startSwim = (start: SwimStart): SwimState => {
     options,
     sizes: start.sizes,
     admit: start.admit ?? (() => undefined),
-    seeds: [],
     counters: { ...noCounts },
-    table,
-    queue: makeGossipQueue(),
     due: firstDue(options, nowMillis, random),
     phase: "member",
     self,
     selfSlot: putRecord(table, self),
-    gossipPhaseMillis: random() * options.gossipIntervalMillis,
-    awareness: 0,
-    seq: Math.floor(random() * 2 ** 32),
-    order: startProbeOrder(),
-    round: undefined,
-    relays: new Map(),
-    outcomes: [],
-    isolated: false,
-    streamOnly: new Map(),
-    exchanges: new Map(),
-    exchangeCount: 0,
-    check: undefined,
-    checked: undefined,
-    heldExchanges: [],
-    soonMillis: Infinity,
-    comparison: { differences: 0, differedAtMillis: -Infinity, restMillis: 0, restsUntilMillis: -Infinity },
-    joinAnswered: false,
-    joinFailure: undefined,
-    takeovers: [],
-    generationWanted: 0,
-    generationWindow: makeRateWindow(),
-    seedIds: new Map(),
-    echoWindow: makeRateWindow(),
-    introductionWindow: makeRateWindow(),
-    relayWindow: makeRateWindow(),
-    userEvents: new Map(),
-    userVersion: 0,
-    stall: undefined,
-    madeGoodAtMillis: nowMillis,
-    oldNewsUntilMillis: nowMillis,
-    verdictsHeldUntilMillis: nowMillis,
-    leaveEndsAtMillis: Infinity,
-    leaveTold: false
+    table,
+    probing: startProbing(),
+    health: startHealth(nowMillis),
+    dissemination: startDissemination(random() * options.gossipIntervalMillis),
+    sync: startSync(),
+    joining: startJoining(),
+    leaving: startLeaving(),
+    identity: startIdentity(),
+    seq: Math.floor(random() * 2 ** 32)
   }
 }
 

@@ -1,6 +1,6 @@
 import { onGossipDue } from "./dissemination/gossip.ts"
 import { broadcast } from "./dissemination/userEvents.ts"
-import { makeGood, onStall } from "./health/stall.ts"
+import { compensateStall, onStall } from "./health/stall.ts"
 import { onGenerationDue, update } from "./identity/announce.ts"
 import { onChecked } from "./identity/identity.ts"
 /**
@@ -9,6 +9,19 @@ import { onChecked } from "./identity/identity.ts"
  * A step takes one event and the time, and returns effects. The state is changed in place; see `swimState.ts`. The
  * shell delivers packets and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the
  * effects. It makes no decisions.
+ *
+ * Each mechanism has a directory, which also declares its part of the state:
+ *
+ * - `table`: the members as this node sees them, and the order of facts about a member.
+ * - `probing`: direct and indirect pings, which start a suspicion when they fail.
+ * - `suspicion`: how long a suspected member has to refute, and the verdict after that.
+ * - `merging`: how a fact about another member changes the table.
+ * - `dissemination`: the gossip that spreads facts and user events.
+ * - `sync`: push/pull over a stream, which repairs what gossip has missed and heals partitions.
+ * - `health`: whether this node itself is slow, cut off or stalled.
+ * - `identity`: this node's announcements and refutations, and conflicts over its name.
+ * - `joining`: entering and leaving the cluster.
+ * - `wire`: the encoding, which only the shell calls.
  */
 import { join } from "./joining/admission.ts"
 import { forceLeave, leave, onLeaveDue } from "./joining/leave.ts"
@@ -36,7 +49,7 @@ export const step = (
 }
 
 /** When the node next wants a `Tick`, in monotonic ms; at once while it waits for the packets of a `DrainInbox`. */
-export const nextDeadlineMillis = ({ due, stall }: SwimState): number =>
+export const nextDeadlineMillis = ({ due, health: { stall } }: SwimState): number =>
   stall === undefined
     ? Math.min(
         due.probe,
@@ -82,7 +95,7 @@ const react = (turn: Turn, event: SwimEvent): void => {
 }
 
 const onStreamPinged = (turn: Turn, { answer, seq }: Extract<SwimEvent, { _tag: "StreamPinged" }>): void =>
-  seq === turn.state.check?.seq ? onChecked(turn, answer === "ack") : onStreamAnswer(turn, seq, answer)
+  seq === turn.state.identity.check?.seq ? onChecked(turn, answer === "ack") : onStreamAnswer(turn, seq, answer)
 
 type Command = Extract<SwimEvent, { _tag: "Join" | "Leave" | "UpdateSelf" | "ForceLeave" | "Broadcast" }>
 
@@ -122,14 +135,14 @@ const loops: ReadonlyArray<readonly [keyof Due, (turn: Turn) => void]> = [
  * before the timer.
  */
 const noteLateness = (turn: Turn): void => {
-  if (turn.state.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
+  if (turn.state.health.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
 }
 
-/** The tick that notices a stall judges nothing; the one after the waiting packets makes it good. */
+/** The tick that notices a stall judges nothing; the one after the waiting packets extends the deadlines. */
 const tick = (turn: Turn): void => {
   const { effects, nowMillis, state } = turn
   if (effects.length > 0) return
-  makeGood(turn)
+  compensateStall(turn)
   if (state.phase === "left" || state.phase === "superseded") {
     for (const [name] of loops) state.due[name] = Infinity
   }

@@ -7,12 +7,16 @@
  * against the member.
  *
  * No caller sees a half-changed state: a step is synchronous, and its only outside calls are `random`, `sizes` and
- * `admit`. Callers pass the state back in, and read it only between steps, through `view.ts` and `explain.ts`. What a
- * step returns (effects, records, facts) is never changed afterwards, so it is shared rather than copied.
+ * `admit`. Callers pass the state back in, and read it only between steps, through `table/view.ts` and
+ * `table/explain.ts`. What a step returns (effects, records, facts) is never changed afterwards, so it is shared rather
+ * than copied.
  */
 import type { SwimNews } from "./changes.ts"
-import type { GossipQueue } from "./dissemination/gossipQueue.ts"
-import type { SeedFailure, SyncFailure } from "./joining/seedFailure.ts"
+import type { DisseminationState } from "./dissemination/disseminationState.ts"
+import type { HealthState } from "./health/healthState.ts"
+import type { IdentityState } from "./identity/identityState.ts"
+import type { JoiningState, LeavingState } from "./joining/joiningState.ts"
+import type { SyncFailure } from "./joining/seedFailure.ts"
 import type {
   GossipItem,
   PacketMessage,
@@ -25,106 +29,16 @@ import type {
   SyncRequest
 } from "./messages.ts"
 import type { SwimOptions } from "./options.ts"
-import type { ProbeOrder } from "./probing/probeOrder.ts"
-import type { RateWindow } from "./rateWindow.ts"
-import type { Suspicion } from "./suspicion/suspicion.ts"
-import type { MemberProcess } from "./table/memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "./table/memberRecord.ts"
-import type { Roster } from "./table/roster.ts"
+import type { ProbingState } from "./probing/probingState.ts"
+import type { SyncState } from "./sync/syncState.ts"
+import type { MemberRecord } from "./table/memberRecord.ts"
+import type { MemberTable } from "./table/memberTable.ts"
 
-/** What is held against a member: a view differs from the shared record by this, or not at all. */
-export interface Trouble {
-  readonly slot: number
-  readonly fact: Accusation | Departure
-  /** Not told to the application: the process is known by rumour only. */
-  readonly hidden: boolean
-  /**
-   * While hidden: how the process before it, which was told of, is still shown. Undefined for a ghost, of which nothing
-   * was ever told.
-   */
-  readonly shown?: "dead" | "left" | undefined
-  /** Monotonic local time of receipt, earlier by the age that came with it. */
-  readonly sinceMillis: number
-  readonly suspicion: Suspicion | undefined
-}
-
-/** The views of a node; changed by `memberTable.ts` alone. */
-export interface MemberTable {
-  readonly roster: Roster
-  /** By slot: the newest announcement, an object that all views of that announcement share. */
-  readonly records: Array<MemberRecord | undefined>
-  /** By slot, oldest first: only the views that are not plainly alive. */
-  readonly troubles: Map<number, Trouble>
-  /** The troubles whose suspicion is running. */
-  readonly suspicions: Set<Trouble>
-  /** Alive and suspect members, this node included: the n of all formulas. */
-  present: number
-  /** Suspect members among `present`. */
-  suspects: number
-  /** Shown as dead. */
-  dead: number
-  /** Shown as left. */
-  left: number
-  /** Held and not shown. */
-  ghosts: number
-  /**
-   * 32 bits over the processes and incarnations of `present`, whatever the order: equal in nodes that see the same
-   * members.
-   */
-  viewHash: number
-}
-
-/** A probe round on its way. */
-export interface ProbeRound {
-  readonly slot: number
-  readonly record: MemberRecord
-  /** What the target was accused of when the round began is its incarnation; a newer one is no failure of this round. */
-  readonly incarnation: number
-  readonly seq: number
-  readonly startedAtMillis: number
-  /** When the round ends without an answer; moved by stalls. */
-  deadlineMillis: number
-  stage: "direct" | "indirect"
-  cause: "silence" | "unreachable" | "not_me"
-  helpers: ReadonlyArray<MemberRecord>
-  readonly nackedBy: Array<string>
-  stream: boolean
-  /** This process stood still meanwhile, so its time says nothing about the network. */
-  stalled: boolean
-}
-
-/** A ping that this node does for another. */
-export interface Relay {
-  readonly seq: number
-  readonly origin: string
-  readonly originAddress: string
-  readonly originSeq: number
-  readonly target: PingTarget
-  /** Where the target was pinged. */
-  readonly address: string
-  readonly incarnation: number
-  /** When the nack is due; infinite once it is sent. */
-  nackAtMillis: number
-  readonly endsAtMillis: number
-}
-
-/** A push/pull on its way, opened by this node. */
-export interface Exchange {
-  readonly address: string
-  readonly reason: "periodic" | "join" | "heal" | "seed" | "stall" | "differs"
-  readonly request: SyncRequest
-  /** Slots of the entries that came, and of those that this node knows better. */
-  readonly seen: Set<number>
-  readonly better: Set<number>
-  readonly endsAtMillis: number
-}
-
-/** Another process seems to hold this node's name: ask at its address. */
-export interface IdentityCheck {
-  readonly other: MemberRecord
-  readonly seq: number
-  readonly endsAtMillis: number
-}
+// The old import path of this file promises these types.
+export type { IdentityCheck } from "./identity/identityState.ts"
+export type { ProbeRound, Relay } from "./probing/probingState.ts"
+export type { Exchange } from "./sync/syncState.ts"
+export type { MemberTable, Trouble } from "./table/memberTable.ts"
 
 /** What a node is doing about its own membership. `superseded`: another process took its name. */
 export type SwimPhase = "joining" | "member" | "leaving" | "left" | "superseded"
@@ -160,6 +74,7 @@ export interface SwimCounters {
   membersRejected: number
   membersRefusedFull: number
   protocolViolations: number
+  /** Rumoured members that were forgotten because there were more than `ghostsMax`. */
   ghostsEvicted: number
   tombstonesEvicted: number
   tombstonesExpired: number
@@ -173,87 +88,28 @@ export interface SwimCounters {
   inboundIgnored: number
 }
 
-/** Everything that one node remembers. */
+/** Everything that one node remembers: first what all mechanisms share, then the state of each mechanism. */
 export interface SwimState {
   readonly options: SwimOptions
   readonly sizes: PacketSizes
-  /** Why a process may not be a member, or undefined; for rules of the application. */
+  /** The application's rule for admission. Returns why a process may not be a member, or undefined if it may. */
   readonly admit: (record: MemberRecord) => string | undefined
-  seeds: ReadonlyArray<string>
   readonly counters: SwimCounters
-  readonly table: MemberTable
-  readonly queue: GossipQueue
   readonly due: Due
   phase: SwimPhase
   self: MemberRecord
   readonly selfSlot: number
-  /** Where this node's gossip ticks fall within their period. */
-  readonly gossipPhaseMillis: number
-  /** Local health, 0 (well) to `awarenessMax - 1`. */
-  awareness: number
-  /** Last sequence number used. */
+  /** The sequence number of the last ping. Probes, relays and identity checks share the numbers. */
   seq: number
-  readonly order: ProbeOrder
-  round: ProbeRound | undefined
-  readonly relays: Map<number, Relay>
-  /** The last rounds' outcomes, newest last, at most 4. */
-  readonly outcomes: Array<{
-    readonly slot: number
-    readonly failed: boolean
-    readonly expected: number
-    readonly nacks: number
-  }>
-  isolated: boolean
-  /** Rounds in a row that a member answered by stream only, and when that was last reported. */
-  readonly streamOnly: Map<number, { rounds: number; reportedAtMillis: number }>
-  readonly exchanges: Map<number, Exchange>
-  exchangeCount: number
-  check: IdentityCheck | undefined
-  /** The last process that a check was about, and until when it is not asked again. */
-  checked: { readonly process: MemberProcess; readonly untilMillis: number } | undefined
-  /** Exchanges of a join whose closing push waits for `check`. */
-  readonly heldExchanges: Array<number>
-  /**
-   * Time to the push/pull after next while they come soon after a join or heal; infinite once they come at their
-   * period.
-   */
-  soonMillis: number
-  /**
-   * Answers in a row that showed another view than this node's, when the last one came, and how long push/pulls for
-   * that reason rest.
-   */
-  readonly comparison: {
-    differences: number
-    differedAtMillis: number
-    restMillis: number
-    restsUntilMillis: number
-  }
-  /** A seed has answered the last join. */
-  joinAnswered: boolean
-  /** The decisive failure among the seeds of the last join. */
-  joinFailure: SeedFailure | undefined
-  readonly takeovers: Array<number>
-  /** The generation that others' words demand and that waits for its moment; at most the own one when none does. */
-  generationWanted: number
-  readonly generationWindow: RateWindow
-  /** Members behind seed addresses, learned from exchanges. */
-  readonly seedIds: Map<string, string>
-  readonly echoWindow: RateWindow
-  readonly introductionWindow: RateWindow
-  readonly relayWindow: RateWindow
-  /** Newest user event per origin and name, oldest first. */
-  readonly userEvents: Map<string, { readonly generation: number; readonly version: number }>
-  userVersion: number
-  /** A stall that was noticed and not yet made good: packets that wait in sockets come first. */
-  stall: { readonly noticedAtMillis: number; beganAtMillis: number } | undefined
-  /** Until then all time in which this process stood still is made good. */
-  madeGoodAtMillis: number
-  /** Until then deaths that are told are taken for doubts: a long stall has just ended. */
-  oldNewsUntilMillis: number
-  /** No verdict before this: a push/pull after a long stall goes first. */
-  verdictsHeldUntilMillis: number
-  leaveEndsAtMillis: number
-  leaveTold: boolean
+
+  readonly table: MemberTable
+  readonly probing: ProbingState
+  readonly health: HealthState
+  readonly dissemination: DisseminationState
+  readonly sync: SyncState
+  readonly joining: JoiningState
+  readonly leaving: LeavingState
+  readonly identity: IdentityState
 }
 
 /** What a member may change of its announcement; the rest is its name and process. */

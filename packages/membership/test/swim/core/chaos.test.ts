@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import type { SwimState } from "../../../src/swim/core/swimState.ts"
 import { heldSlots } from "../../../src/swim/core/sync/syncEntries.ts"
 import { compareKeys, type MemberKey } from "../../../src/swim/core/table/memberKey.ts"
-import { keyAt, shownAs } from "../../../src/swim/core/table/memberTable.ts"
+import { keyAt, reportedAs } from "../../../src/swim/core/table/memberTable.ts"
 import { randomFrom, SwimWorld } from "./swimWorld.ts"
 
 const ids = ["n1", "n2", "n3", "n4", "n5", "n6"]
@@ -25,16 +25,16 @@ const watch = (world: SwimWorld) => {
       const old = before.get(subject)
       assert(old === undefined || compareKeys(key, old) >= 0, `seed ${world.seed}: ${id} lowers ${subject}`)
       before.set(subject, key)
-      counts[shownAs(table, slot) ?? "hidden"] += 1
+      counts[reportedAs(table, slot) ?? "hidden"] += 1
     }
-    const counted = `${table.present} ${table.suspects} ${table.dead} ${table.left} ${table.ghosts}`
+    const counted = `${table.present} ${table.suspects} ${table.dead} ${table.left} ${table.rumoured}`
     const { alive, dead, hidden, left, suspect } = counts
     // Compared as text: there are many steps.
     assert(
       counted === `${alive + suspect} ${suspect} ${dead} ${left} ${hidden}`,
       `seed ${world.seed}: ${id} counts ${counted}, not ${JSON.stringify(counts)}`
     )
-    assert(state.queue.entries.size <= ids.length, `seed ${world.seed}: ${id} has a long queue`)
+    assert(state.dissemination.queue.entries.size <= ids.length, `seed ${world.seed}: ${id} has a long queue`)
   }
 }
 

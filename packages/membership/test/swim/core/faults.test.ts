@@ -47,7 +47,7 @@ describe("faults", () => {
     world.cut("n1", "n2")
     world.run(120_000)
     assert.deepStrictEqual(world.told("Suspected", "Failed"), [], `seed ${world.seed}`)
-    for (const id of ["n1", "n2"]) assert.strictEqual(world.state(id).awareness, 0)
+    for (const id of ["n1", "n2"]) assert.strictEqual(world.state(id).health.awareness, 0)
     assert.isAbove(world.state("n1").counters.indirectProbes, 0)
   })
 
@@ -97,7 +97,7 @@ describe("faults", () => {
     world.forgetNews()
     world.run(60_000)
     assert.include(reasons(world, "n1"), "Isolated")
-    assert.strictEqual(world.state("n1").awareness, world.options.awarenessMax - 1)
+    assert.strictEqual(world.state("n1").health.awareness, world.options.awarenessMax - 1)
     world.until(() => agree(world, ids), 60_000, "all are together again")
     const failed = world
       .changes("n1")
@@ -154,7 +154,7 @@ describe("faults", () => {
       world.told("Failed").filter((line) => line.includes(" n1: ")),
       []
     )
-    assert.isAbove(world.state("n1").exchangeCount, 1)
+    assert.isAbove(world.state("n1").sync.exchangeCount, 1)
   })
 })
 

@@ -11,7 +11,7 @@ describe("a cluster", () => {
     world.run(120_000)
     assert.deepStrictEqual(world.told("Suspected", "Failed", "Left", "Restarted"), [])
     for (const { state } of world.nodes.values()) {
-      assert.deepStrictEqual([state.awareness, state.counters.stalls], [0, 0])
+      assert.deepStrictEqual([state.health.awareness, state.counters.stalls], [0, 0])
     }
   })
 
@@ -44,7 +44,7 @@ describe("a cluster", () => {
     for (const id of left) {
       assert.deepStrictEqual(world.alive(id), left.toSorted())
       assert.strictEqual(world.state(id).counters.stalls, 0)
-      if (count > 4) assert.strictEqual(world.state(id).awareness, 0, `local health of ${id}`)
+      if (count > 4) assert.strictEqual(world.state(id).health.awareness, 0, `local health of ${id}`)
     }
     assert.deepStrictEqual(
       world.told("Suspected", "Failed").filter((line) => !line.includes("n2 Suspected") && !line.includes("n2 Failed")),

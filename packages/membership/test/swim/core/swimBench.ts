@@ -10,7 +10,7 @@ import { nextDeadlineMillis, step } from "../../../src/swim/core/swim.ts"
 import type { SwimEffect, SwimEvent, SwimState } from "../../../src/swim/core/swimState.ts"
 import type { MemberStanding } from "../../../src/swim/core/table/memberKey.ts"
 import type { MemberFact, MemberRecord } from "../../../src/swim/core/table/memberRecord.ts"
-import { keyAt, shownAs, slotOf } from "../../../src/swim/core/table/memberTable.ts"
+import { keyAt, reportedAs, slotOf } from "../../../src/swim/core/table/memberTable.ts"
 import { randomFrom, recordOf, sizes } from "./swimWorld.ts"
 
 export const evidence = { cause: "silence", helpers: 3, nacks: 3, stream: true, confirmations: 0 } as const
@@ -71,7 +71,7 @@ export class Bench {
     const end = this.nowMillis + millis
     while (nextDeadlineMillis(this.state) <= end) {
       this.nowMillis = Math.max(this.nowMillis, nextDeadlineMillis(this.state))
-      if (this.state.round === undefined) this.state.due.probe = Infinity
+      if (this.state.probing.round === undefined) this.state.due.probe = Infinity
       this.tell({ _tag: "Tick" })
     }
     this.nowMillis = end
@@ -79,7 +79,7 @@ export class Bench {
 
   hear(fact: MemberFact, from = "z", afterMillis = 2000): void {
     this.pass(afterMillis)
-    takeItems(this.state.queue, Infinity, 1)
+    takeItems(this.state.dissemination.queue, Infinity, 1)
     this.receive(from, { _tag: "Gossip" }, [fact])
   }
 
@@ -137,7 +137,7 @@ export class Bench {
     const slot = slotOf(this.state.table, "x")
     if (slot === undefined) return "unknown"
     const key = keyAt(this.state.table, slot)
-    const shown: MemberStanding | "hidden" = shownAs(this.state.table, slot) ?? "hidden"
+    const shown: MemberStanding | "hidden" = reportedAs(this.state.table, slot) ?? "hidden"
     const timer = this.state.table.troubles.get(slot)?.suspicion === undefined ? "" : " timer"
     return `${shown === key?.kind ? shown : `${shown} ${key?.kind}`} ${key?.generation}/${key?.incarnation}${timer}`
   }

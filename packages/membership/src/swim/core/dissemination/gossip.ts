@@ -3,14 +3,15 @@ import type { SwimState, Turn } from "../swimState.ts"
 import { pickSlots, recordAt } from "../table/memberTable.ts"
 import { gossip, scheduleGossip, send } from "./outbox.ts"
 
-/** Writes to a few members while there is something to tell. */
+/** Sends queued items to a few members. */
 export const onGossipDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   state.due.gossip = Infinity
-  const { options, queue, table } = state
+  const { options, table } = state
+  const { queue } = state.dissemination
   if (queue.entries.size === 0) return
-  const slots = pickSlots(table, options.gossipFanout, random, (slot) => isTold(state, slot, nowMillis))
-  // Whoever comes is news, which sets the next tick.
+  const slots = pickSlots(table, options.gossipFanout, random, (slot) => isGossipTarget(state, slot, nowMillis))
+  // No tick is needed while there is no receiver: the next member that joins queues a fact, which schedules one.
   if (slots.length === 0) return
   for (const slot of slots) {
     const to = recordAt(table, slot)
@@ -19,7 +20,7 @@ export const onGossipDue = (turn: Turn): void => {
   scheduleGossip(turn)
 }
 
-const isTold = ({ options, selfSlot, table }: SwimState, slot: number, nowMillis: number): boolean => {
+const isGossipTarget = ({ options, selfSlot, table }: SwimState, slot: number, nowMillis: number): boolean => {
   if (slot === selfSlot || recordAt(table, slot) === undefined) return false
   const trouble = table.troubles.get(slot)
   if (trouble === undefined || trouble.fact.kind === "suspect") return true

@@ -10,14 +10,14 @@ import type { GossipItem, UserEvent } from "../messages.ts"
 import { compareKeys } from "../table/memberKey.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 
-/** One item on its way. */
+/** A queued item. */
 interface Entry {
   readonly name: string
   readonly item: GossipItem
   readonly bytes: number
   readonly lane: Lane
   transmits: number
-  /** False once a newer item took its place; it is skipped when its bucket is next walked. */
+  /** False once a newer item has replaced it. The entry is removed when its bucket is next read. */
   live: boolean
 }
 
@@ -50,7 +50,10 @@ export const makeGossipQueue = (): GossipQueue => ({
 export const transmitLimit = (retransmitMult: number, n: number): number =>
   retransmitMult * Math.ceil(Math.log10(n + 1))
 
-/** Queues a fact with a fresh count, unless one that is newer, or the same by the same accuser, is queued. */
+/**
+ * Queues a fact with a fresh count of transmits. Does nothing if a newer fact, or the same one from the same accuser,
+ * is queued.
+ */
 export const enqueueFact = (queue: GossipQueue, fact: MemberFact, bytes: number, priority: boolean): void => {
   const queued = queue.entries.get(fact.id)
   if (queued !== undefined && !supersedes(fact, queued.item)) return
@@ -73,15 +76,15 @@ export const enqueueUser = (
   return true
 }
 
-/** Whether any fact still has to be told. */
+/** Whether any fact is still queued. */
 export const hasFacts = ({ entries, userEvents }: GossipQueue): boolean => entries.size > userEvents
 
-/** Whether a fact about this member still has to be told. */
+/** Whether a fact about this member is still queued. */
 export const isQueued = (queue: GossipQueue, id: string): boolean => queue.entries.has(id)
 
 /**
- * The items that go into `budgetBytes`, each counted as sent once more and dropped at `limit`. Never more than the
- * budget by a byte. `taken` names a member whose fact is in the packet already.
+ * Takes items of at most `budgetBytes` in total. Each counts as sent once more, and leaves the queue after `limit`
+ * transmits. `taken` is the id of a member whose fact is already in the packet.
  */
 export const takeItems = (
   queue: GossipQueue,
@@ -105,8 +108,8 @@ export const takeItems = (
   return chosen.map(({ item }) => item)
 }
 
-/** Misfits after which the rest of a bucket is taken to be as large. */
-const misfitsMax = 8
+/** After this many skipped entries, the rest of a bucket is assumed not to fit either. */
+const skippedMax = 8
 
 const takeFrom = (
   queue: GossipQueue,
@@ -114,19 +117,19 @@ const takeFrom = (
   roomBytes: number,
   into: { readonly chosen: Array<Entry>; readonly taken: string | undefined }
 ): number => {
-  const kept: Array<Entry> = []
+  const skipped: Array<Entry> = []
   let room = roomBytes
-  while (room > 0 && kept.length < misfitsMax) {
+  while (room > 0 && skipped.length < skippedMax) {
     const entry = bucket.pop()
     if (entry === undefined) break
     if (!entry.live) queue.stale -= 1
-    else if (entry.bytes > room || entry.name === into.taken) kept.push(entry)
+    else if (entry.bytes > room || entry.name === into.taken) skipped.push(entry)
     else {
       into.chosen.push(entry)
       room -= entry.bytes
     }
   }
-  bucket.push(...kept.toReversed())
+  bucket.push(...skipped.toReversed())
   return room
 }
 
@@ -166,7 +169,7 @@ const forget = (queue: GossipQueue, entry: Entry): void => {
   queue.userBytes -= entry.bytes
 }
 
-/** The cluster has shrunk, and with it the limit. */
+/** Drops a bucket that is over the limit of transmits. The limit falls when the cluster shrinks. */
 const expire = (queue: GossipQueue, bucket: Array<Entry>): void => {
   for (const entry of bucket.splice(0)) {
     if (entry.live) forget(queue, entry)

@@ -2,7 +2,7 @@ import type { Gossip, GossipItem, PacketMessage } from "../messages.ts"
 import type { SwimState, Turn } from "../swimState.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 import { slotOf } from "../table/memberTable.ts"
-/** Puts packets together: the message, what its receiver must know first, and what else fits. */
+/** Assembles packets: the message, the fact that its receiver needs most, and as much gossip as fits. */
 import { enqueueFact, takeItems, transmitLimit } from "./gossipQueue.ts"
 
 /** Where a packet goes. */
@@ -12,12 +12,12 @@ export interface Receiver {
   readonly address: string
 }
 
-/** The message that is nothing but its gossip. */
+/** The message of a packet that carries only gossip. */
 export const gossip: Gossip = { _tag: "Gossip" }
 
 /**
- * Sends a message with as much gossip as fits. `lead` comes first; without it a member that this node holds suspect or
- * dead is told so, outside the count of transmits, so that it can refute at once (the buddy system of Lifeguard).
+ * Sends a message with as much gossip as fits, starting with `lead`. Without `lead`, a suspect or dead receiver first
+ * gets its own accusation, so that it can refute at once (Lifeguard's buddy system). Neither counts as a transmit.
  */
 export const send = (turn: Turn, to: Receiver, message: PacketMessage, lead?: MemberFact): void => {
   const { state } = turn
@@ -31,14 +31,14 @@ export const send = (turn: Turn, to: Receiver, message: PacketMessage, lead?: Me
       budget -= bytes
     } else state.counters.itemsTooLarge += 1
   }
-  if (state.queue.entries.size > 0 && (state.phase === "member" || state.phase === "leaving")) {
+  if (state.dissemination.queue.entries.size > 0 && (state.phase === "member" || state.phase === "leaving")) {
     const limit = transmitLimit(state.options.retransmitMult, state.table.present)
-    items.push(...takeItems(state.queue, budget, limit, ahead?.id))
+    items.push(...takeItems(state.dissemination.queue, budget, limit, ahead?.id))
   }
   turn.effects.push({ _tag: "Send", address: to.address, to: to.id, message, gossip: items })
 }
 
-/** Tells a fact on, with a fresh count; own refutations and goodbyes go first. */
+/** Queues a fact for gossip. Departures and facts about this node have priority. */
 export const spread = (turn: Turn, fact: MemberFact): void => {
   const { state } = turn
   const bytes = state.sizes.item(fact)
@@ -46,19 +46,20 @@ export const spread = (turn: Turn, fact: MemberFact): void => {
     state.counters.itemsTooLarge += 1
     return
   }
-  enqueueFact(state.queue, fact, bytes, fact.kind === "left" || fact.id === state.self.id)
+  enqueueFact(state.dissemination.queue, fact, bytes, fact.kind === "left" || fact.id === state.self.id)
   scheduleGossip(turn)
 }
 
 /** The largest item that a packet can carry, in bytes. */
 export const itemBytesMax = ({ options, sizes }: SwimState): number => options.packetBytesMax - sizes.message(gossip)
 
-/** Sets the next gossip tick, on this node's own beat, when there is something to tell and none is set. */
+/** Schedules the next gossip tick, unless one is scheduled or the queue is empty. */
 export const scheduleGossip = ({ nowMillis, state }: Turn): void => {
-  const { due, gossipPhaseMillis, options, phase, queue } = state
+  const { due, options, phase } = state
+  const { queue, tickOffsetMillis } = state.dissemination
   if (due.gossip !== Infinity || queue.entries.size === 0 || (phase !== "member" && phase !== "leaving")) return
   const period = options.gossipIntervalMillis
-  due.gossip = nowMillis + period - ((nowMillis + gossipPhaseMillis) % period)
+  due.gossip = nowMillis + period - ((nowMillis + tickOffsetMillis) % period)
 }
 
 const accusationOf = ({ table }: SwimState, id: string | undefined): MemberFact | undefined => {

@@ -7,10 +7,10 @@ import { emit, type SwimState, type Turn } from "../swimState.ts"
 import { enqueueUser } from "./gossipQueue.ts"
 import { itemBytesMax, scheduleGossip } from "./outbox.ts"
 
-/** Pairs of origin and name that are remembered for every event that may be queued. */
+/** How many delivered events are remembered, as a multiple of `userEventsMax`. */
 const rememberedPerQueued = 8
 
-/** Sends an event to every member, or tells why not. */
+/** Queues an event for all members, or reports `BroadcastRefused`. */
 export const broadcast = (turn: Turn, name: string, payload: Uint8Array): void => {
   const { state } = turn
   const { generation, id } = state.self
@@ -19,19 +19,19 @@ export const broadcast = (turn: Turn, name: string, payload: Uint8Array): void =
     origin: id,
     generation,
     name,
-    version: state.userVersion + 1,
+    version: state.dissemination.userVersion + 1,
     payload
   }
   const refused = enqueue(turn, event)
   if (refused !== undefined) return emit(turn, { _tag: "BroadcastRefused", name, reason: refused })
-  state.userVersion += 1
+  state.dissemination.userVersion += 1
   remember(state, event)
 }
 
-/** Delivers an event that is new here, and tells it on. */
+/** Delivers and gossips an event, unless this node has seen it before. */
 export const onUserEvent = (turn: Turn, event: UserEvent): void => {
   const { state } = turn
-  const known = state.userEvents.get(nameOf(event))
+  const known = state.dissemination.userEvents.get(nameOf(event))
   if (
     event.origin === state.self.id ||
     (known !== undefined &&
@@ -50,12 +50,12 @@ const enqueue = (turn: Turn, event: UserEvent): "QueueFull" | "TooLarge" | undef
   const { state } = turn
   const bytes = state.sizes.item(event)
   if (bytes > itemBytesMax(state)) return "TooLarge"
-  if (!enqueueUser(state.queue, event, bytes, state.options)) return "QueueFull"
+  if (!enqueueUser(state.dissemination.queue, event, bytes, state.options)) return "QueueFull"
   scheduleGossip(turn)
   return undefined
 }
 
-const remember = ({ options, userEvents }: SwimState, event: UserEvent): void => {
+const remember = ({ dissemination: { userEvents }, options }: SwimState, event: UserEvent): void => {
   const name = nameOf(event)
   userEvents.delete(name)
   userEvents.set(name, { generation: event.generation, version: event.version })

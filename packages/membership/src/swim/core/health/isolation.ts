@@ -5,25 +5,26 @@ import { emit, type SwimState, type Turn } from "../swimState.ts"
  * which avoids a burst of false failures when the network recovers.
  */
 import { isPresent } from "../table/memberKey.ts"
-import { shownAs } from "../table/memberTable.ts"
+import { reportedAs } from "../table/memberTable.ts"
+import type { ProbeOutcome } from "./healthState.ts"
 
-/** Rounds that are looked at. */
+/** How many recent rounds are considered. */
 const roundsMax = 4
 
-/** Notes how a round ended, and whether that changes the answer. */
-export const noteOutcome = (turn: Turn, outcome: SwimState["outcomes"][number]): void => {
+/** Records how a round ended, and reports when this node becomes isolated or reconnects. */
+export const noteOutcome = (turn: Turn, outcome: ProbeOutcome): void => {
   const { state } = turn
-  // Its target was declared dead meanwhile. With one member fewer, this round alone could count as a majority of failures.
-  if (!isPresent(shownAs(state.table, outcome.slot))) return
-  state.outcomes.push(outcome)
-  if (state.outcomes.length > roundsMax) state.outcomes.shift()
+  // The target was declared dead during the round. With one member fewer, this failure alone could be a majority.
+  if (!isPresent(reportedAs(state.table, outcome.slot))) return
+  state.health.outcomes.push(outcome)
+  if (state.health.outcomes.length > roundsMax) state.health.outcomes.shift()
   const isolated = state.options.isolation && seemsIsolated(state)
-  if (isolated === state.isolated) return
-  state.isolated = isolated
+  if (isolated === state.health.isolated) return
+  state.health.isolated = isolated
   emit(turn, { _tag: isolated ? "Isolated" : "Reconnected" })
 }
 
-const seemsIsolated = ({ awareness, options, outcomes, table }: SwimState): boolean => {
+const seemsIsolated = ({ health: { awareness, outcomes }, options, table }: SwimState): boolean => {
   if (options.awarenessMax > 1 && awareness === options.awarenessMax - 1) return true
   if (!outcomes.some(({ failed }) => failed)) return false
   const rounds = Math.min(roundsMax, table.present - 1)

@@ -10,42 +10,43 @@ import { pickAlive } from "../table/memberTable.ts"
  */
 import { adjustAwareness } from "./awareness.ts"
 
-/** Least lateness that is a stall, in ms. */
+/** A shorter delay is never a stall. */
 const lateMillisMin = 100
 
 const isStall = ({ options }: Pick<SwimState, "options">, lateMillis: number): boolean =>
   lateMillis > Math.max(lateMillisMin, options.probeTimeoutMillis / 4)
 
 /**
- * Notes that this process stalled for so long until now, and asks for the packets that wait. What was made good before
- * counts no more.
+ * Records that this process was stalled for the last `millis`, and asks the shell for the waiting packets. Time that
+ * was already compensated does not count again.
  */
 export const onStall = (turn: Turn, millis: number): void => {
   const { nowMillis, state } = turn
-  const beganAtMillis = Math.max(nowMillis - millis, state.madeGoodAtMillis)
-  if (state.stall !== undefined) {
-    state.stall.beganAtMillis = Math.min(state.stall.beganAtMillis, beganAtMillis)
+  const beganAtMillis = Math.max(nowMillis - millis, state.health.compensatedUntilMillis)
+  if (state.health.stall !== undefined) {
+    state.health.stall.beganAtMillis = Math.min(state.health.stall.beganAtMillis, beganAtMillis)
     return
   }
   if (!isStall(state, nowMillis - beganAtMillis)) return
   turn.effects.push({ _tag: "DrainInbox" })
-  state.stall = { noticedAtMillis: nowMillis, beganAtMillis }
+  state.health.stall = { noticedAtMillis: nowMillis, beganAtMillis }
 }
 
 /**
- * The waiting packets are in: moves what was running by the time lost, and doubts this node a little more. The time
- * until the packets were in is lost too: it may have been long.
+ * Runs after the waiting packets were read. Extends the running deadlines by the lost time, and worsens the local
+ * health score. Reading the packets may have taken long, so that time counts as lost too.
  */
-export const makeGood = (turn: Turn): void => {
+export const compensateStall = (turn: Turn): void => {
   const { nowMillis, state } = turn
-  const { stall } = state
+  const { stall } = state.health
   if (stall === undefined) return
   const millis = nowMillis - stall.beganAtMillis
   const lostSince = (startedAtMillis: number): number => Math.min(millis, nowMillis - startedAtMillis)
-  state.stall = undefined
-  state.madeGoodAtMillis = nowMillis
+  state.health.stall = undefined
+  state.health.compensatedUntilMillis = nowMillis
   state.counters.stalls += 1
-  const { due, options, round, table } = state
+  const { due, options, table } = state
+  const { round } = state.probing
   if (round !== undefined) {
     const lost = lostSince(round.startedAtMillis)
     round.deadlineMillis += lost
@@ -58,27 +59,37 @@ export const makeGood = (turn: Turn): void => {
     suspicion.startedAtMillis += lost
     suspicion.deadlineMillis += lost
   }
-  if (isLong(state, millis)) state.oldNewsUntilMillis = nowMillis + suspicionMinMillis(options, table.present)
-  adjustAwareness(turn, millis > options.probeIntervalMillis * (state.awareness + 1) ? 2 : 1)
+  if (isLong(state, millis)) state.health.oldNewsUntilMillis = nowMillis + suspicionMinMillis(options, table.present)
+  adjustAwareness(turn, millis > options.probeIntervalMillis * (state.health.awareness + 1) ? 2 : 1)
   emit(turn, { _tag: "Stalled", millis })
   if (isLong(state, millis) && state.phase === "member") syncFirst(turn, nowMillis)
 }
 
 /**
- * Whether what packets say now may be old: they waited in the sockets while this process stalled for longer than a
- * suspicion, or come from somebody who took that silence for a death, its own and that of all who stood still with it.
+ * Whether a reported death may be outdated, because this process stalled for longer than a suspicion lasts. The packet
+ * may have waited in the socket during the stall. Its sender may also have declared this node dead, along with all
+ * members that stalled with it.
  */
 export const isOldNews = (state: SwimState, nowMillis: number): boolean =>
-  nowMillis < state.oldNewsUntilMillis ||
-  (state.stall !== undefined && isLong(state, nowMillis - state.stall.beganAtMillis))
+  nowMillis < state.health.oldNewsUntilMillis ||
+  (state.health.stall !== undefined && isLong(state, nowMillis - state.health.stall.beganAtMillis))
 
 const isLong = ({ options, table }: SwimState, millis: number): boolean =>
   millis > suspicionMinMillis(options, table.present)
 
-/** After so long the others probably hold this node dead; it hears and refutes that before it judges anybody. */
+/**
+ * After a long stall, the other members have probably declared this node dead. A push/pull lets it refute that before
+ * it declares any member dead itself.
+ */
 const syncFirst = (turn: Turn, nowMillis: number): void => {
   const { random, state } = turn
   const [peer] = pickAlive(state, 1, random)
   if (peer === undefined || !openSync(turn, peer.address, "stall")) return
-  state.verdictsHeldUntilMillis = nowMillis + state.options.streamTimeoutMillis
+  state.health.verdictsHeldUntilMillis = nowMillis + state.options.streamTimeoutMillis
 }
+
+/**
+ * @deprecated Renamed to `compensateStall`.
+ * @alias
+ */
+export const makeGood = compensateStall

@@ -9,10 +9,13 @@ import { generationMax, incarnationMax } from "../table/memberKey.ts"
 import type { MemberRecord } from "../table/memberRecord.ts"
 import { putRecord } from "../table/memberTable.ts"
 
-/** Generations that this node takes within a second because others say so; each is a write to the disk. */
+/** How often other members can make this node take a new generation. Each new generation is a write to the disk. */
 const demandsPerSecond = 4
 
-/** Announces this node above an incarnation, with changes if any; false when that has to wait or cannot be. */
+/**
+ * Announces this node at an incarnation above the given one. When incarnations run out, it takes a new generation, and
+ * returns false if that is delayed or impossible.
+ */
 export const announceAbove = (turn: Turn, incarnation: number, change?: SelfChange): boolean => {
   const { self } = turn.state
   const next = Math.max(self.incarnation, incarnation) + 1
@@ -27,47 +30,48 @@ export const update = (turn: Turn, change: SelfChange): void => {
   announceAbove(turn, turn.state.self.incarnation, change)
 }
 
-/** Announces this node as a process of at least this generation, unless that is beyond the greatest. */
+/** Announces this node with a generation of at least `least`. Returns false if that would exceed `generationMax`. */
 export const announceGeneration = (turn: Turn, least: number, change: SelfChange = {}): boolean => {
   const { state } = turn
-  const generation = Math.max(least, state.generationWanted)
-  if (isBeyond(turn, generation)) return false
+  const generation = Math.max(least, state.identity.generationWanted)
+  if (exceedsGenerationMax(turn, generation)) return false
   turn.effects.push({ _tag: "SaveGeneration", generation })
   announceAs(turn, { ...state.self, ...change, generation, incarnation: 0 })
   return true
 }
 
 /**
- * The same on another's word: a few times a second, so that nobody can keep the disk of this node busy. What comes
- * sooner waits, and all that waits is one generation; false while it does.
+ * Like `announceGeneration`, for a change that another member has caused. These changes are rate-limited, so that no
+ * peer can keep this node's disk busy. Over the limit it returns false, and the highest demand is met later.
  */
 export const demandGeneration = (turn: Turn, least: number): boolean => {
   const { nowMillis, state } = turn
-  if (isBeyond(turn, least)) return false
-  if (allowed(state.generationWindow, state.self.id, demandsPerSecond, nowMillis)) {
+  if (exceedsGenerationMax(turn, least)) return false
+  if (allowed(state.identity.generationWindow, state.self.id, demandsPerSecond, nowMillis)) {
     return announceGeneration(turn, least)
   }
-  state.generationWanted = Math.max(state.generationWanted, least)
+  state.identity.generationWanted = Math.max(state.identity.generationWanted, least)
   state.due.generation = Math.min(state.due.generation, nowMillis + 1000 / demandsPerSecond)
   return false
 }
 
-/** Takes the generation that had to wait, unless the node is going away. */
+/** Takes the generation that the rate limit has delayed, if this node is still a member or joining. */
 export const onGenerationDue = (turn: Turn): void => {
-  const { due, generationWanted, phase, self } = turn.state
+  const { due, phase, self } = turn.state
+  const { generationWanted } = turn.state.identity
   due.generation = Infinity
-  const isHere = phase === "member" || phase === "joining"
-  if (isHere && generationWanted > self.generation) demandGeneration(turn, generationWanted)
+  const isActive = phase === "member" || phase === "joining"
+  if (isActive && generationWanted > self.generation) demandGeneration(turn, generationWanted)
 }
 
-/** Nobody honest comes this far: the one who says so is to blame. */
-const isBeyond = ({ state }: Turn, generation: number): boolean => {
+/** No correct member reaches such a generation, so it counts as a protocol violation. */
+const exceedsGenerationMax = ({ state }: Turn, generation: number): boolean => {
   if (generation <= generationMax) return false
   state.counters.protocolViolations += 1
   return true
 }
 
-/** Announces this node as it is. */
+/** Gossips this node's current record, if the node is a member. */
 export const announce = (turn: Turn): void => {
   if (turn.state.phase === "member") spread(turn, turn.state.self)
 }

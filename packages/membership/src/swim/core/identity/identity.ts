@@ -14,42 +14,42 @@ import { compareProcesses, type MemberProcess } from "../table/memberKey.ts"
 import type { MemberRecord } from "../table/memberRecord.ts"
 import { announce, announceGeneration, demandGeneration } from "./announce.ts"
 
-/** How long a process is not asked about again, and the period of `takeoversMax`, in ms. */
+/** How long a checked process is not checked again. It is also the period in which `takeoversMax` applies. */
 const quietMillis = 60_000
 
-/** Times that this node takes its name over from rivals before it gives up. */
+/** How often this node takes its name back from rivals before it gives up. */
 const takeoversMax = 3
 
-/** Somebody announces itself under this node's name. */
+/** Handles another process's announcement under this node's name, by checking whether that process still runs. */
 export const onRival = (turn: Turn, other: MemberRecord): void => {
   const { nowMillis, state } = turn
   if (other.address === state.self.address) return outlive(turn, other)
-  const { checked } = state
-  const isQuiet =
+  const { checked } = state.identity
+  const wasJustChecked =
     checked !== undefined && nowMillis < checked.untilMillis && compareProcesses(checked.process, other) === 0
-  if (state.check !== undefined || isQuiet) return
+  if (state.identity.check !== undefined || wasJustChecked) return
   const timeoutMillis = 3 * state.options.probeTimeoutMillis
   const seq = nextSeq(state)
-  state.checked = { process: other, untilMillis: nowMillis + quietMillis }
-  state.check = { other, seq, endsAtMillis: nowMillis + timeoutMillis }
-  state.due.check = state.check.endsAtMillis
+  state.identity.checked = { process: other, untilMillis: nowMillis + quietMillis }
+  state.identity.check = { other, seq, endsAtMillis: nowMillis + timeoutMillis }
+  state.due.check = state.identity.check.endsAtMillis
   const target = { id: other.id, generation: other.generation, instanceHash: instanceHash(other.instance) }
   turn.effects.push({ _tag: "StreamPing", seq, address: other.address, target, timeoutMillis })
 }
 
-/** The check is over, by an answer or by silence. */
+/** Ends the identity check. `answered` is true if the other process has responded. */
 export const onChecked = (turn: Turn, answered: boolean): void => {
   const { state } = turn
-  const { check } = state
+  const { check } = state.identity
   if (check === undefined) return
-  state.check = undefined
+  state.identity.check = undefined
   state.due.check = Infinity
   if (answered) return conflict(turn, check.other)
   outlive(turn, check.other)
   releaseHeld(turn)
 }
 
-/** A past process is known at this generation or a later one: take one above it. */
+/** Takes a generation above that of an earlier process of this node, unless the current generation is already higher. */
 export const outlive = (turn: Turn, past: MemberProcess): void => {
   if (past.generation >= turn.state.self.generation) demandGeneration(turn, past.generation + 1)
 }
@@ -78,7 +78,8 @@ const conflict = (turn: Turn, other: MemberRecord): void => {
   }
 }
 
-const mayTakeOver = ({ nowMillis, state: { takeovers } }: Turn): boolean => {
+const mayTakeOver = ({ nowMillis, state }: Turn): boolean => {
+  const { takeovers } = state.identity
   while (takeovers[0] !== undefined && nowMillis - takeovers[0] >= quietMillis) takeovers.shift()
   if (takeovers.length >= takeoversMax) return false
   takeovers.push(nowMillis)

@@ -3,13 +3,58 @@ import { adjustAwareness } from "../health/awareness.ts"
 import { allowed } from "../rateWindow.ts"
 import { emit, type Source, type Turn } from "../swimState.ts"
 import { compareProcesses } from "../table/memberKey.ts"
-import type { MemberFact } from "../table/memberRecord.ts"
-/** Facts about this node itself. */
+import type { MemberFact, MemberRecord } from "../table/memberRecord.ts"
 import { announceAbove, demandGeneration } from "./announce.ts"
 import { onRival, outlive } from "./identity.ts"
-import { selfRowFor } from "./selfTable.ts"
+/**
+ * How this node reacts to a fact about itself: it refutes a false claim about this process, corrects a fact about an
+ * earlier process, or detects a rival.
+ */
 
-/** Does what the self table says; nothing while leaving or without a name. */
+/**
+ * What to do about a fact:
+ *
+ * - `answer`: send this node's record to the sender.
+ * - `refute`: announce an incarnation above the accused one.
+ * - `renew`: take a new generation, because no incarnation outranks a departure.
+ * - `outlive`: take a generation above that of a process with this name that has ended.
+ * - `rival`: check another process that has announced itself under this name.
+ */
+export type SelfRow = "nothing" | "answer" | "refute" | "renew" | "outlive" | "rival"
+
+/** The row for a fact about this node, which is not leaving. */
+export const selfRowFor = (self: MemberRecord, fact: MemberFact): SelfRow => {
+  const process = compareProcesses(fact, self)
+  if (process < 0) return fact.kind === "alive" && fact.generation === self.generation ? "rival" : "answer"
+  if (process > 0) return fromAnother(fact)
+  switch (fact.kind) {
+    case "left":
+      return "renew"
+    case "alive":
+      return fact.incarnation > self.incarnation ? "refute" : "nothing"
+    case "suspect":
+    case "dead":
+      return fact.incarnation < self.incarnation ? "answer" : "refute"
+  }
+}
+
+/**
+ * The row for a fact about a process that outranks this one. A suspicion needs no reaction, because either a refutation
+ * or a death will follow it.
+ */
+const fromAnother = (fact: MemberFact): SelfRow => {
+  switch (fact.kind) {
+    case "alive":
+      return "rival"
+    case "suspect":
+      return "nothing"
+    case "dead":
+    case "left":
+      return "outlive"
+  }
+}
+
+/** Reacts to a fact about this node. A node that is leaving, has left or has lost its name ignores the fact. */
 export const aboutSelf = (turn: Turn, fact: MemberFact, source: Source): void => {
   const { state } = turn
   if (state.phase === "joining") return beforeAdmission(turn, fact)
@@ -32,7 +77,7 @@ export const aboutSelf = (turn: Turn, fact: MemberFact, source: Source): void =>
   }
 }
 
-/** Nothing is answered before it is certain that the name is free. */
+/** A joining node sends no response until it knows that its name is free. */
 const beforeAdmission = (turn: Turn, fact: MemberFact): void => {
   if (compareProcesses(fact, turn.state.self) === 0) {
     if (fact.kind !== "alive") announceAbove(turn, fact.incarnation)
@@ -47,9 +92,9 @@ const refuted = (turn: Turn, fact: MemberFact, source: Source): void => {
   sendFact(turn, source)
 }
 
-/** Whoever repeats old news is told the newest, once a second. */
+/** Sends this node's record to the sender of an outdated fact, at most once a second. */
 const answer = (turn: Turn, source: Source): void => {
-  if (allowed(turn.state.introductionWindow, source.from, 1, turn.nowMillis)) sendFact(turn, source)
+  if (allowed(turn.state.dissemination.introductionWindow, source.from, 1, turn.nowMillis)) sendFact(turn, source)
 }
 
 const sendFact = (turn: Turn, { address, from, via }: Source): void => {

@@ -3,8 +3,9 @@ import type { JoinFailure } from "../changes.ts"
 import { announceGeneration, announce } from "../identity/announce.ts"
 import { firstDue, syncSoon } from "../schedule.ts"
 import { restartSuspicion } from "../suspicion/suspicion.ts"
-import { emit, type Exchange, type Turn } from "../swimState.ts"
+import { emit, type Turn } from "../swimState.ts"
 import { dropExchanges, openSync, pushBack } from "../sync/exchanges.ts"
+import type { Exchange } from "../sync/syncState.ts"
 import { decisiveFailure, type SeedFailure } from "./seedFailure.ts"
 
 /** Contacts the seeds. A node that has left, or lost its name, comes back as a new process. */
@@ -12,28 +13,29 @@ export const join = (turn: Turn, seeds: ReadonlyArray<string>): void => {
   const { state } = turn
   if (state.phase === "leaving") return failJoin(turn, "no_answer", "this node is leaving")
   if (state.phase === "left" || state.phase === "superseded") {
-    if (!revive(turn)) return failJoin(turn, "refused", "no generation is left above this one: use another id")
+    if (!restartAfterLeaving(turn))
+      return failJoin(turn, "refused", "no generation is left above this one: use another id")
   } else if (state.phase === "member" && state.table.present === 1) state.phase = "joining"
-  // What an earlier join was told about this name is no answer to this one.
-  state.checked = undefined
-  state.seeds = seeds
-  state.joinAnswered = false
-  state.joinFailure = undefined
+  // A rival that an earlier join has checked may have started or stopped since, so it must be checked again.
+  state.identity.checked = undefined
+  state.joining.seeds = seeds
+  state.joining.isAnswered = false
+  state.joining.failure = undefined
   const opened = seeds.filter((seed) => openSync(turn, seed, "join"))
   if (opened.length === 0) failJoin(turn, "no_answer", seeds.length === 0 ? "no seeds" : "too many exchanges are open")
 }
 
 /**
- * Back as a new process; false when there is no later generation. What ran when this one went away ran on without it
- * and says nothing now.
+ * Makes this node a new process, and returns false if no later generation exists. Its probes, relays and suspicions
+ * were not served while it was gone, so they are dropped or restarted.
  */
-const revive = (turn: Turn): boolean => {
+const restartAfterLeaving = (turn: Turn): boolean => {
   const { nowMillis, random, state } = turn
   if (!announceGeneration(turn, state.self.generation + 1)) return false
   state.phase = "joining"
-  state.leaveTold = false
-  state.round = undefined
-  state.relays.clear()
+  state.leaving.isGossiped = false
+  state.probing.round = undefined
+  state.probing.relays.clear()
   Object.assign(state.due, firstDue(state.options, nowMillis, random))
   for (const { suspicion } of state.table.suspicions) {
     if (suspicion === undefined) continue
@@ -43,32 +45,32 @@ const revive = (turn: Turn): boolean => {
   return true
 }
 
-/** A seed has answered a join in full: close the exchange, now or when it is certain that the name is free. */
+/** Completes a join that a seed has responded to. If an identity check is running, the join waits for its result. */
 export const onJoinAnswered = (turn: Turn, id: number, exchange: Exchange): void => {
   const { state } = turn
-  if (state.phase === "joining" && state.check !== undefined) {
-    state.heldExchanges.push(id)
+  if (state.phase === "joining" && state.identity.check !== undefined) {
+    state.joining.heldExchanges.push(id)
     return
   }
   admit(turn, exchange.address)
   pushBack(turn, id, exchange, [])
 }
 
-/** The name is free: go on with what waited for that. */
+/** Completes the joins that waited for the identity check, which has found the name free. */
 export const releaseHeld = (turn: Turn): void => {
   const { state } = turn
-  for (const id of state.heldExchanges.splice(0)) {
-    const exchange = state.exchanges.get(id)
+  for (const id of state.joining.heldExchanges.splice(0)) {
+    const exchange = state.sync.exchanges.get(id)
     if (exchange !== undefined) onJoinAnswered(turn, id, exchange)
   }
 }
 
-/** A seed did not let this node in. The join fails with the last seed, and a node without a cluster is a cluster of one. */
+/** Records that a seed did not admit this node. The join fails once all its seeds have failed. */
 export const onJoinUnanswered = (turn: Turn, failure: SeedFailure): void => {
   const { state } = turn
-  if (state.joinAnswered) return
-  const { detail, isRefused, refusal } = (state.joinFailure = decisiveFailure(state.joinFailure, failure))
-  if ([...state.exchanges.values()].some((exchange) => exchange.reason === "join")) return
+  if (state.joining.isAnswered) return
+  const { detail, isRefused, refusal } = (state.joining.failure = decisiveFailure(state.joining.failure, failure))
+  if ([...state.sync.exchanges.values()].some((exchange) => exchange.reason === "join")) return
   failJoin(turn, isRefused ? "refused" : "no_answer", detail, refusal)
 }
 
@@ -88,7 +90,7 @@ const admit = (turn: Turn, through: string): void => {
     state.phase = "member"
     syncSoon(turn)
   }
-  state.joinAnswered = true
+  state.joining.isAnswered = true
   announce(turn)
   emit(turn, { _tag: "JoinSucceeded", through })
 }

@@ -8,58 +8,62 @@ import { merge } from "../merging/merge.ts"
 import { emit, type Turn } from "../swimState.ts"
 import { dropExchanges } from "../sync/exchanges.ts"
 import type { Departure } from "../table/memberRecord.ts"
-import { pickAlive, shownAs, slotOf } from "../table/memberTable.ts"
+import { pickAlive, reportedAs, slotOf } from "../table/memberTable.ts"
 
-/** Members that are told at once, before the first tick. */
-const toldAtOnce = 3
+/** How many members are sent the departure immediately, before the first gossip tick. */
+const directRecipients = 3
 
-/** Looks whether the goodbye is told, this often, in ms. */
-const lookMillis = 50
+/** How often the node checks whether its departure is still queued. */
+const pollMillis = 50
 
-/** Leaves the cluster; nothing is refuted from here on. */
+/** Starts to leave the cluster. From now on, this node refutes no accusation. */
 export const leave = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   if (state.phase !== "member" && state.phase !== "joining") return
   const { generation, id, incarnation, instance } = state.self
-  const goodbye: Departure = { kind: "left", id, generation, instance, incarnation, by: id }
+  const departure: Departure = { kind: "left", id, generation, instance, incarnation, by: id }
   state.phase = "leaving"
-  state.round = undefined
-  state.check = undefined
+  state.probing.round = undefined
+  state.identity.check = undefined
   state.due.check = Infinity
-  const isJoining = !state.joinAnswered && [...state.exchanges.values()].some(({ reason }) => reason === "join")
+  const isJoining =
+    !state.joining.isAnswered && [...state.sync.exchanges.values()].some(({ reason }) => reason === "join")
   dropExchanges(state)
   if (isJoining) emit(turn, { _tag: "JoinFailed", reason: "no_answer", detail: "this node is leaving" })
-  state.leaveTold = false
-  state.leaveEndsAtMillis = nowMillis + state.options.leaveTimeoutMillis
-  state.due.leave = nowMillis + lookMillis
+  state.leaving.isGossiped = false
+  state.leaving.endsAtMillis = nowMillis + state.options.leaveTimeoutMillis
+  state.due.leave = nowMillis + pollMillis
   if (state.table.present === 1) return
-  spread(turn, goodbye)
-  for (const to of pickAlive(state, toldAtOnce, random)) send(turn, to, gossip, goodbye)
+  spread(turn, departure)
+  for (const to of pickAlive(state, directRecipients, random)) send(turn, to, gossip, departure)
 }
 
-/** The goodbye has been told often enough, or long enough; then it needs a moment to travel on. */
+/**
+ * Waits until the departure has been sent often enough, or the leave times out. Then waits `leavePropagateMillis` for
+ * the news to spread, and reports `Departed`.
+ */
 export const onLeaveDue = (turn: Turn): void => {
   const { nowMillis, state } = turn
-  const isTold = state.table.present === 1 || nowMillis >= state.leaveEndsAtMillis
-  if (state.leaveTold) {
+  const isOver = state.table.present === 1 || nowMillis >= state.leaving.endsAtMillis
+  if (state.leaving.isGossiped) {
     state.phase = "left"
     state.due.leave = Infinity
     return emit(turn, { _tag: "Departed" })
   }
-  if (!isTold && isQueued(state.queue, state.self.id)) {
-    state.due.leave = Math.min(nowMillis + lookMillis, state.leaveEndsAtMillis)
+  if (!isOver && isQueued(state.dissemination.queue, state.self.id)) {
+    state.due.leave = Math.min(nowMillis + pollMillis, state.leaving.endsAtMillis)
     return
   }
-  state.leaveTold = true
+  state.leaving.isGossiped = true
   state.due.leave = nowMillis + (state.table.present === 1 ? 0 : state.options.leavePropagateMillis)
 }
 
-/** Declares a dead member left, in its name; if it lives after all it comes back as a new generation. */
+/** Declares that a dead member has left. If the member is in fact alive, it comes back with a new generation. */
 export const forceLeave = (turn: Turn, id: string): void => {
   const { self, table } = turn.state
   const slot = slotOf(table, id)
   const fact = slot === undefined ? undefined : table.troubles.get(slot)?.fact
-  if (slot === undefined || fact === undefined || shownAs(table, slot) !== "dead") return
+  if (slot === undefined || fact === undefined || reportedAs(table, slot) !== "dead") return
   const { generation, incarnation, instance } = fact
   merge(
     turn,

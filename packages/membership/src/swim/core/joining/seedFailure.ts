@@ -15,12 +15,12 @@ export const seedIsLeaving = "not_a_member"
 /** The code of a seed that is this node, under another address. */
 const seedIsSelf = "own"
 
-/** Codes that say nothing against this node. */
-const passing: ReadonlySet<string> = new Set([seedIsLeaving, seedIsSelf, "busy", "duplicate", "stale"])
+/** These codes describe the seed or the attempt, and do not mean that this node is unwelcome. */
+const notRefusals: ReadonlySet<string> = new Set([seedIsLeaving, seedIsSelf, "busy", "duplicate", "stale"])
 
 /** A failure counts as a refusal only if the same request would be refused again. */
 export const seedFailure = (detail: string, refusal?: string, refused = refusal !== undefined): SeedFailure => {
-  const isRefused = refused && !passing.has(refusal ?? "")
+  const isRefused = refused && !notRefusals.has(refusal ?? "")
   return { isRefused, isCurable: !isRefused && refusal !== seedIsSelf, detail, refusal }
 }
 
@@ -42,8 +42,8 @@ export const failureOf = ({ detail, isCurable, refusal, refused }: SyncFailure):
 const weightOf = ({ isRefused, refusal }: SeedFailure): number => (refusal === seedIsLeaving ? 2 : Number(isRefused))
 
 /**
- * The failure that speaks for both. A leaving seed shows that this node is configured correctly, so it outweighs a
- * refusal.
+ * The failure to report if two seeds have failed. A leaving seed shows that this node is configured correctly, so it
+ * outweighs a refusal.
  */
 export const decisiveFailure = (earlier: SeedFailure | undefined, later: SeedFailure): SeedFailure => ({
   ...(earlier !== undefined && weightOf(earlier) > weightOf(later) ? earlier : later),

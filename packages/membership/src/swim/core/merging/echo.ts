@@ -5,13 +5,16 @@ import type { Source, Turn } from "../swimState.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 import { recordAt, slotOf } from "../table/memberTable.ts"
 
-/** Sends the held fact to the subject and, for `both`, to a sender that is not the subject; once a second per subject. */
+/**
+ * Sends the stored fact to the member that it is about, and for `both` also to the sender. Each member is the subject
+ * of at most one echo a second.
+ */
 export const echo = (turn: Turn, fact: MemberFact, whom: "both" | "subject", source: Source): void => {
   const { state } = turn
   const slot = slotOf(state.table, fact.id)
   const held = slot === undefined ? undefined : (state.table.troubles.get(slot)?.fact ?? state.table.records[slot])
   if (slot === undefined || held === undefined || source.via === "self") return
-  if (!allowed(state.echoWindow, fact.id, 1, turn.nowMillis)) {
+  if (!allowed(state.dissemination.echoWindow, fact.id, 1, turn.nowMillis)) {
     state.counters.echoesSuppressed += 1
     return
   }

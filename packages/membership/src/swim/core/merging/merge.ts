@@ -21,7 +21,7 @@ import { spread } from "../dissemination/outbox.ts"
 import { isOldNews } from "../health/stall.ts"
 import { aboutSelf } from "../identity/refute.ts"
 import { acceptsVerdictAt, confirmSuspicion, startSuspicion, type Suspicion } from "../suspicion/suspicion.ts"
-import { emit, type Source, type SwimState, type Trouble, type Turn } from "../swimState.ts"
+import { emit, type Source, type SwimState, type Turn } from "../swimState.ts"
 import { hasRoomFor, refusal } from "../table/eligibility.ts"
 import { compareKeys, compareProcesses, isPresent, type MemberStanding } from "../table/memberKey.ts"
 import {
@@ -31,24 +31,24 @@ import {
   type MemberRecord,
   sameAttributes
 } from "../table/memberRecord.ts"
-import { putRecord, putTrouble, recordAt, shownAs, slotOf } from "../table/memberTable.ts"
+import { putRecord, putTrouble, recordAt, reportedAs, slotOf, type Trouble } from "../table/memberTable.ts"
 import { boundTombstones } from "../table/tombstones.ts"
 import { echo } from "./echo.ts"
 import { type Row, rowFor, rows } from "./stateTable.ts"
 
 /** Merges one fact into the view. */
-export const merge = (turn: Turn, told: MemberFact, source: Source): void => {
+export const merge = (turn: Turn, fact: MemberFact, source: Source): void => {
   const { nowMillis, state } = turn
-  if (told.id === state.self.id) return aboutSelf(turn, told, source)
-  if (told.kind !== "dead" || source.via === "self" || !canRefute(state, told.id)) return apply(turn, told, source)
-  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(turn, { ...told, kind: "suspect" }, source)
-  weighVerdict(turn, told, source)
+  if (fact.id === state.self.id) return aboutSelf(turn, fact, source)
+  if (fact.kind !== "dead" || source.via === "self" || !canRefute(state, fact.id)) return apply(turn, fact, source)
+  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(turn, { ...fact, kind: "suspect" }, source)
+  weighVerdict(turn, fact, source)
 }
 
-/** A process that is known only by rumour has no suspicion that could expire. */
+/** Only an alive or suspect member gets time to refute. A rumoured process has no suspicion that could expire. */
 const canRefute = (state: SwimState, id: string): boolean => {
   const slot = slotOf(state.table, id)
-  return slot !== undefined && isPresent(shownAs(state.table, slot))
+  return slot !== undefined && isPresent(reportedAs(state.table, slot))
 }
 
 /** The running suspicion of exactly the accused incarnation. */
@@ -82,11 +82,11 @@ const apply = (turn: Turn, fact: MemberFact, source: Source): void => {
   const row = rowFor(record, trouble, fact, source.from === fact.id)
   if (row === rows.isConfirmed) return confirm(turn, fact, trouble?.suspicion, source)
   if (row === rows.nothingNew) return noteViolation(turn.state, fact, record)
-  if (isAccepted(turn, fact, slot, row)) follow(turn, fact, row, source)
+  if (isAccepted(turn, fact, slot, row)) followRow(turn, fact, row, source)
 }
 
-const follow = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
-  if (row.take !== "nothing") takeUp(turn, fact, row, source)
+const followRow = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
+  if (row.take !== "nothing") store(turn, fact, row, source)
   if (row.spread && source.isCommon !== true) spread(turn, fact)
   if (row.echo !== "nobody") echo(turn, fact, row.echo, source)
   if (row.take === "rumour" || row.take === "doubt") boundTombstones(turn)
@@ -105,29 +105,29 @@ const isAccepted = ({ state }: Turn, fact: MemberFact, slot: number | undefined,
   return false
 }
 
-/** What a push/pull repeats is nobody's independent word. */
+/** Counts a confirmation. A push/pull only repeats a stored suspicion, so it confirms nothing. */
 const confirm = (turn: Turn, fact: MemberFact, suspicion: Suspicion | undefined, { via }: Source): void => {
   if (via === "sync" || suspicion === undefined || !("by" in fact)) return
   if (!confirmSuspicion(suspicion, fact.by)) return
   const { due } = turn.state
-  // Late confirmations end it now: a deadline in the past would look as if this process had stood still.
+  // A late confirmation ends the suspicion now. A deadline in the past would look like a stall of this process.
   suspicion.deadlineMillis = Math.max(turn.nowMillis, suspicion.deadlineMillis)
   due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
   spread(turn, fact)
 }
 
-/** One process said two things at one incarnation. */
+/** Counts a protocol violation if a process has announced different attributes at one incarnation. */
 const noteViolation = ({ counters }: SwimState, fact: MemberFact, record: MemberRecord | undefined): void => {
   if (record === undefined || fact.kind !== "alive" || compareKeys(fact, record) !== 0) return
   if (!sameAttributes(fact, record)) counters.protocolViolations += 1
 }
 
-const takeUp = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
+const store = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
   const { due, table } = turn.state
   const known = slotOf(table, fact.id)
-  const before = known === undefined ? undefined : shownAs(table, known)
+  const before = known === undefined ? undefined : reportedAs(table, known)
   const recordBefore = known === undefined ? undefined : table.records[known]
-  const slot = fact.kind === "alive" ? takeRecord(turn, fact, row) : takeDoubt(turn, fact, row, source)
+  const slot = fact.kind === "alive" ? storeRecord(turn, fact, row) : storeTrouble(turn, fact, row, source)
   const suspicion = table.troubles.get(slot)?.suspicion
   if (suspicion !== undefined) due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
   const isUpdated =
@@ -136,27 +136,27 @@ const takeUp = (turn: Turn, fact: MemberFact, row: Row, source: Source): void =>
   report(turn, slot, { fact, changes, previous: before })
 }
 
-/** Tells the application, each change from where the one before ended. */
+/** Reports the changes to the application. The `previous` standing of each is the `current` one of the change before. */
 const report = (
   turn: Turn,
   slot: number,
-  told: {
+  news: {
     readonly fact: MemberFact
     readonly changes: ReadonlyArray<ChangeName>
     readonly previous: MemberStanding | undefined
   }
 ): void => {
   const { table } = turn.state
-  let { previous } = told
-  for (const change of told.changes) {
+  let { previous } = news
+  for (const change of news.changes) {
     const current: MemberStanding | undefined = standingAfter[change] ?? previous
     emit(turn, {
       _tag: "MemberChanged",
       change,
-      id: told.fact.id,
+      id: news.fact.id,
       previous,
       current,
-      fact: change === "Suspected" ? (table.troubles.get(slot)?.fact ?? told.fact) : told.fact,
+      fact: change === "Suspected" ? (table.troubles.get(slot)?.fact ?? news.fact) : news.fact,
       record: recordAt(table, slot),
       atMillis: turn.nowMillis
     })
@@ -173,30 +173,30 @@ const standingAfter: Readonly<Partial<Record<ChangeName, MemberStanding>>> = {
   Left: "left"
 }
 
-const takeRecord = (turn: Turn, record: MemberRecord, row: Row): number => {
+const storeRecord = (turn: Turn, record: MemberRecord, row: Row): number => {
   const { table } = turn.state
   const slot = slotOf(table, record.id)
   const trouble = slot === undefined || row.take === "alive" ? undefined : table.troubles.get(slot)
   if (trouble === undefined || row.take === "record") return putRecord(table, record, trouble)
   const suspicion = suspect(turn, trouble.fact, table.present + 1)
-  return putRecord(table, record, { ...trouble, hidden: false, shown: undefined, suspicion })
+  return putRecord(table, record, { ...trouble, isRumour: false, lastReported: undefined, suspicion })
 }
 
-const takeDoubt = (turn: Turn, fact: Accusation | Departure, row: Row, source: Source): number => {
+const storeTrouble = (turn: Turn, fact: Accusation | Departure, row: Row, source: Source): number => {
   const { nowMillis, state } = turn
   const known = slotOf(state.table, fact.id)
-  const standing = known === undefined ? undefined : shownAs(state.table, known)
-  const hidden = row.take === "rumour" || (known !== undefined && standing === undefined)
+  const standing = known === undefined ? undefined : reportedAs(state.table, known)
+  const isRumour = row.take === "rumour" || (known !== undefined && standing === undefined)
   return putTrouble(state.table, fact.id, (slot): Trouble => ({
     slot,
     fact,
-    hidden,
-    shown: hidden && (standing === "dead" || standing === "left") ? standing : undefined,
+    isRumour,
+    lastReported: isRumour && (standing === "dead" || standing === "left") ? standing : undefined,
     sinceMillis: nowMillis - source.ageMillis,
-    suspicion: hidden || fact.kind !== "suspect" ? undefined : suspect(turn, fact, state.table.present)
+    suspicion: isRumour || fact.kind !== "suspect" ? undefined : suspect(turn, fact, state.table.present)
   }))
 }
 
-/** `n` counts the member itself, also when it was hidden so far. */
+/** `n` includes the suspected member, even if it was only rumoured until now. */
 const suspect = ({ nowMillis, state }: Turn, fact: Accusation | Departure, n: number): Suspicion =>
   startSuspicion(state.options, n, fact.by, nowMillis)

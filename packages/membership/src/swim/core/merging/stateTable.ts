@@ -1,3 +1,6 @@
+import type { ChangeName } from "../changes.ts"
+import { compareKeys, compareProcesses, type MemberKey } from "../table/memberKey.ts"
+import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/memberRecord.ts"
 /**
  * How a fact about another member changes this node's view of it: one named row per case, and one branch per row.
  *
@@ -5,36 +8,33 @@
  * it is accepted. Below it, this node responds with what it knows (an echo), which is how a returning member learns
  * what it must refute.
  */
-import type { ChangeName } from "../changes.ts"
-import type { Trouble } from "../swimState.ts"
-import { compareKeys, compareProcesses, type MemberKey } from "../table/memberKey.ts"
-import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/memberRecord.ts"
+import type { Trouble } from "../table/memberTable.ts"
 
-/** What a row takes over from the fact. */
+/** What a row stores in the table. */
 type Take =
-  /** Nothing: the view stays. */
+  /** Stores nothing. */
   | "nothing"
-  /** The member is alive by this announcement. */
+  /** Stores the announcement, and removes the member's trouble. */
   | "alive"
-  /** The announcement fills or renews the record; what is held against the member stays. */
+  /** Stores the announcement, and keeps the member's trouble. */
   | "record"
-  /** As `record`, and what was rumour about the member is shown from now on. */
+  /** Like `record`, but the trouble is no longer a rumour, so it is reported from now on. */
   | "reveal"
-  /** The doubt, verdict or goodbye is held against the member. */
+  /** Stores the suspicion, death or departure as the member's trouble. */
   | "doubt"
-  /** As `doubt`, hidden from the application until the process announces itself. */
+  /** Like `doubt`, but as a rumour, which is not reported to the application. */
   | "rumour"
-  /** One more accuser of a running suspicion, if it is a new one. */
+  /** Counts the accuser as a confirmation of the running suspicion, unless it was counted before. */
   | "confirmation"
 
 /** Consequences of a fact. */
 export interface Row {
   readonly take: Take
-  /** Tell it on, with a fresh count of transmits. */
+  /** Whether to gossip the fact, with a fresh count of transmits. */
   readonly spread: boolean
-  /** Who is sent what this node holds: the sender and the subject, or the subject alone. */
+  /** Who is sent this node's newer fact. The subject is the member that the fact is about; `both` adds the sender. */
   readonly echo: "nobody" | "both" | "subject"
-  /** `Updated` among several, or with `take: "record"`, only when the announcements differ. */
+  /** The changes to report. `Updated` is reported only if the announcement's attributes have changed. */
   readonly changes: ReadonlyArray<ChangeName>
 }
 
@@ -44,12 +44,12 @@ const row = (
   more: Partial<Pick<Row, "spread" | "echo">> = {}
 ): Row => ({ take, spread: take !== "nothing", echo: "nobody", changes, ...more })
 
-/** The rows by what they mean; "higher" is by incarnation, "newer" by process. */
+/** The rows, each named after what happens to the member. */
 export const rows = {
   joins: row("alive", ["Joined"]),
   rumour: row("rumour"),
-  ghostFilled: row("record", [], { echo: "subject" }),
-  ghostRevealed: row("reveal", ["Joined", "Suspected"], { echo: "subject" }),
+  deadRecordFilled: row("record", [], { echo: "subject" }),
+  joinRevealed: row("reveal", ["Joined", "Suspected"], { echo: "subject" }),
   announcesChange: row("alive", ["Updated"]),
   restarts: row("alive", ["Restarted"]),
   recovers: row("alive", ["Recovered", "Updated"]),
@@ -71,7 +71,7 @@ export const rows = {
   echoedToSubject: row("nothing", [], { echo: "subject" })
 } satisfies Readonly<Record<string, Row>>
 
-/** The row for a fact; `fromSubject` when the subject itself sent it. */
+/** The row for a fact. `fromSubject` is true if the member that the fact is about has sent it. */
 export const rowFor = (
   record: MemberRecord | undefined,
   trouble: Trouble | undefined,
@@ -82,12 +82,12 @@ export const rowFor = (
   if (known === undefined) return fact.kind === "alive" ? rows.joins : rows.rumour
   if (fact.kind === "alive") return announced(known, trouble, { fact, record, fromSubject })
   if (known.kind === "left") return afterLeft(known, fact, fromSubject)
-  if (trouble?.hidden === true) return aboutRumoured(known, trouble.shown, fact)
+  if (trouble?.isRumour === true) return aboutRumoured(known, trouble.lastReported, fact)
   if (fact.kind === "left") return compareProcesses(fact, known) < 0 ? rows.echoed : rows.leaves
   return accused(known, fact.kind, compareAccused(fact, known), compareProcesses(fact, known) > 0)
 }
 
-/** A doubt or verdict about a member that is shown; `order` is that of `compareAccused`. */
+/** The row for an accusation of a reported member. `order` is the result of `compareAccused`. */
 const accused = (known: MemberKey, kind: Accusation["kind"], order: number, isNewProcess: boolean): Row => {
   if (order < 0) return rows.echoed
   switch (known.kind) {
@@ -105,24 +105,24 @@ const accused = (known: MemberKey, kind: Accusation["kind"], order: number, isNe
   }
 }
 
-/** An announcement about a member that something is known about. */
+/** The row for an announcement of a member that is in the table. */
 const announced = (
   known: MemberKey,
   trouble: Trouble | undefined,
-  told: {
+  news: {
     readonly fact: MemberRecord
     readonly record: MemberRecord | undefined
     readonly fromSubject: boolean
   }
 ): Row => {
-  const { fact, record } = told
+  const { fact, record } = news
   if (compareKeys(fact, known) > 0) return announcedNewer(known, trouble, fact, record)
-  if (trouble?.hidden === true && known.kind === "suspect") {
+  if (trouble?.isRumour === true && known.kind === "suspect") {
     if (!fills(fact, known, record)) return rows.echoedToSubject
-    if (trouble.shown !== "dead") return rows.ghostRevealed
+    if (trouble.lastReported !== "dead") return rows.joinRevealed
     return isReplaced(record, fact) ? rows.restartRevealed : rows.recoveryRevealed
   }
-  return announcedAgain(known, told)
+  return announcedAgain(known, news)
 }
 
 const announcedNewer = (
@@ -131,13 +131,13 @@ const announcedNewer = (
   fact: MemberRecord,
   record: MemberRecord | undefined
 ): Row => {
-  if (trouble?.hidden === true && trouble.shown === undefined) return rows.joins
-  if (known.kind === "left" || trouble?.shown === "left") return rows.rejoins
+  if (trouble?.isRumour === true && trouble.lastReported === undefined) return rows.joins
+  if (known.kind === "left" || trouble?.lastReported === "left") return rows.rejoins
   if (isReplaced(record, fact)) return rows.restarts
   return known.kind === "alive" ? rows.announcesChange : rows.recovers
 }
 
-/** Not above the known key: at most it fills in what only rumour has told. */
+/** The row for an announcement whose key is not above the known key. At most, it supplies a missing or newer record. */
 const announcedAgain = (known: MemberKey, { fact, fromSubject, record }: Parameters<typeof announced>[2]): Row => {
   const unlessFromSubject = fromSubject ? rows.echoedToSubject : rows.nothingNew
   switch (known.kind) {
@@ -147,7 +147,7 @@ const announcedAgain = (known: MemberKey, { fact, fromSubject, record }: Paramet
       if (!fills(fact, known, record)) return unlessFromSubject
       return isReplaced(record, known) ? rows.restartIsNamed : rows.recordCatchesUp
     case "dead":
-      return fills(fact, known, record) ? rows.ghostFilled : rows.echoedToSubject
+      return fills(fact, known, record) ? rows.deadRecordFilled : rows.echoedToSubject
     case "left":
       return unlessFromSubject
   }
@@ -156,20 +156,23 @@ const announcedAgain = (known: MemberKey, { fact, fromSubject, record }: Paramet
 const fills = (fact: MemberRecord, known: MemberKey, record: MemberRecord | undefined): boolean =>
   compareProcesses(fact, known) === 0 && (record === undefined || compareKeys(fact, record) > 0)
 
-/** A doubt, verdict or goodbye about a process that said goodbye, or about a newer one that only rumour names so far. */
+/** The row for an accusation or departure, if the known process has left. Only a newer process changes anything. */
 const afterLeft = (known: MemberKey, fact: Accusation | Departure, fromSubject: boolean): Row => {
   if (compareProcesses(fact, known) > 0) return fact.kind === "left" ? rows.leavesAgain : rows.rumour
   return fromSubject ? rows.echoedToSubject : rows.nothingNew
 }
 
-/** About a process that only rumour names; the end of a dead one's next process is that member's end again. */
-const aboutRumoured = (known: MemberKey, shown: Trouble["shown"], fact: Accusation | Departure): Row => {
+/**
+ * The row for an accusation or departure, if the known process is only rumoured. If the member is reported as dead and
+ * its next process dies or leaves too, that fact is no longer a rumour.
+ */
+const aboutRumoured = (known: MemberKey, lastReported: Trouble["lastReported"], fact: Accusation | Departure): Row => {
   if (compareKeys(fact, known) <= 0) {
     return compareAccused(fact, known) < 0 ? rows.echoed : rows.nothingNew
   }
-  if (shown === undefined || fact.kind === "suspect") return rows.rumour
-  if (fact.kind === "left") return shown === "dead" ? rows.leaves : rows.leavesAgain
-  return shown === "dead" ? rows.diesAgain : rows.rumour
+  if (lastReported === undefined || fact.kind === "suspect") return rows.rumour
+  if (fact.kind === "left") return lastReported === "dead" ? rows.leaves : rows.leavesAgain
+  return lastReported === "dead" ? rows.diesAgain : rows.rumour
 }
 
 /**
@@ -180,8 +183,8 @@ const isReplaced = (record: MemberRecord | undefined, known: MemberKey): boolean
   record !== undefined && record.instance !== known.instance && compareProcesses(record, known) < 0
 
 /**
- * By process, then incarnation: whether an accusation is about the known incarnation (0), a later (> 0) or an earlier
- * one.
+ * Whether an accusation is about the known incarnation (0), a later one (positive) or an earlier one (negative). It
+ * compares processes first, and ignores the kind of the facts.
  */
 const compareAccused = (fact: MemberKey, known: MemberKey): number => {
   const process = compareProcesses(fact, known)

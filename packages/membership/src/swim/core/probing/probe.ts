@@ -12,31 +12,32 @@ import { noteOutcome } from "../health/isolation.ts"
 import { merge } from "../merging/merge.ts"
 import { type Ack, instanceHash, type Nack, type NotMe, type PingTarget } from "../messages.ts"
 import { onBeat } from "../schedule.ts"
-import { emit, nextSeq, type ProbeRound, type SwimState, type Turn } from "../swimState.ts"
+import { emit, nextSeq, type SwimState, type Turn } from "../swimState.ts"
 import { compareViews } from "../sync/comparison.ts"
 import { compareProcesses, isPresent } from "../table/memberKey.ts"
 import { capability, type Evidence, type MemberRecord } from "../table/memberRecord.ts"
-import { pickAlive, recordAt, shownAs } from "../table/memberTable.ts"
+import { pickAlive, recordAt, reportedAs } from "../table/memberTable.ts"
 import { nextInOrder } from "./probeOrder.ts"
+import type { ProbeRound } from "./probingState.ts"
 
-/** Rounds in a row with an answer by stream only, after which packets are taken to be blocked: one lost ping is no news. */
+/** After this many consecutive rounds with an ack only over a stream, UDP counts as blocked. One lost ping is normal. */
 const streamOnlyRounds = 3
 
 /** How often a blocked member is reported, in ms. */
 const blockedReportMillis = 60_000
 
-/** Least time left for the way back of a helper's report, in ms; a twentieth of the period where that is more. */
+/** The minimum time that is reserved for a helper's response to arrive. A long round reserves 5% of its duration. */
 const slackMillisMin = 20
 
-/** Starts a round, asks helpers, or passes the verdict, whatever is due. */
+/** Advances the probe: starts a round, asks the helpers, or ends the round as failed. */
 export const onProbeDue = (turn: Turn): void => {
-  const { round } = turn.state
-  if (round === undefined) start(turn)
+  const { round } = turn.state.probing
+  if (round === undefined) startRound(turn)
   else if (round.stage === "direct") askHelpers(turn, round)
   else fail(turn, round)
 }
 
-/** The process that a record is about, as a ping names it. */
+/** Identifies a record's process as the target of a ping. */
 export const targetOf = ({ generation, id, instance }: MemberRecord): PingTarget => ({
   id,
   generation,
@@ -47,7 +48,7 @@ export const targetOf = ({ generation, id, instance }: MemberRecord): PingTarget
 export const isMe = ({ self }: Pick<SwimState, "self">, target: PingTarget): boolean =>
   target.id === self.id && target.generation === self.generation && target.instanceHash === instanceHash(self.instance)
 
-/** Pings a process, naming this one in short. */
+/** Pings a process. The ping carries a short form of this node's key. */
 export const sendPing = (turn: Turn, seq: number, target: PingTarget, address: string): void => {
   const { generation, incarnation, instance } = turn.state.self
   send(
@@ -62,14 +63,14 @@ export const sendPing = (turn: Turn, seq: number, target: PingTarget, address: s
   )
 }
 
-const start = (turn: Turn): void => {
+const startRound = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   const { due, options, selfSlot, table } = state
-  const scale = state.awareness + 1
+  const scale = state.health.awareness + 1
   due.probe = onBeat(options, nowMillis + options.probeIntervalMillis * scale)
   if (state.phase !== "member" || table.present < 2) return
   const slot = nextInOrder(
-    state.order,
+    state.probing.order,
     table.records.length,
     random,
     (candidate) => candidate !== selfSlot && isProbed(state, candidate)
@@ -77,7 +78,7 @@ const start = (turn: Turn): void => {
   const record = slot === undefined ? undefined : recordAt(table, slot)
   if (slot === undefined || record === undefined) return
   state.counters.probes += 1
-  state.round = {
+  state.probing.round = {
     slot,
     record,
     incarnation: table.troubles.get(slot)?.fact.incarnation ?? record.incarnation,
@@ -92,11 +93,11 @@ const start = (turn: Turn): void => {
     stalled: false
   }
   due.probe = nowMillis + options.probeTimeoutMillis * scale
-  sendPing(turn, state.round.seq, targetOf(record), record.address)
+  sendPing(turn, state.probing.round.seq, targetOf(record), record.address)
 }
 
 const isProbed = ({ table }: SwimState, slot: number): boolean =>
-  isPresent(shownAs(table, slot)) && recordAt(table, slot) !== undefined
+  isPresent(reportedAs(table, slot)) && recordAt(table, slot) !== undefined
 
 const askHelpers = (turn: Turn, round: ProbeRound): void => {
   const { nowMillis, random, state } = turn
@@ -135,34 +136,34 @@ const askHelpers = (turn: Turn, round: ProbeRound): void => {
   })
 }
 
-/** A packet to the target failed at once: no need to wait before helpers are asked. */
+/** If a packet to the target could not be sent, asks the helpers without waiting for the timeout. */
 export const onSendFailed = (turn: Turn, address: string): void => {
-  const { round } = turn.state
+  const { round } = turn.state.probing
   if (round?.stage !== "direct" || round.record.address !== address) return
   round.cause = "unreachable"
   askHelpers(turn, round)
 }
 
-/** Who sent an answer; `sealed` when that is proved. */
+/** The sender of a response. `sealed` is true if the packet was authenticated, which proves `from`. */
 export interface Answerer {
   readonly address: string
   readonly from: string
   readonly sealed: boolean
 }
 
-/** Whether an answer is a member's own: by its id where packets are sealed, else by its address. */
+/** Whether this member sent a response: by its id if the packet was authenticated, and otherwise by its address. */
 export const isFrom = (member: Pick<MemberRecord, "id" | "address">, { address, from, sealed }: Answerer): boolean =>
   sealed ? member.id === from : member.address === address
 
-/** Whether an answer may be believed: from the target or a chosen helper. */
+/** Whether a response comes from the round's target or one of its helpers. */
 const isExpected = (round: ProbeRound, sender: Answerer): boolean =>
   [round.record, ...round.helpers].some((record) => isFrom(record, sender))
 
-/** Takes an `Ack` or `NotMe` to the round in flight; false when it belongs to none. */
+/** Applies an `Ack` or `NotMe` to the current round. Returns false if it does not belong to that round. */
 export const onAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): boolean => {
-  const { round } = turn.state
+  const { round } = turn.state.probing
   if (round?.seq !== message.seq) return false
-  // A stranger at the address is nobody that was asked: its address is what makes it believable.
+  // The process that now has the target's address has another id, so it is recognised by that address.
   if (message._tag === "NotMe") {
     if (!isExpected(round, sender) && sender.address !== round.record.address) return false
     notMe(turn, round)
@@ -180,23 +181,23 @@ export const onAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): bo
 }
 
 const noteRoundTrip = (turn: Turn, { record, slot, stalled, startedAtMillis }: ProbeRound): void => {
-  if (stalled || turn.state.stall !== undefined) return
-  // Its goodbye may have come with the answer.
-  if (!isPresent(shownAs(turn.state.table, slot))) return
+  if (stalled || turn.state.health.stall !== undefined) return
+  // The member's departure may have arrived in the same packet as its ack.
+  if (!isPresent(reportedAs(turn.state.table, slot))) return
   emit(turn, { _tag: "RoundTrip", id: record.id, millis: turn.nowMillis - startedAtMillis })
 }
 
-/** A helper reports silence, or that it is asked too much: either way the helper can be heard. */
+/** Records a helper's nack. Whatever its reason, a nack proves that this node can hear the helper. */
 export const onNack = (turn: Turn, { seq }: Nack, from: string): void => {
-  const { round } = turn.state
+  const { round } = turn.state.probing
   if (round?.seq !== seq || !round.helpers.some(({ id }) => id === from) || round.nackedBy.includes(from)) {
     turn.state.counters.strayAnswers += 1
   } else round.nackedBy.push(from)
 }
 
-/** Outcome of the ping over a stream. */
+/** Applies the outcome of the round's ping over a stream. */
 export const onStreamAnswer = (turn: Turn, seq: number, answer: "ack" | "not_me" | "silence"): void => {
-  const { round } = turn.state
+  const { round } = turn.state.probing
   if (round?.seq !== seq || answer === "silence") return
   if (answer === "not_me") return notMe(turn, round)
   noteStreamOnly(turn, round)
@@ -204,48 +205,51 @@ export const onStreamAnswer = (turn: Turn, seq: number, answer: "ack" | "not_me"
 }
 
 const succeed = (turn: Turn, round: ProbeRound, byPacket = true): void => {
-  if (byPacket) turn.state.streamOnly.delete(round.slot)
+  if (byPacket) turn.state.probing.streamOnly.delete(round.slot)
   adjustAwareness(turn, -1)
-  end(turn, round)
+  endRound(turn, round)
   noteOutcome(turn, { slot: round.slot, failed: false, expected: 0, nacks: 0 })
 }
 
 const noteStreamOnly = (turn: Turn, { record, slot }: ProbeRound): void => {
   const { nowMillis, state } = turn
-  const seen = state.streamOnly.get(slot) ?? { rounds: 0, reportedAtMillis: -Infinity }
+  const seen = state.probing.streamOnly.get(slot) ?? { rounds: 0, reportedAtMillis: -Infinity }
   seen.rounds += 1
-  state.streamOnly.set(slot, seen)
+  state.probing.streamOnly.set(slot, seen)
   if (seen.rounds < streamOnlyRounds || nowMillis - seen.reportedAtMillis < blockedReportMillis) return
   seen.reportedAtMillis = nowMillis
   emit(turn, { _tag: "UdpBlocked", id: record.id, address: record.address })
 }
 
-/** Another process has the address. A newer process of the member is no failure; its record has come with the answer. */
+/**
+ * Ends a round because another process has the target's address. If that is a newer process of the same member, its
+ * record came with the response, and `accuse` does nothing.
+ */
 const notMe = (turn: Turn, round: ProbeRound): void => {
   turn.state.counters.wrongTargets += 1
   round.cause = "not_me"
-  end(turn, round)
+  endRound(turn, round)
   accuse(turn, round)
 }
 
 const fail = (turn: Turn, round: ProbeRound): void => {
   const { state } = turn
   state.counters.probesFailed += 1
-  end(turn, round)
+  endRound(turn, round)
   const expected = round.helpers.length
   const nacks = round.nackedBy.length
   const missing = expected - nacks
   state.counters.nacksMissing += missing
-  // Without helpers a member that stays silent counts once, or the peer's death would slow a cluster of two for ever.
-  const isFirst = shownAs(state.table, round.slot) === "alive"
+  // Without helpers, only a member's first failure counts. Otherwise a dead peer would slow a cluster of two for ever.
+  const isFirst = reportedAs(state.table, round.slot) === "alive"
   adjustAwareness(turn, expected > 0 ? missing : Number(isFirst))
   noteOutcome(turn, { slot: round.slot, failed: true, expected, nacks })
   accuse(turn, round)
 }
 
 /** The next round starts a period after this one did. */
-const end = ({ nowMillis, state }: Turn, round: ProbeRound): void => {
-  state.round = undefined
+const endRound = ({ nowMillis, state }: Turn, round: ProbeRound): void => {
+  state.probing.round = undefined
   state.due.probe = Math.max(nowMillis, round.deadlineMillis)
 }
 

@@ -8,10 +8,10 @@
  * or no node would probe the newest members until the old passes end.
  */
 
-/** Where a node stands in its pass: mostly one walk, one more for each doubling of the roster since it began. */
+/** A node's position in its pass. It has one walk, and one more for each time the roster has doubled during the pass. */
 export type ProbeOrder = Array<Walk>
 
-/** A walk over the slots from `first` on, as many as 2 to the power of `bits`. */
+/** A walk over the 2^`bits` slots that start at `first`. */
 interface Walk {
   readonly first: number
   readonly bits: number
@@ -52,7 +52,7 @@ const startWalk = (first: number, bits: number, random: () => number): Walk => (
   cursor: 0
 })
 
-/** One of the walks at random, by what is left of each; undefined at the end of the pass. */
+/** Picks a walk at random, weighted by its remaining steps. Undefined at the end of the pass. */
 const pickWalk = (order: ProbeOrder, size: number, random: () => number): Walk | undefined => {
   let last = order.at(-1)
   if (last === undefined) return undefined
@@ -68,7 +68,7 @@ const pickWalk = (order: ProbeOrder, size: number, random: () => number): Walk |
 
 const stepsLeft = ({ bits, cursor }: Walk): number => 2 ** bits - cursor
 
-/** A bijection of [0, 2^bits): odd multiplications, additions and right-shifted xors all are, so their chain is. */
+/** A bijection of [0, 2^bits). It chains odd multiplications, additions and xor-shifts, each of which is a bijection. */
 export const permute = (value: number, bits: number, key: number): number => {
   const mask = 2 ** bits - 1
   const shift = (bits >> 1) + 1

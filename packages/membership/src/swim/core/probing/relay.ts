@@ -1,7 +1,7 @@
 import { send } from "../dissemination/outbox.ts"
 import type { Ack, NotMe, PingReq } from "../messages.ts"
 import { allowed } from "../rateWindow.ts"
-import { nextSeq, type Relay, type SwimState, type Turn } from "../swimState.ts"
+import { nextSeq, type SwimState, type Turn } from "../swimState.ts"
 /**
  * Indirect pings on behalf of other members. An ack is forwarded immediately, and a nack is sent while the requester is
  * still waiting.
@@ -9,26 +9,27 @@ import { nextSeq, type Relay, type SwimState, type Turn } from "../swimState.ts"
 import { viewHash } from "../sync/comparison.ts"
 import { slotOf } from "../table/memberTable.ts"
 import { type Answerer, isFrom, isMe, sendPing } from "./probe.ts"
+import type { Relay } from "./probingState.ts"
 
 /**
- * Share of the asker's time after which silence is reported; memberlist waits for all of it, and its report comes too
+ * The share of the requester's time after which a nack is sent. memberlist waits for all of it, so its nack arrives too
  * late.
  */
 const nackShare = 0.8
 
-/** Pings for others at a time. */
+/** Maximum number of indirect pings in progress. */
 const relaysMax = 256
 
-/** Of these, pings for one asker. */
-const relaysPerAskerMax = 32
+/** Maximum number of indirect pings in progress for one requester. */
+const relaysPerRequesterMax = 32
 
-/** Whatever the asker says, a ping for it is remembered no longer than the longest round of a node in bad health, in ms. */
+/** The longest round of an unhealthy node. No relay lasts longer, whatever time the requester asks for. */
 const longestRoundMillis = ({ options }: SwimState): number => options.awarenessMax * options.probeIntervalMillis
 
-type Asker = Pick<Answerer, "address" | "from">
+type Requester = Pick<Answerer, "address" | "from">
 
-/** Pings the target for the sender, or says that it asks too often. */
-export const onPingReq = (turn: Turn, message: PingReq, sender: Asker): void => {
+/** Pings the target for the sender, or responds with a nack if the sender is over its limits. */
+export const onPingReq = (turn: Turn, message: PingReq, sender: Requester): void => {
   const { nowMillis, state } = turn
   const origin = { id: sender.from, address: sender.address }
   if (isMe(state, message.target)) {
@@ -37,7 +38,7 @@ export const onPingReq = (turn: Turn, message: PingReq, sender: Asker): void => 
   }
   if (
     !hasRoomFor(state, sender) ||
-    !allowed(state.relayWindow, sender.from, state.options.pingReqsPerSecond, nowMillis)
+    !allowed(state.probing.relayWindow, sender.from, state.options.pingReqsPerSecond, nowMillis)
   ) {
     state.counters.pingReqsRefused += 1
     return send(turn, origin, { _tag: "Nack", seq: message.seq, reason: "rate_limited" })
@@ -54,30 +55,33 @@ export const onPingReq = (turn: Turn, message: PingReq, sender: Asker): void => 
     nackAtMillis: nowMillis + nackShare * budgetMillis,
     endsAtMillis: nowMillis + budgetMillis
   }
-  state.relays.set(relay.seq, relay)
+  state.probing.relays.set(relay.seq, relay)
   state.due.relays = Math.min(state.due.relays, relay.nackAtMillis)
   sendPing(turn, relay.seq, relay.target, message.address)
 }
 
-/** An asker is its id, and also its address: where packets are open anybody may write any id. */
-const hasRoomFor = ({ relays }: SwimState, { address, from }: Asker): boolean => {
+/** A requester is matched by its id or its address, because the id in an unauthenticated packet may be forged. */
+const hasRoomFor = ({ probing: { relays } }: SwimState, { address, from }: Requester): boolean => {
   if (relays.size >= relaysMax) return false
-  let asked = 0
+  let pending = 0
   for (const { origin, originAddress } of relays.values()) {
-    if (origin === from || originAddress === address) asked += 1
+    if (origin === from || originAddress === address) pending += 1
   }
-  return asked < relaysPerAskerMax
+  return pending < relaysPerRequesterMax
 }
 
-/** Passes an answer on to who asked for it, with the target's newer record if there is one; false when nobody did. */
+/**
+ * Forwards a response to the requester, with the target's record if that is newer than the requester's. Returns false
+ * if the response belongs to no relay.
+ */
 export const onRelayAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): boolean => {
   const { state } = turn
-  const relay = state.relays.get(message.seq)
-  if (relay === undefined || !isBelieved(relay, message, sender)) return false
-  state.relays.delete(relay.seq)
+  const relay = state.probing.relays.get(message.seq)
+  if (relay === undefined || !isFromTarget(relay, message, sender)) return false
+  state.probing.relays.delete(relay.seq)
   const slot = slotOf(state.table, relay.target.id)
   const record = slot === undefined ? undefined : state.table.records[slot]
-  const isNews =
+  const isNewer =
     record !== undefined && (record.generation > relay.target.generation || record.incarnation > relay.incarnation)
   send(
     turn,
@@ -85,13 +89,13 @@ export const onRelayAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer
     message._tag === "Ack"
       ? { ...message, seq: relay.originSeq, wantsRecord: false }
       : { ...message, seq: relay.originSeq },
-    isNews ? record : undefined
+    isNewer ? record : undefined
   )
   return true
 }
 
-/** A stranger that says so at the address pinged is believed too, as in a round of our own. */
-const isBelieved = ({ address, target }: Relay, message: Ack | NotMe, sender: Answerer): boolean => {
+/** Whether the pinged process sent the response. A `NotMe` also counts from any other process at the pinged address. */
+const isFromTarget = ({ address, target }: Relay, message: Ack | NotMe, sender: Answerer): boolean => {
   const isOwn = isFrom({ id: target.id, address }, sender)
   if (message._tag === "NotMe") return isOwn || sender.address === address
   return (
@@ -102,12 +106,12 @@ const isBelieved = ({ address, target }: Relay, message: Ack | NotMe, sender: An
   )
 }
 
-/** Reports silence where it is time to, and forgets what nobody waits for any more. */
+/** Sends the nacks that are due, and removes the relays that have expired. */
 export const onRelaysDue = (turn: Turn): void => {
   const { nowMillis, state } = turn
   state.due.relays = Infinity
-  for (const relay of state.relays.values()) {
-    if (nowMillis >= relay.endsAtMillis) state.relays.delete(relay.seq)
+  for (const relay of state.probing.relays.values()) {
+    if (nowMillis >= relay.endsAtMillis) state.probing.relays.delete(relay.seq)
     if (nowMillis >= relay.nackAtMillis) {
       relay.nackAtMillis = Infinity
       const { origin, originAddress, originSeq } = relay

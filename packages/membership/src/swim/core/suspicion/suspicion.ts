@@ -26,18 +26,18 @@
  */
 import type { SwimOptions } from "../options.ts"
 
-/** Suspicion of one member; each has its own, so that a timer can never fire for another than it was started for. */
+/** The timer of one suspicion. Each suspicion has its own, so a timer can never expire for a later suspicion. */
 export interface Suspicion {
   startedAtMillis: number
   readonly minMillis: number
   readonly maxMillis: number
-  /** Confirmations that bring it down to `minMillis`; 0 in clusters too small to have so many. */
+  /** How many confirmations reduce the timeout to `minMillis`. It is 0 if the cluster is too small to have that many. */
   readonly confirmationsMax: number
-  /** Who accused first; never counted as a confirmation. */
+  /** The first accuser, which never counts as a confirmation. */
   readonly accuser: string
   readonly confirmedBy: Array<string>
   deadlineMillis: number
-  /** The verdict was put off once because this node seemed cut off. */
+  /** Whether the verdict was already postponed because this node seemed isolated. That happens only once. */
   extended: boolean
 }
 
@@ -46,13 +46,13 @@ type SuspicionOptions = Pick<
   "suspicionMult" | "suspicionMaxMult" | "confirmations" | "probeIntervalMillis"
 >
 
-/** Least time of a suspicion among `n` members, in ms. */
+/** The minimum timeout of a suspicion among `n` members, in ms. */
 export const suspicionMinMillis = (options: SuspicionOptions, n: number): number => {
   const scale = Math.floor(Math.max(1, Math.log10(Math.max(1, n))) * 1000) / 1000
   return options.suspicionMult * scale * options.probeIntervalMillis
 }
 
-/** Time of a suspicion after `confirmations` of `confirmationsMax`, in ms. */
+/** The timeout of a suspicion that has this many confirmations, in ms. */
 export const suspicionTimeoutMillis = (
   { minMillis, maxMillis, confirmationsMax }: Pick<Suspicion, "minMillis" | "maxMillis" | "confirmationsMax">,
   confirmations: number
@@ -80,7 +80,7 @@ export const startSuspicion = (options: SuspicionOptions, n: number, accuser: st
   }
 }
 
-/** Starts a suspicion again from now, where it ran while nobody looked; whoever confirms does so again. */
+/** Restarts a suspicion that ran while this node was not a member, and discards its confirmations. */
 export const restartSuspicion = (suspicion: Suspicion, nowMillis: number): void => {
   suspicion.startedAtMillis = nowMillis
   suspicion.confirmedBy.length = 0
@@ -88,7 +88,7 @@ export const restartSuspicion = (suspicion: Suspicion, nowMillis: number): void 
   suspicion.extended = false
 }
 
-/** Counts another accuser, or says false: known, the first one, or enough already. */
+/** Counts a confirmation. Returns false if this accuser was counted before, or there are enough confirmations. */
 export const confirmSuspicion = (suspicion: Suspicion, by: string): boolean => {
   const { accuser, confirmationsMax, confirmedBy } = suspicion
   if (confirmedBy.length >= confirmationsMax || by === accuser || confirmedBy.includes(by)) return false
@@ -102,8 +102,8 @@ export const confirmSuspicion = (suspicion: Suspicion, by: string): boolean => {
 }
 
 /**
- * From when this node accepts another member's verdict, which had so many confirmations. Infinite if only its own
- * timeout counts.
+ * The earliest time at which this node accepts another member's verdict that had this many confirmations. Infinite if
+ * the node must wait for its own timeout.
  */
 export const acceptsVerdictAt = (suspicion: Suspicion, confirmations: number): number =>
   confirmations > 0 || suspicion.confirmationsMax === 0 ? suspicion.startedAtMillis + suspicion.minMillis / 2 : Infinity

@@ -1,19 +1,20 @@
-/** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import { merge } from "../merging/merge.ts"
-import type { Trouble, Turn } from "../swimState.ts"
+import type { Turn } from "../swimState.ts"
+/** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
+import type { Trouble } from "../table/memberTable.ts"
 
-/** Passes the verdicts that are due, and finds out when the next one is. */
+/** Declares the members dead whose suspicion has timed out, and schedules the next verdict. */
 export const onVerdictsDue = (turn: Turn): void => {
   const { nowMillis, state } = turn
   state.due.verdicts = Infinity
-  if (nowMillis < state.verdictsHeldUntilMillis) {
-    state.due.verdicts = state.verdictsHeldUntilMillis
+  if (nowMillis < state.health.verdictsHeldUntilMillis) {
+    state.due.verdicts = state.health.verdictsHeldUntilMillis
     return
   }
   for (const trouble of state.table.suspicions) {
     const { suspicion } = trouble
     if (suspicion === undefined) continue
-    if (suspicion.deadlineMillis <= nowMillis && state.isolated && !suspicion.extended) {
+    if (suspicion.deadlineMillis <= nowMillis && state.health.isolated && !suspicion.extended) {
       suspicion.extended = true
       suspicion.deadlineMillis = nowMillis + suspicion.minMillis
     }

@@ -1,32 +1,34 @@
-/** Push/pull: two nodes compare views over a stream and exchange what differs, which repairs whatever gossip lost. */
 import { onJoinAnswered, onJoinUnanswered } from "../joining/admission.ts"
 import { type SeedFailure, seedFailure } from "../joining/seedFailure.ts"
 import { merge } from "../merging/merge.ts"
 import { bucketsMax, type SyncEntry, type SyncRefused, type SyncRequest } from "../messages.ts"
 import { pushPullScale } from "../options.ts"
 import { jittered, syncSoon } from "../schedule.ts"
-import type { Exchange, Source, SwimEvent, SwimState, Turn } from "../swimState.ts"
+import type { Source, SwimEvent, SwimState, Turn } from "../swimState.ts"
 import { hasRoomFor, syncRefusal } from "../table/eligibility.ts"
 import { compareKeys } from "../table/memberKey.ts"
 import { keyAt, pickAlive, slotOf } from "../table/memberTable.ts"
 import { answerTo, openSync, pushBack } from "./exchanges.ts"
+/** Push/pull: two nodes compare views over a stream and exchange what differs, which repairs whatever gossip lost. */
+import type { Exchange } from "./syncState.ts"
 
 /**
- * Opens the periodic exchange with a random alive member. The first come soon after a join: when many join at once none
- * knows many to gossip with, and what the seed knew then is half of it.
+ * Opens the periodic exchange with a random alive member. The first exchanges after a join come early. When many nodes
+ * join at once, each learns only some of the others from its seed, and so has few members to gossip with.
  */
 export const onSyncDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   const { options, table } = state
   const periodMillis = options.pushPullIntervalMillis * pushPullScale(table.present)
-  state.due.sync = nowMillis + jittered(Math.min(periodMillis, state.soonMillis), random)
-  state.soonMillis = state.soonMillis < periodMillis ? 2 * state.soonMillis : Infinity
+  state.due.sync = nowMillis + jittered(Math.min(periodMillis, state.sync.earlyIntervalMillis), random)
+  state.sync.earlyIntervalMillis =
+    state.sync.earlyIntervalMillis < periodMillis ? 2 * state.sync.earlyIntervalMillis : Infinity
   if (state.phase !== "member") return
   const [peer] = pickAlive(state, 1, random)
   if (peer !== undefined) openSync(turn, peer.address, "periodic")
 }
 
-/** Answers another node's request, or says why not. */
+/** Responds to another node's request with the entries that differ, or with a refusal. */
 export const onSyncRequested = (turn: Turn, exchange: number, request: SyncRequest): void => {
   const { nowMillis, state } = turn
   const refused = refusalOf(state, request)
@@ -40,14 +42,14 @@ export const onSyncRequested = (turn: Turn, exchange: number, request: SyncReque
   turn.effects.push({ _tag: "AnswerSync", exchange, answer: { _tag: "SyncAnswer", ...answer } })
 }
 
-/** Takes up part of an answer or a closing push; after the last part of an answer, closes with what is known better. */
+/** Merges a part of a response or of a closing push. After a response's last part, pushes this node's newer facts. */
 export const onSyncEntries = (turn: Turn, event: Extract<SwimEvent, { _tag: "SyncEntries" }>): void => {
   const { state } = turn
   if (state.phase === "left" || state.phase === "superseded") {
     state.counters.inboundIgnored += 1
     return
   }
-  const exchange = event.exchange === undefined ? undefined : state.exchanges.get(event.exchange)
+  const exchange = event.exchange === undefined ? undefined : state.sync.exchanges.get(event.exchange)
   if (event.exchange !== undefined && exchange === undefined) {
     state.counters.strayAnswers += 1
     return
@@ -69,42 +71,42 @@ const onAnswered = (
   { differing, from }: Pick<Extract<SwimEvent, { _tag: "SyncEntries" }>, "differing" | "from">
 ): void => {
   const { address, reason } = exchange
-  if (reason === "seed" || reason === "join") turn.state.seedIds.set(address, from)
+  if (reason === "seed" || reason === "join") turn.state.sync.seedIds.set(address, from)
   if (reason === "seed" || reason === "heal") syncSoon(turn)
   if (reason === "stall") endStallSync(turn)
   if (reason === "join") onJoinAnswered(turn, id, exchange)
   else pushBack(turn, id, exchange, differing)
 }
 
-/** An exchange of ours came to nothing. */
+/** Ends an exchange that this node opened and that has failed. */
 export const onSyncFailed = (turn: Turn, id: number, failure: SeedFailure): void => {
   const { state } = turn
-  const exchange = state.exchanges.get(id)
+  const exchange = state.sync.exchanges.get(id)
   if (exchange === undefined) return
-  state.exchanges.delete(id)
+  state.sync.exchanges.delete(id)
   state.counters.syncsFailed += 1
   if (exchange.reason === "stall") endStallSync(turn)
   if (exchange.reason === "join") onJoinUnanswered(turn, failure)
 }
 
-/** Gives up exchanges whose end the shell did not report in time. */
+/** Fails the exchanges whose outcome the shell has not reported in time. */
 export const onExchangesDue = (turn: Turn): void => {
   const { nowMillis, state } = turn
   state.due.exchanges = Infinity
-  for (const [id, { address, endsAtMillis }] of state.exchanges) {
+  for (const [id, { address, endsAtMillis }] of state.sync.exchanges) {
     if (endsAtMillis <= nowMillis) onSyncFailed(turn, id, seedFailure(`no answer from ${address}`))
     else state.due.exchanges = Math.min(state.due.exchanges, endsAtMillis)
   }
 }
 
-/** Why this node does no push/pull with the sender. */
+/** Why this node refuses a push/pull with the sender. */
 const refusalOf = (state: SwimState, { sender }: SyncRequest): SyncRefused["reason"] | undefined => {
   if (state.phase !== "member" && state.phase !== "joining") return "not_a_member"
   if (!hasRoomFor(state, sender.id)) return "full"
   return syncRefusal(state, sender)?.reason
 }
 
-/** A digest of another shape than ours is answered with everything. */
+/** A digest with an invalid number of buckets counts as a request for all entries. */
 const usable = (buckets: ReadonlyArray<number>): ReadonlyArray<number> =>
   buckets.length <= bucketsMax && Number.isInteger(Math.log2(buckets.length)) ? buckets : []
 
@@ -116,7 +118,7 @@ const fromSync = (from: string, ageMillis: number, isCommon = false): Source => 
   isCommon
 })
 
-/** The announcement comes first, so that a doubt is about somebody known. A tombstone past its time stays forgotten. */
+/** Merges the announcement first, so that an accusation is not stored as a rumour. Ignores an expired tombstone. */
 const takeEntry = (turn: Turn, { ageMillis, doubt, record }: SyncEntry, from: string, isCommon: boolean): void => {
   if (record !== undefined) merge(turn, record, fromSync(from, 0, isCommon))
   if (doubt === undefined || ageMillis >= turn.state.options.tombstoneTtlMillis) return
@@ -133,6 +135,6 @@ const noteBetter = (state: SwimState, exchange: Exchange, { doubt, record }: Syn
 }
 
 const endStallSync = ({ nowMillis, state }: Turn): void => {
-  state.verdictsHeldUntilMillis = nowMillis
+  state.health.verdictsHeldUntilMillis = nowMillis
   if (state.table.suspicions.size > 0) state.due.verdicts = Math.min(state.due.verdicts, nowMillis)
 }

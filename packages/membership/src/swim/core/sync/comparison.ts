@@ -11,33 +11,34 @@ import { jittered } from "../schedule.ts"
 import type { SwimState, Turn } from "../swimState.ts"
 import { openSync } from "./exchanges.ts"
 
-/** Differing answers in a row that bring a push/pull. */
-const differencesMax = 2
+/** This many consecutive mismatches open a push/pull. */
+const mismatchesMax = 2
 
-/** Share of the period of push/pulls that the first of these rests for; each next one twice as long. */
-const restShare = 1 / 12
+/** The first backoff after such a push/pull, as a share of the period of push/pulls. It doubles each time. */
+const firstBackoffShare = 1 / 12
 
-/** 32 bits that are equal in nodes that see the same members. */
+/** A 32-bit hash that is equal in nodes that see the same members. */
 export const viewHash = ({ table }: Pick<SwimState, "table">): number => table.viewHash >>> 0
 
-/** Takes note of how a member that answered sees the cluster. */
+/** Compares the hash in a member's ack with this node's, and opens a push/pull if they keep differing. */
 export const compareViews = (turn: Turn, view: number, address: string): void => {
   const { nowMillis, random, state } = turn
-  const { comparison, options, queue, table } = state
+  const { options, table } = state
+  const { comparison } = state.sync
   const periodMillis = options.pushPullIntervalMillis * pushPullScale(table.present)
   if (view === viewHash(state)) {
-    comparison.differences = 0
-    // Where views differ for good, those of some members may still be equal.
-    if (nowMillis - comparison.differedAtMillis >= periodMillis) comparison.restMillis = 0
+    comparison.mismatches = 0
+    // One match does not reset the backoff, because the view may differ permanently from that of other members.
+    if (nowMillis - comparison.lastMismatchAtMillis >= periodMillis) comparison.backoffMillis = 0
     return
   }
-  comparison.differedAtMillis = nowMillis
-  if (state.phase !== "member" || hasFacts(queue)) return
-  comparison.differences += 1
-  if (comparison.differences < differencesMax || nowMillis < comparison.restsUntilMillis) return
+  comparison.lastMismatchAtMillis = nowMillis
+  if (state.phase !== "member" || hasFacts(state.dissemination.queue)) return
+  comparison.mismatches += 1
+  if (comparison.mismatches < mismatchesMax || nowMillis < comparison.backoffUntilMillis) return
   if (!openSync(turn, address, "differs")) return
-  const restMillis = Math.max(periodMillis * restShare, comparison.restMillis)
-  comparison.differences = 0
-  comparison.restsUntilMillis = nowMillis + jittered(restMillis, random)
-  comparison.restMillis = Math.min(periodMillis, 2 * restMillis)
+  const backoffMillis = Math.max(periodMillis * firstBackoffShare, comparison.backoffMillis)
+  comparison.mismatches = 0
+  comparison.backoffUntilMillis = nowMillis + jittered(backoffMillis, random)
+  comparison.backoffMillis = Math.min(periodMillis, 2 * backoffMillis)
 }

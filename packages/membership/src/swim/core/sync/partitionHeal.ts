@@ -1,12 +1,12 @@
 import type { SwimState, Turn } from "../swimState.ts"
-import { pickSlots, recordAt, shownAs, slotOf } from "../table/memberTable.ts"
+import { pickSlots, recordAt, reportedAs, slotOf } from "../table/memberTable.ts"
 /**
  * Reconnects to the rest of the cluster after a partition in which each side declared the other dead, and to seeds that
  * started late.
  */
 import { openSync } from "./exchanges.ts"
 
-/** Now and then tries a dead member: the more there are, the likelier. */
+/** Tries a push/pull with a random dead member. The probability is the ratio of dead to present members. */
 export const onHealDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   const { options, table } = state
@@ -16,32 +16,35 @@ export const onHealDue = (turn: Turn): void => {
     table,
     1,
     random,
-    (candidate) => shownAs(table, candidate) === "dead" && recordAt(table, candidate) !== undefined
+    (candidate) => reportedAs(table, candidate) === "dead" && recordAt(table, candidate) !== undefined
   )
   const lost = slot === undefined ? undefined : table.records[slot]
   if (lost !== undefined) openSync(turn, lost.address, "heal")
 }
 
-/** How many members of a cluster ask a name again in one interval, on average. */
-const askersOfName = 8
+/** How many members, on average, contact a seed that is a DNS name in one interval. */
+const contactsPerName = 8
 
-/** Tries one seed that is not known to be alive, or a name: its other addresses may have formed a cluster of their own. */
+/**
+ * Tries a push/pull with a seed that is not known to be alive. A seed that is a DNS name is also tried occasionally
+ * while it is alive, because its other addresses may have formed a separate cluster.
+ */
 export const onSeedsDue = (turn: Turn): void => {
   const { nowMillis, random, state } = turn
   state.due.seeds = nowMillis + state.options.seedIntervalMillis
   if (state.phase !== "member") return
-  const wanted = state.seeds.filter((seed) => {
-    const address = livingAddressOf(state, seed)
-    return address === undefined || (address !== seed && random() < askersOfName / state.table.present)
+  const wanted = state.joining.seeds.filter((seed) => {
+    const address = aliveAddressOf(state, seed)
+    return address === undefined || (address !== seed && random() < contactsPerName / state.table.present)
   })
   const seed = wanted[Math.floor(random() * wanted.length)]
   if (seed !== undefined) openSync(turn, seed, "seed")
 }
 
 /** The address of the member that last answered for the seed, while that member is alive. */
-const livingAddressOf = ({ seedIds, self, table }: SwimState, seed: string): string | undefined => {
+const aliveAddressOf = ({ self, sync, table }: SwimState, seed: string): string | undefined => {
   if (seed === self.address) return seed
-  const id = seedIds.get(seed)
+  const id = sync.seedIds.get(seed)
   const slot = id === undefined ? undefined : slotOf(table, id)
-  return slot !== undefined && shownAs(table, slot) === "alive" ? recordAt(table, slot)?.address : undefined
+  return slot !== undefined && reportedAs(table, slot) === "alive" ? recordAt(table, slot)?.address : undefined
 }

@@ -1,19 +1,19 @@
 /** What two nodes compare in a push/pull: a hash per bucket of members, then the entries of the buckets that differ. */
 import { hashText } from "../../../platform/core/hashText.ts"
 import { bucketsMax, type SyncEntry } from "../messages.ts"
-import type { MemberTable, SwimState } from "../swimState.ts"
+import type { SwimState } from "../swimState.ts"
 import type { MemberKey } from "../table/memberKey.ts"
-import { recordAt } from "../table/memberTable.ts"
+import { recordAt, type MemberTable } from "../table/memberTable.ts"
 import { mix } from "../table/mix.ts"
 
-/** Buckets of a digest: about eight members in each, a power of two from 16 to `bucketsMax`. */
+/** How many buckets a digest has: a power of two from 16 to `bucketsMax`, for about eight members in each. */
 export const bucketCount = (members: number): number =>
   Math.min(bucketsMax, Math.max(16, 2 ** Math.ceil(Math.log2(Math.max(1, members / 8)))))
 
-/** The bucket of a member among a power of two of them. */
+/** The bucket of a member. `buckets` must be a power of two. */
 export const bucketOf = (id: string, buckets: number): number => hashText(id) & (buckets - 1)
 
-/** One hash per bucket over the ids and keys in it, whatever the order. */
+/** One hash for each bucket, of its members' ids and keys. The order of the members does not matter. */
 export const digestOf = (table: MemberTable, salt: number, buckets: number): Array<number> => {
   const sums = Array.from<number>({ length: buckets }).fill(0)
   for (const slot of heldSlots(table)) {
@@ -25,13 +25,16 @@ export const digestOf = (table: MemberTable, salt: number, buckets: number): Arr
   return sums
 }
 
-/** Slots that something is held about. */
+/** The slots for which the table has a record or a trouble. */
 export const heldSlots = function* (table: MemberTable): Generator<number> {
   for (const [slot, record] of table.records.entries()) if (record !== undefined) yield slot
   for (const slot of table.troubles.keys()) if (table.records[slot] === undefined) yield slot
 }
 
-/** All that is held about a slot. A tombstone needs no announcement: who does not know the member need not see it. */
+/**
+ * The entry for a slot. A tombstone is sent without its record, because a peer that does not know the member has no use
+ * for it.
+ */
 export const entryAt = ({ table }: SwimState, slot: number, nowMillis: number): SyncEntry => {
   const trouble = table.troubles.get(slot)
   return {

@@ -41,10 +41,7 @@ export const explainFact = (fact: MemberFact): string => {
   }
 }
 
-/**
- * The doubt about a member as it stands: who began it, who confirmed it, and how long it still has; undefined when
- * there is none.
- */
+/** The running suspicion of a member, if any: who started it, who confirmed it, and how much time is left. */
 export const explainDoubt = (
   { table }: Pick<SwimState, "table">,
   id: string,

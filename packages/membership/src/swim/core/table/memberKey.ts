@@ -6,10 +6,10 @@
  * process of that member supersedes it.
  */
 
-/** Standing of a member in the order of keys; `left` has said goodbye and is final for its process. */
+/** The state of a member. `left` is final for the process that has left. */
 export type MemberStanding = "alive" | "suspect" | "dead" | "left"
 
-/** Whether a member takes part: it is alive, or doubted and not given up. */
+/** Whether a member takes part in the cluster: it is alive or suspect. */
 export const isPresent = (standing: MemberStanding | undefined): boolean =>
   standing === "alive" || standing === "suspect"
 
@@ -21,7 +21,7 @@ export interface MemberProcess {
   readonly instance: string
 }
 
-/** Where something said about a member stands in the order of keys. */
+/** The position of a fact in the order of all facts about its member. */
 export interface MemberKey extends MemberProcess {
   /** 0 to 2^32 - 1; only the owner raises it. */
   readonly incarnation: number
@@ -31,7 +31,7 @@ export interface MemberKey extends MemberProcess {
 /** Greatest incarnation; a member accused at it moves on to the next generation. */
 export const incarnationMax = 2 ** 32 - 1
 
-/** Greatest generation, 140,000 years of wall clock; nobody accepts a greater one, and sums with it are still exact. */
+/** The greatest generation that a node accepts: 140,000 years in ms. Sums with it are still exact. */
 export const generationMax = 2 ** 52 - 1
 
 /** Negative when `one` is an older process than `other`, 0 for the same process, else positive. */

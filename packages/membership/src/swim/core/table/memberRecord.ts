@@ -12,9 +12,8 @@ export interface ProtocolVersions {
 }
 
 /**
- * A member's announcement of itself. Address, metadata, versions and capabilities are functions of (generation,
- * instance, incarnation): the owner raises the incarnation to change one. Never changed once made, so any number of
- * views may share one record.
+ * A member's announcement of itself. To change its address, metadata, versions or capabilities, the member raises its
+ * incarnation. A record is immutable, so any number of tables may share it.
  */
 export interface MemberRecord extends MemberKey {
   readonly kind: "alive"
@@ -31,13 +30,13 @@ export interface MemberRecord extends MemberKey {
 
 /** What a member can do beyond the protocol's base, as bits of `MemberRecord.capabilities`. */
 export const capability = {
-  /** Answers pings over a stream. */
+  /** Responds to pings over a stream. */
   streamPing: 1,
-  /** Has more labels than a packet has room for, and tells them to those who ask. */
+  /** Has more labels than fit in a packet, and returns them in response to a call. */
   labelsOnCall: 2
 } as const
 
-/** What a prober saw when it gave a member up; counts are 0 to 255. */
+/** What a node observed when its probe of a member failed. Counts are 0 to 255. */
 export interface Evidence {
   /**
    * `silence`: nothing came back; `unreachable`: sending failed at once; `not_me`: another process answered at the
@@ -55,29 +54,29 @@ export interface Evidence {
 }
 
 /**
- * A doubt (`suspect`) or verdict (`dead`) about a member at the key that the accuser knew; anybody may tell it on,
+ * A suspicion (`suspect`) or verdict (`dead`) about a member, at the key that the accuser knew. Other members gossip it
  * unchanged.
  */
 export interface Accusation extends MemberKey {
   readonly kind: "suspect" | "dead"
   readonly id: string
-  /** Who accuses, kept when others tell it on. */
+  /** The id of the accuser, which stays the same when other members gossip the accusation. */
   readonly by: string
   readonly evidence: Evidence
 }
 
-/** The process of a member is over on purpose; final for its (generation, instance). */
+/** A member's process has left on purpose. This is final for its generation and instance. */
 export interface Departure extends MemberKey {
   readonly kind: "left"
   readonly id: string
-  /** The member itself, or who forced it out. */
+  /** The id of the member itself, or of the member that forced it to leave. */
   readonly by: string
 }
 
 /** A fact about one member. */
 export type MemberFact = MemberRecord | Accusation | Departure
 
-/** Whether two records of one key say the same, as they must. */
+/** Whether two records have the same address, metadata, versions and capabilities. Records with equal keys must. */
 export const sameAttributes = (one: MemberRecord, other: MemberRecord): boolean =>
   one === other ||
   (one.address === other.address &&

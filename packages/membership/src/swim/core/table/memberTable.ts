@@ -1,11 +1,53 @@
 import { instanceHash } from "../messages.ts"
-import type { MemberTable, SwimState, Trouble } from "../swimState.ts"
-/** The only place where views change, so that the counts and indices beside them are always right. */
-import type { MemberKey, MemberStanding } from "./memberKey.ts"
-import { compareProcesses } from "./memberKey.ts"
-import type { MemberRecord } from "./memberRecord.ts"
+import type { Suspicion } from "../suspicion/suspicion.ts"
+/**
+ * The table of members. Only this file changes it, so its counts and indices always match its entries.
+ *
+ * The table holds more than the application is told. Suppose that n1 hears "n9 is dead" and has never heard of n9. n1
+ * must store that fact, or a late "n9 is alive" would bring n9 back. But it must not report the failure of a member
+ * that never joined. So it stores the fact as a rumour, and reports n9 only when an announcement shows that n9 may be
+ * alive.
+ */
+import { compareProcesses, type MemberKey, type MemberStanding } from "./memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "./memberRecord.ts"
 import { mix } from "./mix.ts"
 import { holdSlot, releaseSlot, type Roster } from "./roster.ts"
+
+/** The suspicion, death or departure of a member. A member that is simply alive has only its record. */
+export interface Trouble {
+  readonly slot: number
+  readonly fact: Accusation | Departure
+  /** The fact is about a process that was never reported to the application, so the fact is not reported either. */
+  readonly isRumour: boolean
+  /** For a rumour: the standing that was last reported for an earlier process of the member, if any. */
+  readonly lastReported?: "dead" | "left" | undefined
+  /** When the fact was received, by the local monotonic clock, minus the age that came with it. */
+  readonly sinceMillis: number
+  readonly suspicion: Suspicion | undefined
+}
+
+/** The members as one node sees them. */
+export interface MemberTable {
+  readonly roster: Roster
+  /** By slot: the member's newest announcement. Tables in one process share these objects. */
+  readonly records: Array<MemberRecord | undefined>
+  /** By slot, oldest first. */
+  readonly troubles: Map<number, Trouble>
+  /** The troubles whose suspicion is running. */
+  readonly suspicions: Set<Trouble>
+  /** Alive and suspect members, this node included: the n of all formulas. */
+  present: number
+  /** Suspect members among `present`. */
+  suspects: number
+  /** Members that are reported as dead. */
+  dead: number
+  /** Members that are reported as left. */
+  left: number
+  /** Members that are known only by rumour, and have never been reported. The option `ghostsMax` limits them. */
+  rumoured: number
+  /** A 32-bit hash of the processes and incarnations of `present`. It is equal in nodes that see the same members. */
+  viewHash: number
+}
 
 /** A table without members. */
 export const makeMemberTable = (roster: Roster): MemberTable => ({
@@ -17,31 +59,31 @@ export const makeMemberTable = (roster: Roster): MemberTable => ({
   suspects: 0,
   dead: 0,
   left: 0,
-  ghosts: 0,
+  rumoured: 0,
   viewHash: 0
 })
 
-/** The slot of a member that this table holds something about. */
+/** The slot of a member, or undefined if this table has no entry for it. */
 export const slotOf = (table: MemberTable, id: string): number | undefined => {
   const slot = table.roster.slots.get(id)
   return slot !== undefined && isHeld(table, slot) ? slot : undefined
 }
 
-/** What is known about a slot, as the state table sees it. */
+/** The greatest key that the table has for a slot, even if it is a rumour. */
 export const keyAt = (table: MemberTable, slot: number): MemberKey | undefined =>
   table.troubles.get(slot)?.fact ?? table.records[slot]
 
-/** How a member is shown to the application; undefined for one that is not. */
-export const shownAs = (table: MemberTable, slot: number): MemberStanding | undefined => {
+/** The standing that is reported to the application. Undefined for a member that is unknown or only rumoured. */
+export const reportedAs = (table: MemberTable, slot: number): MemberStanding | undefined => {
   const trouble = table.troubles.get(slot)
-  return trouble === undefined ? table.records[slot]?.kind : troubleShownAs(trouble)
+  return trouble === undefined ? table.records[slot]?.kind : troubleReportedAs(trouble)
 }
 
-/** How a member is shown that something is held against. */
-export const troubleShownAs = ({ fact, hidden, shown }: Trouble): MemberStanding | undefined =>
-  hidden ? shown : fact.kind
+/** The standing that is reported for a member with this trouble. */
+export const troubleReportedAs = ({ fact, isRumour, lastReported }: Trouble): MemberStanding | undefined =>
+  isRumour ? lastReported : fact.kind
 
-/** The announcement of the process that the view is about; undefined until we have heard from the process itself. */
+/** The announcement of the member's newest known process. Undefined until that announcement has arrived. */
 export const recordAt = (table: MemberTable, slot: number): MemberRecord | undefined => {
   const record = table.records[slot]
   const trouble = table.troubles.get(slot)
@@ -50,7 +92,7 @@ export const recordAt = (table: MemberTable, slot: number): MemberRecord | undef
     : undefined
 }
 
-/** Takes up an announcement; with `trouble` only what is held against the member stays. Returns its slot. */
+/** Stores an announcement, and returns its slot. The member's trouble is replaced by `trouble`, or else removed. */
 export const putRecord = (table: MemberTable, record: MemberRecord, trouble?: Trouble): number => {
   const slot = slotOf(table, record.id) ?? holdSlot(table.roster, record.id)
   count(table, slot, -1)
@@ -61,7 +103,7 @@ export const putRecord = (table: MemberTable, record: MemberRecord, trouble?: Tr
   return slot
 }
 
-/** Takes up what is held against a member, as the newest of the table. Returns its slot. */
+/** Stores a member's trouble as the newest in the table, and returns its slot. */
 export const putTrouble = (table: MemberTable, id: string, make: (slot: number) => Trouble): number => {
   const slot = slotOf(table, id) ?? holdSlot(table.roster, id)
   const trouble = make(slot)
@@ -80,8 +122,8 @@ export const forgetMember = (table: MemberTable, slot: number): void => {
 }
 
 /**
- * Up to `count` different slots that are `wanted`, at random: by drawing slots, and by a walk from a random one where
- * few are wanted, so that a pick costs neither a copy nor a shuffle of the members.
+ * Picks up to `count` different slots that are `wanted`, at random. It first draws slots, which needs no copy or
+ * shuffle of the members. It scans all slots only if the table is small, or the draws find too few.
  */
 export const pickSlots = (
   table: MemberTable,
@@ -110,13 +152,13 @@ export const pickSlots = (
 
 /** Up to `count` other members that are alive and `wanted`, at random. */
 export const pickAlive = (
-  { selfSlot, table }: Pick<SwimState, "selfSlot" | "table">,
+  { selfSlot, table }: { readonly selfSlot: number; readonly table: MemberTable },
   count: number,
   random: () => number,
   wanted: (member: MemberRecord) => boolean = () => true
 ): ReadonlyArray<MemberRecord> => {
   const memberAt = (slot: number): MemberRecord | undefined =>
-    slot !== selfSlot && shownAs(table, slot) === "alive" ? table.records[slot] : undefined
+    slot !== selfSlot && reportedAs(table, slot) === "alive" ? table.records[slot] : undefined
   const slots = pickSlots(table, count, random, (slot) => {
     const member = memberAt(slot)
     return member !== undefined && wanted(member)
@@ -140,22 +182,34 @@ const setTrouble = (table: MemberTable, slot: number, trouble: Trouble | undefin
 
 const count = (table: MemberTable, slot: number, by: 1 | -1): void => {
   const trouble = table.troubles.get(slot)
-  const standing = shownAs(table, slot)
+  const standing = reportedAs(table, slot)
   if (standing === "dead") table.dead += by
   else if (standing === "left") table.left += by
-  else if (standing === undefined) table.ghosts += trouble === undefined ? 0 : by
+  else if (standing === undefined) table.rumoured += trouble === undefined ? 0 : by
   else {
     table.present += by
     if (trouble !== undefined) table.suspects += by
-    // What was mixed in leaves by being mixed in once more.
+    // XOR is its own inverse, so this both adds and removes a member.
     table.viewHash ^= hashOf(table.records[slot], trouble?.fact)
   }
 }
 
-/** Doubt is left out: it comes and goes without a difference that a push/pull should end. */
+/** Suspicions are not hashed. They come and go, and are no reason for a push/pull. */
 const hashOf = (record: MemberRecord | undefined, fact: MemberKey | undefined): number => {
   const known = record ?? fact
   if (known === undefined) return 0
   const process = mix(mix(0x811c9dc5, instanceHash(known.instance)), known.generation >>> 0)
   return mix(mix(process, known.generation / 2 ** 32), known.incarnation)
 }
+
+/**
+ * @deprecated Renamed to `reportedAs`.
+ * @alias
+ */
+export const shownAs = reportedAs
+
+/**
+ * @deprecated Renamed to `troubleReportedAs`.
+ * @alias
+ */
+export const troubleShownAs = troubleReportedAs

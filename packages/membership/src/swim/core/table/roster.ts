@@ -16,7 +16,7 @@ export interface Roster {
 /** An empty roster. */
 export const makeRoster = (): Roster => ({ slots: new Map(), ids: [], holders: [], free: [] })
 
-/** The slot of an id, one more holder. */
+/** Returns the slot of an id, and increments the slot's reference count. */
 export const holdSlot = (roster: Roster, id: string): number => {
   const known = roster.slots.get(id)
   const slot = known ?? roster.free.pop() ?? roster.ids.length
@@ -29,7 +29,7 @@ export const holdSlot = (roster: Roster, id: string): number => {
   return slot
 }
 
-/** One holder less; without any the slot is free for another id. */
+/** Decrements a slot's reference count. At zero, the slot is free for another id. */
 export const releaseSlot = (roster: Roster, slot: number): void => {
   const left = (roster.holders[slot] ?? 0) - 1
   roster.holders[slot] = left

@@ -1,41 +1,38 @@
 import { sweepPeriodMillis } from "../schedule.ts"
-import { emit, type Trouble, type Turn } from "../swimState.ts"
-/**
- * Forgets members: dead and left ones after their retention time, and the oldest unconfirmed ones when there are too
- * many.
- */
+import { emit, type Turn } from "../swimState.ts"
+/** Forgets dead, left and rumoured members: after their retention time, or oldest first when there are too many. */
 import { isPresent } from "./memberKey.ts"
-import { forgetMember, recordAt, shownAs, troubleShownAs } from "./memberTable.ts"
+import { forgetMember, recordAt, reportedAs, troubleReportedAs, type Trouble } from "./memberTable.ts"
 
-/** Keeps ghosts and tombstones within their bounds. */
+/** Keeps the numbers of rumoured members and of tombstones within their limits. */
 export const boundTombstones = (turn: Turn): void => {
   const { counters, options, table } = turn.state
-  if (table.ghosts > options.ghostsMax) {
+  if (table.rumoured > options.ghostsMax) {
     counters.ghostsEvicted += 1
-    forgetOldest(turn, (trouble) => troubleShownAs(trouble) === undefined)
+    forgetOldest(turn, (trouble) => troubleReportedAs(trouble) === undefined)
   }
   if (table.dead + table.left > options.tombstonesMax) {
     counters.tombstonesEvicted += 1
     forgetOldest(turn, (trouble) => {
-      const standing = troubleShownAs(trouble)
+      const standing = troubleReportedAs(trouble)
       return standing === "dead" || standing === "left"
     })
   }
 }
 
-/** Forgets what is older than its time, the first expiring first, and what was noted about members that are gone. */
+/** Forgets expired tombstones and rumours, oldest first, and the probe statistics of members that are gone. */
 export const sweep = (turn: Turn): void => {
   const { nowMillis, state } = turn
   const { options, table } = state
   for (const trouble of table.troubles.values()) {
-    const isFinal = trouble.hidden || trouble.fact.kind !== "suspect"
+    const isFinal = trouble.isRumour || trouble.fact.kind !== "suspect"
     if (isFinal && nowMillis - trouble.sinceMillis >= options.tombstoneTtlMillis) {
       state.counters.tombstonesExpired += 1
       forget(turn, trouble)
     }
   }
-  for (const slot of state.streamOnly.keys()) {
-    if (!isPresent(shownAs(table, slot))) state.streamOnly.delete(slot)
+  for (const slot of state.probing.streamOnly.keys()) {
+    if (!isPresent(reportedAs(table, slot))) state.probing.streamOnly.delete(slot)
   }
   state.due.sweep = nowMillis + sweepPeriodMillis(state.options)
 }
@@ -48,7 +45,7 @@ const forgetOldest = (turn: Turn, which: (trouble: Trouble) => boolean): void =>
 
 const forget = (turn: Turn, { fact, slot }: Trouble): void => {
   const { table } = turn.state
-  const previous = shownAs(table, slot)
+  const previous = reportedAs(table, slot)
   if (previous !== undefined) {
     emit(turn, {
       _tag: "MemberChanged",

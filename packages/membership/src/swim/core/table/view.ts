@@ -3,30 +3,30 @@ import { heldSlots } from "../sync/syncEntries.ts"
 /** Queries on a node's state between two steps. */
 import type { MemberStanding } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
-import { recordAt, shownAs, slotOf } from "./memberTable.ts"
+import { recordAt, reportedAs, slotOf } from "./memberTable.ts"
 
-/** A member as this node shows it. */
+/** A member as this node reports it to the application. */
 export interface MemberView {
   readonly id: string
   readonly standing: MemberStanding
   /** Undefined until we have heard from the process itself. */
   readonly record: MemberRecord | undefined
-  /** Its key, and who says so when it is not alive. */
+  /** The newest fact about the member. Unless the member is alive, it names the node that reported it. */
   readonly fact: MemberFact
 }
 
-/** One member, or undefined when it is not shown. */
+/** One member, or undefined if it is unknown or only rumoured. */
 export const memberView = (state: Pick<SwimState, "table">, id: string): MemberView | undefined => {
   const slot = slotOf(state.table, id)
   return slot === undefined ? undefined : viewAt(state, slot)
 }
 
-/** All members that are shown, this node included, in no order. */
+/** All reported members, this node included, in no particular order. */
 export const memberViews = (state: Pick<SwimState, "table">): ReadonlyArray<MemberView> =>
   Array.from(heldSlots(state.table)).flatMap((slot) => viewAt(state, slot) ?? [])
 
 const viewAt = ({ table }: Pick<SwimState, "table">, slot: number): MemberView | undefined => {
-  const standing = shownAs(table, slot)
+  const standing = reportedAs(table, slot)
   const fact = table.troubles.get(slot)?.fact ?? table.records[slot]
   if (standing === undefined || fact === undefined) return undefined
   return { id: fact.id, standing, record: recordAt(table, slot), fact }

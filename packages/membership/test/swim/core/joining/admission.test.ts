@@ -19,7 +19,7 @@ const answer = (bench: Bench, ...records: ReadonlyArray<MemberRecord>): void => 
     doubt: undefined,
     ageMillis: 0
   }))
-  const exchange = bench.state.exchangeCount
+  const exchange = bench.state.sync.exchangeCount
   bench.tell({ _tag: "SyncEntries", exchange, from: "s", entries, differing: [], last: true })
 }
 
@@ -84,7 +84,7 @@ describe("a join", () => {
     bench.tell({ _tag: "Leave" })
     join(bench)
     assert.deepStrictEqual(bench.news, ["JoinFailed"])
-    assert.strictEqual(bench.state.exchanges.size, 0)
+    assert.strictEqual(bench.state.sync.exchanges.size, 0)
   })
 
   it("after a goodbye starts suspicions again: nobody is given up for the time between", () => {
@@ -117,9 +117,9 @@ describe("a join", () => {
     } as const
     bench.receive("p", request)
     departed(bench)
-    assert.strictEqual(bench.state.relays.size, 1)
+    assert.strictEqual(bench.state.probing.relays.size, 1)
     join(bench)
-    assert.strictEqual(bench.state.relays.size, 0)
+    assert.strictEqual(bench.state.probing.relays.size, 0)
   })
 
   it("after a goodbye is refused where there is no later generation", () => {

@@ -447,7 +447,7 @@ describe("state table", () => {
     assert.strictEqual(bench.view, view)
     assert.deepStrictEqual(bench.changes, changes ?? [])
     assert.deepStrictEqual(bench.sends, echo ?? [])
-    assert.strictEqual(bench.state.queue.entries.get("x")?.item, spread === true ? hears : undefined)
+    assert.strictEqual(bench.state.dissemination.queue.entries.get("x")?.item, spread === true ? hears : undefined)
   })
 
   it("counts what it rejects, and two announcements of one incarnation", () => {

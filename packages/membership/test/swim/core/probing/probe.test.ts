@@ -17,7 +17,7 @@ const pinging = (
   for (const id of known) bench.hear(recordOf(id))
   bench.hear(alive(0))
   for (;;) {
-    bench.state.awareness = 0
+    bench.state.health.awareness = 0
     begin(bench)
     const [ping] = bench.sent("Ping")
     if (ping?.to === "x") return { bench, ping: ping.message }
@@ -34,7 +34,7 @@ const names = (asked: ReturnType<typeof expire>) => asked.map(({ to }) => to)
 
 /** Begins a round at once. */
 const begin = (bench: Bench) => {
-  bench.state.round = undefined
+  bench.state.probing.round = undefined
   bench.state.due.probe = bench.nowMillis
   bench.tell({ _tag: "Tick" })
 }
@@ -62,11 +62,11 @@ describe("prober", () => {
   it("ends a round with the first answer, and starts the next a period after the last", () => {
     const { bench, ping } = pinging()
     const started = bench.nowMillis
-    bench.state.awareness = 2
+    bench.state.health.awareness = 2
     bench.nowMillis += 30
     bench.receive("x", ackOf(ping))
-    assert.isUndefined(bench.state.round)
-    assert.strictEqual(bench.state.awareness, 1)
+    assert.isUndefined(bench.state.probing.round)
+    assert.strictEqual(bench.state.health.awareness, 1)
     assert.strictEqual(bench.state.due.probe, started + 1000)
   })
 
@@ -85,7 +85,7 @@ describe("prober", () => {
     const helped = pinging()
     const [helper] = expire(helped.bench)
     helped.bench.receive(helper?.to ?? "", ackOf(helped.ping))
-    assert.isUndefined(helped.bench.state.round)
+    assert.isUndefined(helped.bench.state.probing.round)
     assert.deepStrictEqual(roundTrips(helped.bench), [])
     const streamed = pinging()
     expire(streamed.bench)
@@ -97,7 +97,7 @@ describe("prober", () => {
       bench.tell({ _tag: "Stalled", millis: 2000 })
       for (let tick = 0; tick < ticks; tick++) bench.tell({ _tag: "Tick" })
       bench.receive("x", ackOf(ping))
-      assert.isUndefined(bench.state.round)
+      assert.isUndefined(bench.state.probing.round)
       assert.deepStrictEqual(roundTrips(bench), [])
     }
   })
@@ -107,15 +107,15 @@ describe("prober", () => {
     const { bench } = pinging()
     bench.nowMillis += 31
     begin(bench)
-    assert.strictEqual(bench.state.round?.deadlineMillis, bench.nowMillis - 31 + 1000)
+    assert.strictEqual(bench.state.probing.round?.deadlineMillis, bench.nowMillis - 31 + 1000)
   })
 
   it("scales period and time-out by local health", () => {
     const { bench } = pinging()
-    bench.state.awareness = 3
+    bench.state.health.awareness = 3
     begin(bench)
     assert.strictEqual(bench.state.due.probe - bench.nowMillis, 2000)
-    assert.strictEqual(bench.state.round?.deadlineMillis, bench.nowMillis + 4000)
+    assert.strictEqual(bench.state.probing.round?.deadlineMillis, bench.nowMillis + 4000)
   })
 
   it("asks three helpers and a stream when the direct ping is not answered in time", () => {
@@ -148,7 +148,7 @@ describe("prober", () => {
     }
     expire(bench)
     assert.strictEqual(bench.view, "suspect 1/0 timer")
-    assert.strictEqual(bench.state.awareness, 1)
+    assert.strictEqual(bench.state.health.awareness, 1)
     const fact = bench.state.table.suspicions.values().next().value?.fact
     assert(fact !== undefined)
     assert.strictEqual(
@@ -161,14 +161,14 @@ describe("prober", () => {
     const { bench } = pinging({ streamPings: false }, [])
     expire(bench)
     expire(bench)
-    assert.strictEqual(bench.state.awareness, 1)
+    assert.strictEqual(bench.state.health.awareness, 1)
     const fact = bench.state.table.suspicions.values().next().value?.fact
     assert(fact !== undefined)
     assert.strictEqual(explainFact(fact), "suspected by me: direct probe failed")
     begin(bench)
     expire(bench)
     expire(bench)
-    assert.strictEqual(bench.state.awareness, 1)
+    assert.strictEqual(bench.state.health.awareness, 1)
   })
 
   it.each([
@@ -191,7 +191,7 @@ describe("prober", () => {
   ])("does not believe an answer of %s", (_name, answer) => {
     const { bench, ping } = pinging()
     answer(bench, ping)
-    assert.isDefined(bench.state.round)
+    assert.isDefined(bench.state.probing.round)
     assert.strictEqual(bench.state.counters.strayAnswers, 1)
   })
 
@@ -199,7 +199,7 @@ describe("prober", () => {
     const one = pinging()
     expire(one.bench)
     one.bench.receive("b", ackOf(one.ping))
-    assert.isUndefined(one.bench.state.round)
+    assert.isUndefined(one.bench.state.probing.round)
     const { bench, ping } = pinging()
     bench.tell({
       _tag: "Received",
@@ -209,7 +209,7 @@ describe("prober", () => {
       message: ackOf(ping),
       gossip: []
     })
-    assert.isUndefined(bench.state.round)
+    assert.isUndefined(bench.state.probing.round)
   })
 
   it("takes a stranger at the address for the member's failure, at no cost to its own health", () => {
@@ -223,7 +223,7 @@ describe("prober", () => {
       gossip: [recordOf("stranger", { address: "x:1" })]
     })
     assert.strictEqual(bench.view, "suspect 1/0 timer")
-    assert.strictEqual(bench.state.awareness, 0)
+    assert.strictEqual(bench.state.health.awareness, 0)
     const fact = bench.state.table.suspicions.values().next().value?.fact
     assert.strictEqual(
       fact === undefined ? "" : explainFact(fact),
@@ -319,7 +319,7 @@ describe("helper", () => {
     assert.strictEqual(ping.to, "x")
     bench.receive("x", ackOf(ping.message))
     assert.deepStrictEqual(bench.sent("Ack"), [{ to: "p", message: { ...ackOf(ping.message), seq: 77 } }])
-    assert.strictEqual(bench.state.relays.size, 0)
+    assert.strictEqual(bench.state.probing.relays.size, 0)
   })
 
   it("reports silence at 0.8 of the time, still passes a late answer on, and forgets at the end", () => {
@@ -336,7 +336,7 @@ describe("helper", () => {
     assert.strictEqual(bench.sent("Ack")[0]?.message.seq, 77)
     bench.receive("p", request)
     bench.pass(450)
-    assert.strictEqual(bench.state.relays.size, 0)
+    assert.strictEqual(bench.state.probing.relays.size, 0)
   })
 
   it("sends the target's refutation beside the answer", () => {
@@ -395,7 +395,7 @@ describe("helper", () => {
     const greedy = { ...request, budgetMillis: 2 ** 32 - 1 }
     for (let second = 0; second < 20; second += 1) {
       for (let count = 0; count < 20; count += 1) bench.receive("evil", greedy)
-      assert.isAtMost(bench.state.relays.size, 32)
+      assert.isAtMost(bench.state.probing.relays.size, 32)
       bench.pass(1000)
     }
     for (let count = 0; count < 100; count += 1) {
@@ -409,11 +409,11 @@ describe("helper", () => {
         gossip: []
       })
     }
-    assert.isAtMost(bench.state.relays.size, 32)
+    assert.isAtMost(bench.state.probing.relays.size, 32)
     bench.receive("good", request)
     assert.strictEqual(bench.sent("Ping").length, 1)
     bench.pass(8000)
-    assert.strictEqual(bench.state.relays.size, 0)
+    assert.strictEqual(bench.state.probing.relays.size, 0)
   })
 
   it("answers for itself", () => {

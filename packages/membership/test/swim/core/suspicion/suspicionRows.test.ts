@@ -26,19 +26,19 @@ describe("suspicion in the state table", () => {
     const confirmation = suspect(3, "a")
     bench.hear(confirmation)
     assert.isBelow(deadlineOf(bench), before)
-    assert.strictEqual(bench.state.queue.entries.get("x")?.item, confirmation)
+    assert.strictEqual(bench.state.dissemination.queue.entries.get("x")?.item, confirmation)
     assert.deepStrictEqual(bench.changes, [])
   })
 
   it("suspect | suspect, accuser counted already, or enough of them: nothing", () => {
     const bench = amongFive()
     bench.hear(suspect(3, "y"), "z", 100)
-    assert.isUndefined(bench.state.queue.entries.get("x"))
+    assert.isUndefined(bench.state.dissemination.queue.entries.get("x"))
     for (const by of ["a", "b", "c"]) bench.hear(suspect(3, by), "z", 100)
     const before = deadlineOf(bench)
     bench.hear(suspect(3, "d"), "z", 100)
     assert.strictEqual(deadlineOf(bench), before)
-    assert.isUndefined(bench.state.queue.entries.get("x"))
+    assert.isUndefined(bench.state.dissemination.queue.entries.get("x"))
   })
 
   it("suspect | own timer fires: dead, by this node", () => {
@@ -99,7 +99,7 @@ describe("a death that another member reports", () => {
       if (isRefuted) bench.hear(alive(4))
       bench.hear(confirmed(4))
       assert.strictEqual(bench.view, "suspect 1/4 timer")
-      assert.strictEqual(bench.state.queue.entries.get("x")?.item.kind, "suspect")
+      assert.strictEqual(bench.state.dissemination.queue.entries.get("x")?.item.kind, "suspect")
       assert.deepStrictEqual(bench.sends, ["x@x:1 suspect 1/4"])
     }
   })
@@ -109,7 +109,7 @@ describe("a death that another member reports", () => {
     const verdict = confirmed(3)
     bench.hear(verdict, "z", 2000)
     assert.deepStrictEqual(bench.changes, ["Failed suspect>dead"])
-    assert.strictEqual(bench.state.queue.entries.get("x")?.item, verdict)
+    assert.strictEqual(bench.state.dissemination.queue.entries.get("x")?.item, verdict)
   })
 
   it("leaves the member that long to refute, whatever is confirmed meanwhile", () => {

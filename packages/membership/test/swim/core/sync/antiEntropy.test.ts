@@ -169,7 +169,7 @@ describe("push/pull", () => {
     bench.tell({ _tag: "Join", seeds: Array.from({ length: 20 }, (_, index) => `s${index}:1`) })
     assert.strictEqual(bench.effects.filter(({ _tag }) => _tag === "OpenSync").length, 16)
     bench.pass(11_000)
-    assert.strictEqual(bench.state.exchanges.size, 0)
+    assert.strictEqual(bench.state.sync.exchanges.size, 0)
     assert.strictEqual(bench.state.counters.syncsFailed, 16)
     assert.deepStrictEqual(bench.news, ["JoinFailed"])
   })
@@ -192,14 +192,17 @@ describe("bounds", () => {
       bench.hearDeath({ ...dead(0), id, instance: recordOf(id).instance })
     }
     const { counters, table } = bench.state
-    assert.deepStrictEqual([table.ghosts, table.dead, counters.ghostsEvicted, counters.tombstonesEvicted], [2, 2, 1, 1])
+    assert.deepStrictEqual(
+      [table.rumoured, table.dead, counters.ghostsEvicted, counters.tombstonesEvicted],
+      [2, 2, 1, 1]
+    )
     assert.deepStrictEqual(bench.changes, ["Failed suspect>dead", "Reaped dead>-"])
     bench.nowMillis += tombstoneTtlMillis
     bench.state.due.sweep = bench.nowMillis
     for (const name of ["heal", "seeds", "sync", "probe", "gossip", "verdicts"] as const)
       bench.state.due[name] = Infinity
     bench.tell({ _tag: "Tick" })
-    assert.deepStrictEqual([table.ghosts, table.dead, counters.tombstonesExpired], [0, 0, 4])
+    assert.deepStrictEqual([table.rumoured, table.dead, counters.tombstonesExpired], [0, 0, 4])
     assert.deepStrictEqual([...table.roster.slots.keys()], ["me"])
   })
 
@@ -242,8 +245,8 @@ describe("bounds", () => {
     for (let index = 0; index < 50; index += 1) {
       bench.receive("z", { _tag: "Gossip" }, [{ ...userEvent(1), name: `n${index}` }])
     }
-    assert.isAtMost(bench.state.userEvents.size, 16)
-    assert.isAtMost(bench.state.queue.userEvents, 2)
+    assert.isAtMost(bench.state.dissemination.userEvents.size, 16)
+    assert.isAtMost(bench.state.dissemination.queue.userEvents, 2)
   })
 
   it("refuses a broadcast that does not fit a packet or the queue", () => {
@@ -267,7 +270,7 @@ describe("bounds", () => {
       random: randomFrom(3)
     })
     assert.strictEqual(state.table.present, 2)
-    assert.strictEqual(state.queue.entries.size, 0)
+    assert.strictEqual(state.dissemination.queue.entries.size, 0)
     assert.strictEqual(state.self.incarnation, 0)
   })
 

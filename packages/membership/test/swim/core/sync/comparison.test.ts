@@ -13,19 +13,19 @@ const target = { id: "x", generation: 1, instanceHash: instanceHash(recordOf("x"
 const quiet = (): Bench => {
   const bench = new Bench()
   bench.hear(alive(0))
-  takeItems(bench.state.queue, Infinity, 1)
+  takeItems(bench.state.dissemination.queue, Infinity, 1)
   return bench
 }
 
 /** One round of probing `x`, which answers with this view; whether a push/pull followed. */
 const round = (bench: Bench, view: number): boolean => {
   bench.pass(1000)
-  bench.state.round = undefined
+  bench.state.probing.round = undefined
   bench.state.due.probe = bench.nowMillis
   bench.tell({ _tag: "Tick" })
   const [ping] = bench.sent("Ping")
   assert(ping !== undefined)
-  takeItems(bench.state.queue, Infinity, 1)
+  takeItems(bench.state.dissemination.queue, Infinity, 1)
   bench.receive("x", { _tag: "Ack", seq: ping.message.seq, target, wantsRecord: false, view })
   const opened = bench.effects.find(({ _tag }) => _tag === "OpenSync")
   if (opened?._tag === "OpenSync") {
@@ -83,7 +83,7 @@ describe("comparison of views", () => {
   it("waits while there is news to tell", () => {
     const bench = quiet()
     const answers = () => {
-      bench.state.round = undefined
+      bench.state.probing.round = undefined
       bench.state.due.probe = bench.nowMillis
       bench.tell({ _tag: "Tick" })
       const [ping] = bench.sent("Ping")
@@ -93,7 +93,7 @@ describe("comparison of views", () => {
     }
     bench.receive("z", { _tag: "Gossip" }, [alive(1)])
     assert.isFalse(answers() || answers() || answers())
-    takeItems(bench.state.queue, Infinity, 1)
+    takeItems(bench.state.dissemination.queue, Infinity, 1)
     assert.isFalse(answers())
     assert.isTrue(answers())
   })

@@ -79,8 +79,8 @@ describe("self in the state table", () => {
     const { generation, incarnation } = bench.state.self
     assert.strictEqual(`${generation}/${incarnation}`, self)
     assert.deepStrictEqual(bench.sends, reply)
-    assert.strictEqual(bench.state.awareness, awareness)
-    const queued = bench.state.queue.entries.get("me")?.item
+    assert.strictEqual(bench.state.health.awareness, awareness)
+    const queued = bench.state.dissemination.queue.entries.get("me")?.item
     assert.strictEqual(queued, self === "1/0" ? undefined : bench.state.self)
   })
 
@@ -89,7 +89,7 @@ describe("self in the state table", () => {
     bench.hear(aboutMe({ kind: "suspect", incarnation: 5 }))
     bench.hear(aboutMe({ kind: "suspect", incarnation: 5 }))
     assert.deepStrictEqual(bench.sends, ["z@z:9 alive 1/6"])
-    assert.strictEqual(bench.state.awareness, 1)
+    assert.strictEqual(bench.state.health.awareness, 1)
   })
 
   it("nothing is refuted while leaving", () => {
@@ -124,7 +124,7 @@ describe("self in the state table", () => {
       const announced = bench.state.self.generation
       bench.pass(1000)
       assert.isAbove(bench.state.self.generation, announced, "what waited is made good")
-      assert.strictEqual(bench.state.queue.entries.get("me")?.item, bench.state.self)
+      assert.strictEqual(bench.state.dissemination.queue.entries.get("me")?.item, bench.state.self)
       assert.strictEqual(bench.state.due.generation, Infinity)
     }
   })
