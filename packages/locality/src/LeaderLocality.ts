@@ -6,11 +6,16 @@
  */
 import type { ConsensusError, ConsensusGroups, EngineReading, GroupStatus } from "@coterie/election"
 import { checkLayerOptions } from "@coterie/membership/options"
-import { Context, type Duration, Effect, Layer, type Stream } from "effect"
+import { Context, type Duration, Effect, Equal, Layer, type Stream } from "effect"
 
 import type { LatencyMatrix } from "./latency/core/latencyMatrix.ts"
 import type { ProbeTarget, RttProbe } from "./latency/probes/RttProbe.ts"
-import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "./LocalityOptions.ts"
+import {
+  type AdjustableOption,
+  LocalityOptions,
+  type LocalityOptionsInput,
+  type PolicyName
+} from "./LocalityOptions.ts"
 import type { PlanNode } from "./placement/core/policy/assumptions.ts"
 import type { QuorumView } from "./placement/core/policy/QuorumView.ts"
 import type { GroupExplanation, NotDecided } from "./placement/GroupExplanation.ts"
@@ -18,7 +23,6 @@ import type { AssumptionInvalid, GroupPlanReport } from "./placement/LocalityPla
 import type { LocalityStance } from "./placement/LocalityStance.ts"
 import type { PlacementDecision } from "./placement/PlacementDecision.ts"
 import { makeReconciler } from "./placement/reconcile.ts"
-import { warnOfIneffective } from "./placement/warnOfIneffective.ts"
 
 /** What the application knows, and the agents cannot tell each other. */
 export interface LocalityInputs {
@@ -155,9 +159,40 @@ export class LeaderLocality extends Context.Service<
       LeaderLocality,
       Effect.flatMap(checkLayerOptions("LeaderLocality", LocalityOptions, options), (checked) =>
         Effect.andThen(
-          warnOfIneffective(checked),
+          warnOfUnusedOptions(checked),
           makeReconciler(checked, { checkTransfer, dataReading, draining, machineOf })
         )
       )
     )
 }
+
+/** Options, each with the policies that use it. */
+const optionsByPolicy: ReadonlyArray<readonly [ReadonlyArray<PolicyName>, ReadonlyArray<keyof LocalityOptions>]> = [
+  [["nearestPeer"], ["rttThreshold"]],
+  [["staticPreference"], ["preference"]],
+  [
+    ["quorumLatency"],
+    ["payback", "minGain", "minGainRatio", "quorumShare", "minRounds", "allowEstimated", "allowUntargeted"]
+  ],
+  [
+    ["quorumLatency", "staticPreference"],
+    ["persistenceRounds", "persistence", "settle", "attemptsPerDay", "evacuationInterval", "strictAllReachable"]
+  ]
+]
+
+/**
+ * Warns of options that the chosen policy ignores. An option with its default value causes no warning, because callers
+ * may pass options that are filled in already.
+ */
+const warnOfUnusedOptions = Effect.fnUntraced(function* (options: LocalityOptions) {
+  const defaults = LocalityOptions.make({})
+  for (const [policies, names] of optionsByPolicy) {
+    const changed = names.filter((name) => !Equal.equals(options[name], defaults[name]))
+    if (changed.length > 0 && !policies.includes(options.policy))
+      yield* Effect.logWarning(
+        `LeaderLocality: the policy ${options.policy} ignores ${changed.join(", ")}; set policy to ${policies.join(" or ")}`
+      )
+  }
+  if (options.policy === "staticPreference" && options.preference.length === 0)
+    yield* Effect.logWarning("LeaderLocality: the policy staticPreference prefers no replica; set preference")
+})

@@ -1,10 +1,10 @@
 /** Runs the rounds of `core/closedTime.ts` against an engine, for as long as somebody asks. */
 import { type ConsensusError, leaseTimeReader, type ReadableState } from "@coterie/election"
+import { makeLoopMetrics } from "@coterie/membership"
 import { reportDefect } from "@coterie/membership/keepRunning"
 import { Duration, Effect, FiberSet, Latch, Metric, type Scope } from "effect"
 
 import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./core/closedTime.ts"
-import { replicaAge, roundsLoop } from "./readMetrics.ts"
 import { ageMillisAt } from "./readRoute.ts"
 import { makeSharedCall } from "./sharedCall.ts"
 import { makeVoterFallback, type VoterFallback } from "./voterFallback.ts"
@@ -51,7 +51,14 @@ export interface TrackedReplica {
   readonly fallback?: VoterFallback | undefined
 }
 
-/** Rounds that wait for a majority at the same time. */
+/** The loop's metrics: its rounds, the duration of the last one, and errors by kind. */
+const roundsLoop = makeLoopMetrics("reads_loop")
+
+const replicaAge = Metric.gauge("reads_replica_age_seconds", {
+  description: "How far the local replica may be behind in time, by group; infinite until it has caught up once"
+})
+
+/** Maximum number of rounds that wait for a majority at the same time. */
 const roundsMax = 4
 
 /** Pause between two observations of a replica that has yet to apply a position. */
@@ -142,7 +149,7 @@ export const trackReplica = Effect.fnUntraced(function* (
   }
 })
 
-/** Starts a round every interval. Returns the function that says that somebody has asked. */
+/** Starts a round every interval. Returns a function that records a read, which keeps the rounds running. */
 const runRounds = Effect.fnUntraced(function* (
   { group, idleAfter = Duration.infinity, interval }: TrackOptions,
   round: Effect.Effect<void>,
@@ -195,7 +202,7 @@ const makeFailures = (group: string) => {
       yield* roundsLoop.failed(error.reason._tag)
     }),
     clear: () => {
-      // At the level of the warning, so that whoever saw that sees this too.
+      // The recovery is logged at the warning's level, so that a reader of the warning sees it too.
       const wasLogged = count >= failuresToWarn
       latest = undefined
       count = 0

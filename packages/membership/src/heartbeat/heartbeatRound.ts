@@ -12,7 +12,6 @@ import { hasNews } from "./core/skippedBeats.ts"
 import type { Exchange, ExchangeFailure } from "./heartbeatExchange.ts"
 import { heartbeatLoop, recordMembers } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
-import { makeNewsSearch } from "./newsSearch.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 import type { SentPayloads } from "./sentPayloads.ts"
 
@@ -20,7 +19,7 @@ export interface RoundParts {
   readonly node: HeartbeatNode
   readonly piggybacks: Piggybacks
   readonly exchange: Exchange
-  /** Beats that wait for their answers, each for one interval at most. */
+  /** Beats that are waiting for a reply, each for at most one interval. */
   readonly inFlight: FiberSet.FiberSet
   readonly sent: SentPayloads
 }
@@ -83,6 +82,31 @@ export const makeRound = ({ exchange, inFlight, node, piggybacks, sent }: RoundP
     yield* piggybacks.onTick
     yield* ticked.open
     yield* recordMembers(node.states())
+  })
+}
+
+/** How many peers a round tries while there is no news. */
+const sampleSize = 4
+
+/**
+ * Finds the peers for which piggybacks have news, without asking about every peer in every round. `offer` sends a peer
+ * its news, and says whether there was any. Most news is for all peers, so the search tries a few in turn. It tries all
+ * peers once it finds news, and again in the next round.
+ *
+ * With 50 peers and three piggybacks at rest, a round on a network in memory takes 0.65 ms of processor time, and 1.19
+ * ms without this search.
+ */
+const makeNewsSearch = () => {
+  let first = 0
+  let hadNews = false
+  return Effect.fnUntraced(function* (peers: ReadonlyArray<NodeId>, offer: (peer: NodeId) => Effect.Effect<boolean>) {
+    first = (first + sampleSize) % Math.max(1, peers.length)
+    let hasNews = false
+    for (const [tried, peer] of [...peers.slice(first), ...peers.slice(0, first)].entries()) {
+      if (tried >= sampleSize && !hasNews && !hadNews) break
+      if (yield* offer(peer)) hasNews = true
+    }
+    hadNews = hasNews
   })
 }
 

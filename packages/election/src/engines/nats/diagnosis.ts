@@ -2,17 +2,22 @@
 import { Effect, Schema } from "effect"
 
 import type { EngineReading } from "../../EngineReading.ts"
-import type { RuleInfo } from "../diagnosis/core/rule.ts"
+import { applyRules, type RuleInfo } from "../diagnosis/core/rule.ts"
 import { factsOf } from "./core/facts.ts"
-import { readingOf } from "./core/readingOf.ts"
+import { groupsOf } from "./core/groups.ts"
 import { natsRules } from "./core/rules/natsRules.ts"
+import { uncheckedOf } from "./core/unchecked.ts"
 import { NatsSurvey } from "./NatsSurvey.ts"
 import { nameOfPeer } from "./peerNames.ts"
 
-/** What a survey means. */
-export const judge = (survey: NatsSurvey): EngineReading => readingOf(factsOf(survey, nameOfPeer))
+/** Turns a survey of a NATS cluster into a reading. */
+export const judge = (survey: NatsSurvey): EngineReading => {
+  const facts = factsOf(survey, nameOfPeer)
+  const judged = { groups: groupsOf(facts), findings: applyRules(natsRules, facts) }
+  return { members: facts.members, ...judged, unchecked: uncheckedOf(facts, judged) }
+}
 
-/** The rules of NATS, and the reading for the answers that `inspect` gave to `onAnswers`. */
+/** The rules of NATS, and a function that judges the responses that `inspect` passed to `onAnswers`. */
 export const natsDiagnosis: {
   readonly rules: ReadonlyArray<RuleInfo>
   readonly judge: (answers: unknown) => Effect.Effect<EngineReading, Schema.SchemaError>

@@ -6,7 +6,6 @@ import { type InspectOptions, UnknownGroup } from "../../ConsensusGroups.ts"
 import type { EngineReading } from "../../EngineReading.ts"
 import { during, type Reason } from "../transferLeadership.ts"
 import { type GroupSurvey, joinGroups, judgeGroup, type RaftJudge } from "./core/judgeGroups.ts"
-import { healthySince, noteReading } from "./healthyReadings.ts"
 
 /** Asks one cluster within the timeout. */
 export type SurveyCluster<Survey> = (options: InspectOptions) => Effect.Effect<Survey, Reason>
@@ -16,11 +15,11 @@ export interface RaftEngine<Survey> extends RaftJudge<Survey> {
   readonly Survey: Schema.Codec<Survey, unknown>
 }
 
-/** Clusters that are inspected at a time. */
+/** How many clusters are inspected at a time. */
 const concurrency = 64
 
-/** Names that an error lists at most. */
-const knownShown = 20
+/** Maximum number of group names in an error. */
+const knownListedMax = 20
 
 /** One reading of the wanted clusters, by group name. Fails if none can be read. */
 export const inspectGroups = Effect.fnUntraced(function* <Survey>(
@@ -30,7 +29,7 @@ export const inspectGroups = Effect.fnUntraced(function* <Survey>(
 ) {
   const unknown = wanted?.find((group) => !clusters.has(group))
   if (unknown !== undefined) {
-    const known = [...clusters.keys()].slice(0, knownShown)
+    const known = [...clusters.keys()].slice(0, knownListedMax)
     return yield* Effect.fail(new UnknownGroup({ known })).pipe(during("inspect", unknown))
   }
   const chosen = [...clusters].filter(([group]) => wanted?.includes(group) ?? true)
@@ -65,7 +64,7 @@ const surveyOf = <Survey>(group: string, result: Result.Result<Survey, Reason> |
   return Result.isSuccess(result) ? { group, survey: result.success } : { group, failure: result.failure.message }
 }
 
-/** The reading that `inspect` made of what it gave to `onAnswers`. */
+/** Rebuilds the reading of `inspect` from the responses that it passed to `onAnswers`. */
 export const judgeAnswers = <Survey>(
   engine: RaftEngine<Survey>,
   answers: unknown
@@ -86,3 +85,28 @@ const answersOf = <Survey>({ Survey }: RaftEngine<Survey>) =>
       )
     })
   )
+
+/**
+ * The last reading of each cluster, if it was healthy. `InspectOptions.maxAge` lets an inspection reuse it. The key is
+ * the function that surveys the cluster, so an entry is freed when the driver drops its cluster.
+ */
+const lastReadings = new WeakMap<object, { readonly atMillis: number; readonly healthy: EngineReading | undefined }>()
+
+/** Records a reading that began at this time. An unhealthy or undefined reading drops the cluster's last one. */
+const noteReading = (cluster: object, atMillis: number, reading: EngineReading | undefined): void => {
+  // An inspection that waited for a hung node may end after a later one.
+  if ((lastReadings.get(cluster)?.atMillis ?? -Infinity) > atMillis) return
+  lastReadings.set(cluster, { atMillis, healthy: reading !== undefined && isHealthy(reading) ? reading : undefined })
+}
+
+/** The cluster's last reading, if it was healthy and began after this time. */
+const healthySince = (cluster: object, sinceMillis: number): EngineReading | undefined => {
+  const entry = lastReadings.get(cluster)
+  return entry !== undefined && entry.atMillis > sinceMillis ? entry.healthy : undefined
+}
+
+/** Whether the cluster has no problem, and no election or catch-up is in progress. */
+const isHealthy = ({ findings, groups, members }: EngineReading): boolean =>
+  findings.every(({ level, problemAfterMillis }) => level === "note" && problemAfterMillis === undefined) &&
+  members.every(({ silence }) => silence === undefined) &&
+  groups.every(({ copies, leader }) => leader !== undefined && copies.every(({ state }) => state === "current"))

@@ -13,9 +13,9 @@ import { Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
-import { stepDownAtClose, mustLead, refuseTransfer, uninterrupted } from "../../leadership/resign.ts"
+import { mustLead, refuseTransfer, stepDownAtClose, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
-import { LeaseStore } from "../../stores/LeaseStore.ts"
+import { LeaseStore, type TakeOver } from "../../stores/LeaseStore.ts"
 import { explainLease } from "./core/leaseContenderReasons.ts"
 import {
   type ContenderState,
@@ -30,7 +30,6 @@ import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
-import { withEpochsAbove } from "./withEpochsAbove.ts"
 
 /** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
 export const LeaseElection = {
@@ -48,7 +47,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const timing = timingOf(options)
   const store = withEpochsAbove(yield* LeaseStore, termsAbove)
   const holder = holderName(self, yield* randomRun)
-  // Outlives the handover at the end, which needs the node to go on renewing.
+  // This scope outlives the handover at shutdown, during which the node must keep renewing its lease.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
   const confirmed = yield* makeLeadershipNews
@@ -72,7 +71,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     {
       announce,
       announceConfirmed: confirmed.announce,
-      // In a fiber of the node: work that resigns is itself interrupted, and must not take the release with it.
+      // Runs in the node's scope. Work that resigns is interrupted, and that must not interrupt the lease's release.
       stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
     }
   ).pipe(Effect.provideService(LeaseStore, store), Scope.provide(scope))
@@ -109,9 +108,27 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   })
 })
 
+/** Wraps a store so that a takeover succeeds only with an epoch above `floor`. */
+const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => {
+  if (floor === 0) return store
+  const takeOver = Effect.fnUntraced(function* (name: string, first: TakeOver) {
+    const { holder } = first
+    const epochMin = Math.max(first.epochMin, floor + 1)
+    let { from } = first
+    for (;;) {
+      const epoch = yield* store.takeOver(name, { ...first, from, epochMin })
+      if (epoch === undefined || epoch > floor) return epoch
+      // The store chooses epochs itself, and each takeover raises them.
+      from = yield* store.read(name)
+      if (from?.holder !== holder) return undefined
+    }
+  })
+  return { ...store, takeOver }
+}
+
 const hasNoClaim = ({ pending }: ContenderState): boolean => pending?.call._tag !== "TakeOver"
 
 const vacancyMillis = ({ role }: ContenderState): number => (role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0)
 
-/** Names this run of the node; 53 random bits, so that no two runs of one node are taken for one. */
+/** Identifies this run of the node. It has 53 random bits, so that two runs never share a name. */
 const randomRun = Effect.map(Random.nextInt, (bits) => Math.abs(bits).toString(36))

@@ -9,14 +9,13 @@ import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 import { ElectionConfig, piggybackConfig } from "../../leadership/configPiggyback.ts"
 import type { LeaseMessage } from "./core/leaseMessages.ts"
 import { countDropped } from "./leaseMetrics.ts"
-import { makeLeaseOutbox } from "./leaseOutbox.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 
-/** A peer that invents epochs must not push our own past what a number can count. */
+/** The limit on received epochs, so that a faulty peer cannot push this node's epoch beyond the safe integers. */
 const epochMax = 2 ** 52
 const epoch = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: epochMax }))
 const millis = Schema.Finite
-/** Name of a process; older releases name none. */
+/** Identifies the sender's process. Older releases omit it. */
 const run = Schema.optionalKey(Schema.String.check(Schema.isPattern(/^[0-9a-z]{0,32}$/)))
 const kind = Schema.Literals(["bid", "renew", "query"])
 const GrantReport = Schema.Struct({
@@ -69,17 +68,17 @@ const Messages = Schema.Array(
 ).check(Schema.isMaxLength(8))
 const decodeMessages = Schema.decodeUnknownOption(Messages)
 
-/** Name of the rider and of the call. */
+/** The name of the piggyback and of the call. */
 const channel = "lease"
-/** Carries the same JSON as the rider, so both are decoded in one place, by `deliver`. */
+/** Carries the same JSON as the piggyback, so `deliver` decodes both. */
 const leaseCall = PeerCall.make({ name: channel, request: Schema.Json, reply: Schema.Json })
 
-/** How long messages in progress may hold up the end of a node, in ms, if a round is shorter. */
+/** How long a closing node waits for messages in progress. It waits one round if that is longer. */
 const closingMillis = 1000
 
 /**
- * A beat and its reply are given up after one round. That costs a renewal little, but a bid or a release would leave
- * votes lent in vain.
+ * A beat times out after one round. Losing a renewal that way costs little, but a lost bid or release would leave votes
+ * granted to a node that does not lead.
  */
 const needsOwnCall = (message: LeaseMessage): boolean =>
   message._tag === "Release" || (message._tag === "Request" && message.kind === "bid")
@@ -99,15 +98,15 @@ const make = Effect.fnUntraced(function* () {
   let begun = false
 
   /**
-   * The first beat of a round begins it; the renewals and queries that the election sends then wait for the beats that
-   * follow at once.
+   * The first beat of a round starts the election's round. The renewals and queries that the election then sends are
+   * piggybacked on the beats that follow.
    */
   const beginRound = Effect.suspend(() => {
     if (begun) return Effect.void
     begun = true
     return exchange.hold(exchange.handlers?.onRound ?? Effect.void)
   })
-  /** The beats are on their way: what none of them took along goes out by itself. */
+  /** Runs after the round's beats were sent. Messages that no beat has carried are sent as calls. */
   const endRound = Effect.suspend(() => {
     begun = false
     return exchange.flush
@@ -117,14 +116,14 @@ const make = Effect.fnUntraced(function* () {
     name: channel,
     // A node that lists this one must learn of its leader, even if this one does not list that node.
     audience: "everybody",
-    // A round without a message for a peer needs no beat. A message that the peer has answered has done its work.
+    // A peer without a waiting message needs no beat, and a message that it has responded to needs no repeat.
     maySkipRepeats: true,
     request: (peer) =>
       beginRound.pipe(
         Effect.andThen(exchange.take(peer)),
         Effect.map((messages) => (messages.length === 0 ? undefined : messages))
       ),
-    // A round without a single peer to beat is one all the same.
+    // The election's round must run even if there is no peer to send a beat to.
     onTick: Effect.andThen(beginRound, endRound),
     onBeat: (from, payload) =>
       payload === undefined && !heartbeats.configured.includes(from)
@@ -153,17 +152,41 @@ const make = Effect.fnUntraced(function* () {
   })
 })
 
-/** The messages that wait, and the calls and answers that carry them. */
+/** Maximum number of messages that wait for one peer. Beyond it, the oldest is dropped. */
+const waitingMax = 8
+
+/** Holds each peer's messages until a beat or a call can carry them. */
+const makeLeaseOutbox = () => {
+  const waiting = new Map<NodeId, ReadonlyArray<LeaseMessage>>()
+  return {
+    /** Adds a message. Returns false when the oldest was dropped to make room. */
+    put: (to: NodeId, message: LeaseMessage): boolean => {
+      const before = waiting.get(to) ?? []
+      waiting.set(to, [...before.slice(-(waitingMax - 1)), message])
+      return before.length < waitingMax
+    },
+    /** Takes everything that waits for a peer. */
+    take: (peer: NodeId): ReadonlyArray<LeaseMessage> => {
+      const messages = waiting.get(peer) ?? []
+      waiting.delete(peer)
+      return messages
+    },
+    /** The peers that have waiting messages. */
+    peers: (): ReadonlyArray<NodeId> => [...waiting.keys()]
+  }
+}
+
+/** Queues outgoing messages, and sends them in calls or in responses. */
 const makeExchange = Effect.fnUntraced(function* ({ deadAfterMillis, intervalMillis }: Heartbeats["Service"]) {
   const calls = yield* PeerCalls
   const inFlight = yield* FiberSet.make()
-  // What a leader that closes hands over still goes out, also to a peer that is slow, but not for as long as a dead one may take.
+  // A closing leader's handover must reach a slow peer too, but a dead peer must not delay the shutdown for long.
   yield* Effect.addFinalizer(() =>
     FiberSet.awaitEmpty(inFlight).pipe(closingTimeout(Math.max(intervalMillis, closingMillis)))
   )
   const outbox = makeLeaseOutbox()
   const exchange: { handlers: LeaseHandlers | undefined } = { handlers: undefined }
-  /** While handlers run for a beat, what they send waits for it: most of it can ride along. */
+  /** While handlers run for a beat, their messages are queued, because the beat can carry most of them. */
   let holds = 0
 
   const deliver = Effect.fnUntraced(function* (from: NodeId, payload: Schema.Json) {
@@ -172,9 +195,9 @@ const makeExchange = Effect.fnUntraced(function* ({ deadAfterMillis, intervalMil
     for (const message of messages.value) yield* exchange.handlers?.onMessage(from, message) ?? Effect.void
   })
 
-  /** Sends messages as a call; their answers come back with the reply. */
+  /** Sends messages as a call. The reply carries the peer's responses. */
   const call = (peer: NodeId, messages: ReadonlyArray<LeaseMessage>): Effect.Effect<void> =>
-    // Longer than a round: on a busy machine no vote would come in time else, and a release that is lost costs a whole lease.
+    // The timeout exceeds a round, or a busy machine would get no vote in time. A lost release also costs a whole lease.
     leaseCall.call(calls, peer, messages, { timeout: deadAfterMillis }).pipe(
       Effect.flatMap((reply) => accept(peer, reply)),
       Effect.catchTag("CallFailed", ({ kind }) => countDropped("unreachable", { peer, kind })),
@@ -198,7 +221,7 @@ const makeExchange = Effect.fnUntraced(function* ({ deadAfterMillis, intervalMil
   )
   const take = (peer: NodeId) => Effect.sync(() => outbox.take(peer))
   const accept = (from: NodeId, payload: Schema.Json) => Effect.ensuring(hold(deliver(from, payload)), flush)
-  /** What the handlers send to the peer rides back, the rest goes out. */
+  /** Handles a peer's messages. Messages for that peer go into the response, and the others are sent separately. */
   const answer = (from: NodeId, payload: Schema.Json) =>
     Effect.ensuring(hold(Effect.andThen(deliver(from, payload), take(from))), flush)
 

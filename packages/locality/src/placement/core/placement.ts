@@ -13,7 +13,8 @@
  * - Who may lead, what a draining node does, when nothing may move: `policy/matrixPolicy.ts`.
  * - How long a transfer waits: cooldown, budget and back-off of a group in `transfer/transferGuards.ts`, the pace of an
  *   agent in `transfer/attempts.ts`.
- * - When a transfer was not worth it: `transfer/payback.ts`. Where a balancer wants leaders: `policy/assignedLeader.ts`.
+ * - When a transfer was not worth it: `transfer/transfers.ts`. Where a balancer wants leaders:
+ *   `policy/assignedLeader.ts`.
  * - When a group is evaluated again: `schedule/nextEvaluation.ts`. When a link is probed:
  *   `../../latency/core/probeSchedule.ts`.
  * - How a round trip is estimated: `../../latency/core/linkRounds.ts`. Whose report counts:

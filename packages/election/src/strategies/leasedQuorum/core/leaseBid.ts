@@ -1,9 +1,10 @@
+import { isLive } from "../../../leadership/core/liveness.ts"
 /**
  * What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes
  * are valid.
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
-import { decideGrant } from "./leaseAcceptor.ts"
+import { activeGrant, decideGrant } from "./leaseAcceptor.ts"
 import {
   type Bid,
   type LeasedQuorumEffect,
@@ -12,7 +13,6 @@ import {
   yieldsVote
 } from "./leasedQuorumState.ts"
 import type { LeaseMessage, LeaseRefusal, LeaseRequest } from "./leaseMessages.ts"
-import { needsQuery } from "./leaseQuery.ts"
 
 /** State after an event, and what to do. */
 export type Step = readonly [LeasedQuorumState, ReadonlyArray<LeasedQuorumEffect>]
@@ -43,13 +43,37 @@ export const request = (
   ...(yieldsVote(state, nowMillis) ? { yields: true } : {})
 })
 
-/** Asks the others what they know, unless their last answer will do. */
+/** Queries the other members, except those whose last response is still good enough. */
 export const query = (state: LeasedQuorumState, nowMillis: number): Step => [
   state,
   sendAll(state, request(state, "query", 0, nowMillis)).filter(({ to }) => needsQuery(state, to, nowMillis))
 ]
 
-/** Lets this node's acceptor decide on a request, be it another's or its own. */
+/**
+ * Whether to query this member now. Under a stable leader the responses don't change, so each member is queried only
+ * every third round. Once a renewal is missing, it is queried in every round.
+ */
+export const needsQuery = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
+  const { deadAfterMillis, heartbeatMillis, leaseMillis } = state.timing
+  // The extra half round allows for late timers and responses.
+  const rounds = (count: number): number => (count + 0.5) * heartbeatMillis
+  const own = activeGrant(state.acceptor, nowMillis)
+  const report = state.peers.get(id)
+  if (own?.established !== true || report?.grant?.epoch !== own.epoch) return true
+  const contact = state.contacts.get(id)
+  const isDoubled = report.rival !== undefined || contact?.process.rival !== undefined
+  if (isDoubled || !report.seesQuorum) return true
+
+  const renewedAtMillis = own.expiresAtMillis - leaseMillis
+  const missesRenewal = nowMillis - renewedAtMillis >= rounds(1)
+  const isOld = nowMillis - report.answeredAtMillis >= rounds(2)
+  const runsOut = report.grant.expiresAtMillis <= nowMillis + rounds(1)
+  // One lost query must not make a member look dead.
+  const hasTwoTries = isLive(contact, nowMillis + rounds(2), deadAfterMillis)
+  return missesRenewal || isOld || runsOut || !hasTwoTries
+}
+
+/** Lets this node's acceptor decide on a request from another node or from this one. */
 export const vote = (
   state: LeasedQuorumState,
   from: string,
@@ -64,23 +88,26 @@ export const vote = (
     ...state,
     acceptor,
     highestEpoch: Math.max(state.highestEpoch, acceptor.promised),
-    // A promise that grew is saved, or this step never was.
+    // A higher promise is saved before this step takes effect, so saving works again.
     cannotSave: state.cannotSave && acceptor.promised === state.acceptor.promised
   }
   return [next, verdict]
 }
 
-/** A grown promise goes to disk before anything is sent. */
+/** The effect that saves a raised promise. It must run before any message is sent. */
 export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> =>
   after.acceptor.promised > before.acceptor.promised
     ? [{ _tag: "Persist", promised: after.acceptor.promised }]
     : nothing
 
-/** Notes a granted vote; of several from one acceptor the newest request counts. */
+/** Records a granted vote. If an acceptor has granted several requests, the newest counts. */
 export const withVote = (votes: Votes, from: string, sentAtMillis: number): Votes =>
   new Map(votes).set(from, Math.max(votes.get(from) ?? sentAtMillis, sentAtMillis))
 
-/** Until when votes make a holder: a quorum granted requests sent at or after the q-th newest send time. */
+/**
+ * When the lease that these votes grant expires. It counts from the latest time at or after which this node sent
+ * requests that a quorum has granted.
+ */
 export const validUntil = (state: LeasedQuorumState, votes: Votes): number => {
   const sendTimes = [...votes.values()].toSorted((a, b) => b - a)
   const counted = sendTimes[quorumSize(state.members.length) - 1]
@@ -90,8 +117,8 @@ export const validUntil = (state: LeasedQuorumState, votes: Votes): number => {
 }
 
 /**
- * Bids for an epoch above all that were heard of: votes for oneself by the same rules as for others, then asks
- * everybody else.
+ * Bids for an epoch above all known ones. The node votes for itself by the same rules as for others, and then asks all
+ * other members.
  */
 export const openBid = (
   state: LeasedQuorumState,

@@ -35,7 +35,6 @@ import {
 } from "../placementState.ts"
 import { publish } from "../reports.ts"
 import { considerProbes } from "./measuring.ts"
-import { nextTick } from "./ticks.ts"
 
 /** When the agent must be woken next; Infinity while a pass is in progress. */
 export const wakeMillis = ({ beat, groups, listAgainMillis, pass, probeAgainMillis }: PlacementState): number =>
@@ -131,7 +130,7 @@ export const recordListFailure = (
   }
 }
 
-/** Forgets a pass whose answers will never come. The groups that it had begun to evaluate are due again. */
+/** Forgets a pass whose responses will never arrive. The groups that it had begun to evaluate are due again. */
 export const abandon = (state: PlacementState, nowMillis: number): PlacementState => {
   const { pass } = state
   const begun = [...(pass?.looks.keys() ?? []), ...(pass?.handOver === undefined ? [] : [pass.handOver.group])]
@@ -159,6 +158,16 @@ export const end = (state: PlacementState, pass: Pass, nowMillis: number): Place
       }
     ]
   ])
+}
+
+/** The first tick after now, in steps of the interval from `dueMillis`, and how many ticks were missed before it. */
+export const nextTick = (
+  dueMillis: number,
+  nowMillis: number,
+  intervalMillis: number
+): { readonly dueMillis: number; readonly dropped: number } => {
+  const dropped = Math.max(0, Math.floor((nowMillis - dueMillis) / intervalMillis))
+  return { dueMillis: dueMillis + (dropped + 1) * intervalMillis, dropped }
 }
 
 /**

@@ -6,7 +6,7 @@
  * the next burst. So `whyWait` demands that:
  *
  * - the group is not frozen, by `attemptsPerDay` attempts in 24 h, or by one that cost more than it could win back
- *   (`payback.ts`);
+ *   (`paybackMillis` in `transfers.ts`);
  * - the cooldown after the last attempt is over, and this agent is not moving too many groups at once (`attempts.ts`);
  * - the leader has settled: this agent has seen the same leader and term for `settleMillis`;
  * - the wish has persisted: the same target in `persistenceRounds` evaluations in a row, and for `persistenceMillis`.

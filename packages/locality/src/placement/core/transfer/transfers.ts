@@ -27,7 +27,6 @@ import { conclude, staying } from "../schedule/evaluations.ts"
 import { pauseMillisMin } from "../schedule/nextEvaluation.ts"
 import { addAttempt, agentCooldownMillis } from "./attempts.ts"
 import { whyNoLonger } from "./ownership.ts"
-import { paybackMillis } from "./payback.ts"
 import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
@@ -140,8 +139,8 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
 const passOverMillis = 60_000
 
 /**
- * Why the next leader may not lead. An engine that chooses for itself may take any voter that responds, which only a
- * drain may risk.
+ * Why the successor is unfit to lead. An engine that chooses the successor itself may pick any voter that responds, and
+ * only a drain may take that risk.
  */
 const whySuccessorIsUnfit = ({ reachability, unfit, verdict: { evacuation, target, untargeted } }: Wish) =>
   [...(unfit ?? [])].find(
@@ -185,7 +184,7 @@ const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number):
   ])
 }
 
-/** The engine could not be read again: nothing is attempted. */
+/** Gives up the transfer without an attempt, because the group could not be read again. */
 export const notConfirmed = (
   state: PlacementState,
   { group, nowMillis, reason }: Happened<"NotConfirmed">
@@ -199,7 +198,10 @@ const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis
     ? [state, nothing]
     : conclude({ ...state, pass: { ...pass, handOver: undefined } }, pass.handOver, staying(reason), nowMillis)
 
-/** Remembers how the attempt ended. The others are told when it was not worth it, as the next decision is theirs. */
+/**
+ * Records how the attempt ended. If it was not worth its cost, the other agents are told, because one of them makes the
+ * next decision.
+ */
 export const transferred = (
   state: PlacementState,
   { group, nowMillis, outcome }: Happened<"Transferred">
@@ -264,6 +266,14 @@ const noteCostly = (state: PlacementState, group: string, nowMillis: number): Pl
   const ownAttempts = state.ownAttempts.with(index, attempt)
   return withGuards({ ...state, ownAttempts }, group, (guards) => recordAttempt(guards, attempt, nowMillis))
 }
+
+/**
+ * How long a transfer takes to save as much time as it cost, in ms; infinite if it gains nothing. An operation that
+ * arrives during the gap in writes waits for half of it on average. So the cost grows with the square of the gap, and
+ * the rate of operations cancels out.
+ */
+export const paybackMillis = (gapMillis: number, gainMillis: number): number =>
+  gainMillis > 0 ? gapMillis ** 2 / (2 * gainMillis) : Number.POSITIVE_INFINITY
 
 /** Records the new leader at once, so that no answer names the old one until the next evaluation. */
 const withLeader = (state: PlacementState, group: string, target: string, outcome: HandOverOutcome): PlacementState => {

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { paybackMillis } from "../../../../src/placement/core/transfer/payback.ts"
+import { paybackMillis } from "../../../../src/placement/core/transfer/transfers.ts"
 
 it("a gap is won back the sooner the more is gained, and four times as late when it is twice as long", () => {
   // 100 operations a second, 600 ms: 60 of them wait 300 ms each, 18 s in all; 236 ms less for 100 a second is 23.6 s a second.

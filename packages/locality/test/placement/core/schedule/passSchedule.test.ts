@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import { nextTick } from "../../../../src/placement/core/schedule/ticks.ts"
+import { nextTick } from "../../../../src/placement/core/schedule/passSchedule.ts"
 
 describe("ticks", () => {
   it("a quick turn is followed by the next tick", () => {
