@@ -1,5 +1,5 @@
-import type { GossipItem, PacketMessage, SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
 /** Random messages as members send them, about few members, so that they meet each other in the state of a node. */
+import type { GossipItem, PacketMessage, SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
 import { generationMax } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
 import type { Accusation, Departure, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 import { callRefusals, type CallMessage } from "@coterie/membership/-/src/swim/core/wire/callCodec.ts"

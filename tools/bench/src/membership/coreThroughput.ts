@@ -1,11 +1,11 @@
-import { instanceHash, type PacketMessage } from "@coterie/membership/-/src/swim/core/messages.ts"
-import { swimProfiles } from "@coterie/membership/-/src/swim/core/options.ts"
-import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
-import { step } from "@coterie/membership/-/src/swim/core/swim.ts"
 /**
  * How fast SWIM is without sockets: bytes to messages, messages into a core that knows 300 members, and whole nodes
  * with and without keys.
  */
+import { instanceHash, type PacketMessage } from "@coterie/membership/-/src/swim/core/messages.ts"
+import { swimProfiles } from "@coterie/membership/-/src/swim/core/options.ts"
+import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
+import { step } from "@coterie/membership/-/src/swim/core/swim.ts"
 import type { MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 import {
   decodePacketBody,

@@ -1,12 +1,12 @@
-import type { ChangeName, MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
-import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
-import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 /**
  * What must hold in every member at all times, as checks that each say what is wrong, or nothing.
  *
  * They compare keys by a rule of their own, so that a mistake in the core's order shows here.
  */
+import type { ChangeName, MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
+import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
+import type { MemberKey, MemberStanding } from "@coterie/membership/-/src/swim/core/table/memberKey.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
 import type { MemberTable } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 /** What a check has to say. */

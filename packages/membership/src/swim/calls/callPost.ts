@@ -1,5 +1,5 @@
-import type { SwimState } from "../core/swimState.ts"
 /** How a call or its answer goes out: as one packet where it fits, else over a stream of its own. */
+import type { SwimState } from "../core/swimState.ts"
 import type { MemberFact } from "../core/table/memberRecord.ts"
 import { memberView } from "../core/table/view.ts"
 import type { CallMessage } from "../core/wire/callCodec.ts"

@@ -1,5 +1,5 @@
-import type { UserEvent } from "./messages.ts"
 /** What a node reports to the application: changes to members, and its own health. */
+import type { UserEvent } from "./messages.ts"
 import type { MemberStanding } from "./table/memberKey.ts"
 import type { Accusation, Departure, MemberFact, MemberRecord } from "./table/memberRecord.ts"
 

@@ -1,3 +1,4 @@
+/** Handles packets. Piggybacked facts are applied first, so that the response reflects them. */
 import { gossip, send } from "./dissemination/outbox.ts"
 import { onUserEvent } from "./dissemination/userEvents.ts"
 import { merge } from "./merging/merge.ts"
@@ -6,7 +7,6 @@ import { isMe, onAnswer, onNack } from "./probing/probe.ts"
 import { onPingReq, onRelayAnswer } from "./probing/relay.ts"
 import { allowed } from "./rateWindow.ts"
 import type { Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
-/** Handles packets. Piggybacked facts are applied first, so that the response reflects them. */
 import { viewHash } from "./sync/comparison.ts"
 import { compareProcesses } from "./table/memberKey.ts"
 import { slotOf } from "./table/memberTable.ts"

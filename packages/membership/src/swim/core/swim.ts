@@ -1,8 +1,3 @@
-import { onGossipDue } from "./dissemination/gossip.ts"
-import { broadcast } from "./dissemination/userEvents.ts"
-import { compensateStall, onStall } from "./health/stall.ts"
-import { onGenerationDue, update } from "./identity/announce.ts"
-import { onChecked } from "./identity/identity.ts"
 /**
  * SWIM with Lifeguard: membership and liveness by random probes, indirect probes, refutable suspicion, and gossip.
  *
@@ -23,6 +18,11 @@ import { onChecked } from "./identity/identity.ts"
  * - `joining`: entering and leaving the cluster.
  * - `wire`: the encoding, which only the shell calls.
  */
+import { onGossipDue } from "./dissemination/gossip.ts"
+import { broadcast } from "./dissemination/userEvents.ts"
+import { compensateStall, onStall } from "./health/stall.ts"
+import { onGenerationDue, update } from "./identity/announce.ts"
+import { onChecked } from "./identity/identity.ts"
 import { join } from "./joining/admission.ts"
 import { forceLeave, leave, onLeaveDue } from "./joining/leave.ts"
 import { failureOf } from "./joining/seedFailure.ts"

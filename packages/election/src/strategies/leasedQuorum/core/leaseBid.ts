@@ -1,8 +1,8 @@
-import { isLive } from "../../../leadership/core/liveness.ts"
 /**
  * What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes
  * are valid.
  */
+import { isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { activeGrant, decideGrant } from "./leaseAcceptor.ts"
 import {

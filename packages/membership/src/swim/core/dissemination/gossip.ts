@@ -1,5 +1,5 @@
-import type { SwimState, Turn } from "../swimState.ts"
 /** The gossip tick. Queued items go to a few random members, including recently dead ones so that they can refute. */
+import type { SwimState, Turn } from "../swimState.ts"
 import { pickSlots, recordAt } from "../table/memberTable.ts"
 import { gossip, scheduleGossip, send } from "./outbox.ts"
 

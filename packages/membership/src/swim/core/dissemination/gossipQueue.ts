@@ -1,4 +1,3 @@
-import type { GossipItem, UserEvent } from "../messages.ts"
 /**
  * The gossip queue. It holds at most one fact per member, and sends each a limited number of times, within the size of
  * a packet.
@@ -7,6 +6,7 @@ import type { GossipItem, UserEvent } from "../messages.ts"
  * was sent least often goes first, and among those the newest. Facts are bounded by the number of members, and user
  * events by the options.
  */
+import type { GossipItem, UserEvent } from "../messages.ts"
 import { compareKeys } from "../table/memberKey.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 

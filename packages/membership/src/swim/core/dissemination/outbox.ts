@@ -1,8 +1,8 @@
+/** Assembles packets: the message, the fact that its receiver needs most, and as much gossip as fits. */
 import type { Gossip, GossipItem, PacketMessage } from "../messages.ts"
 import type { SwimState, Turn } from "../swimState.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 import { slotOf } from "../table/memberTable.ts"
-/** Assembles packets: the message, the fact that its receiver needs most, and as much gossip as fits. */
 import { enqueueFact, takeItems, transmitLimit } from "./gossipQueue.ts"
 
 /** Where a packet goes. */

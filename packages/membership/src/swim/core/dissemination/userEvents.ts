@@ -1,9 +1,9 @@
-import type { UserEvent } from "../messages.ts"
-import { emit, type SwimState, type Turn } from "../swimState.ts"
 /**
  * Application messages that are piggybacked on gossip. Each node forwards and delivers a message once, for as long as
  * it remembers it.
  */
+import type { UserEvent } from "../messages.ts"
+import { emit, type SwimState, type Turn } from "../swimState.ts"
 import { enqueueUser } from "./gossipQueue.ts"
 import { itemBytesMax, scheduleGossip } from "./outbox.ts"
 

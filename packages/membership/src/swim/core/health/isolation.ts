@@ -1,9 +1,9 @@
-import { emit, type SwimState, type Turn } from "../swimState.ts"
 /**
  * Detects that this node is probably the one that is cut off: the last probes of different members failed, and the
  * helpers did not respond either. It then waits one more minimum suspicion timeout before it declares members dead,
  * which avoids a burst of false failures when the network recovers.
  */
+import { emit, type SwimState, type Turn } from "../swimState.ts"
 import { isPresent } from "../table/memberKey.ts"
 import { reportedAs } from "../table/memberTable.ts"
 import type { ProbeOutcome } from "./healthState.ts"

@@ -1,13 +1,13 @@
-import { suspicionMinMillis } from "../suspicion/suspicion.ts"
-import { type SwimState, emit, type Turn } from "../swimState.ts"
-import { openSync } from "../sync/exchanges.ts"
-import { pickAlive } from "../table/memberTable.ts"
 /**
  * A stall of this process must not count against its peers.
  *
  * In Node.js, a late timer runs before the packets that are waiting in the socket. So a deadline that is noticed late
  * is not acted on: the packets are read first, and then every running deadline is extended by the lost time.
  */
+import { suspicionMinMillis } from "../suspicion/suspicion.ts"
+import { type SwimState, emit, type Turn } from "../swimState.ts"
+import { openSync } from "../sync/exchanges.ts"
+import { pickAlive } from "../table/memberTable.ts"
 import { adjustAwareness } from "./awareness.ts"
 
 /** A shorter delay is never a stall. */

@@ -1,10 +1,10 @@
-import { spread } from "../dissemination/outbox.ts"
-import { allowed } from "../rateWindow.ts"
-import type { SelfChange, Turn } from "../swimState.ts"
 /**
  * This node's announcements about itself. Every change is a new incarnation, and a change that an incarnation cannot
  * express is a new generation.
  */
+import { spread } from "../dissemination/outbox.ts"
+import { allowed } from "../rateWindow.ts"
+import type { SelfChange, Turn } from "../swimState.ts"
 import { generationMax, incarnationMax } from "../table/memberKey.ts"
 import type { MemberRecord } from "../table/memberRecord.ts"
 import { putRecord } from "../table/memberTable.ts"

@@ -1,3 +1,7 @@
+/**
+ * How this node reacts to a fact about itself: it refutes a false claim about this process, corrects a fact about an
+ * earlier process, or detects a rival.
+ */
 import { gossip, send } from "../dissemination/outbox.ts"
 import { adjustAwareness } from "../health/awareness.ts"
 import { allowed } from "../rateWindow.ts"
@@ -6,10 +10,6 @@ import { compareProcesses } from "../table/memberKey.ts"
 import type { MemberFact, MemberRecord } from "../table/memberRecord.ts"
 import { announceAbove, demandGeneration } from "./announce.ts"
 import { onRival, outlive } from "./identity.ts"
-/**
- * How this node reacts to a fact about itself: it refutes a false claim about this process, corrects a fact about an
- * earlier process, or detects a rival.
- */
 
 /**
  * What to do about a fact:

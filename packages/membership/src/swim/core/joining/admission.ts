@@ -1,5 +1,5 @@
-import type { JoinFailure } from "../changes.ts"
 /** Joining the cluster: pull the state, check that no live member has this name, and then announce this node. */
+import type { JoinFailure } from "../changes.ts"
 import { announceGeneration, announce } from "../identity/announce.ts"
 import { firstDue, syncSoon } from "../schedule.ts"
 import { restartSuspicion } from "../suspicion/suspicion.ts"
@@ -26,8 +26,8 @@ export const join = (turn: Turn, seeds: ReadonlyArray<string>): void => {
 }
 
 /**
- * Makes this node a new process, and returns false if no later generation exists. Its probes, relays and suspicions
- * were not served while it was gone, so they are dropped or restarted.
+ * Makes this node a new process, and returns false if no later generation exists. The node heard no acks or refutations
+ * while it was gone, so it drops its probe and relays, and restarts its suspicions.
  */
 const restartAfterLeaving = (turn: Turn): boolean => {
   const { nowMillis, random, state } = turn

@@ -1,7 +1,7 @@
+/** Responds to outdated gossip with this node's current view. That is how a returning member learns what it must refute. */
 import { gossip, send } from "../dissemination/outbox.ts"
 import { allowed } from "../rateWindow.ts"
 import type { Source, Turn } from "../swimState.ts"
-/** Responds to outdated gossip with this node's current view. That is how a returning member learns what it must refute. */
 import type { MemberFact } from "../table/memberRecord.ts"
 import { recordAt, slotOf } from "../table/memberTable.ts"
 

@@ -1,6 +1,3 @@
-import type { ChangeName } from "../changes.ts"
-import { compareKeys, compareProcesses, type MemberKey } from "../table/memberKey.ts"
-import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/memberRecord.ts"
 /**
  * How a fact about another member changes this node's view of it: one named row per case, and one branch per row.
  *
@@ -8,6 +5,9 @@ import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/m
  * it is accepted. Below it, this node responds with what it knows (an echo), which is how a returning member learns
  * what it must refute.
  */
+import type { ChangeName } from "../changes.ts"
+import { compareKeys, compareProcesses, type MemberKey } from "../table/memberKey.ts"
+import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/memberRecord.ts"
 import type { Trouble } from "../table/memberTable.ts"
 
 /** What a row stores in the table. */

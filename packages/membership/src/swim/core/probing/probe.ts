@@ -1,4 +1,3 @@
-import { send } from "../dissemination/outbox.ts"
 /**
  * The failure detector. It runs one probe at a time: a direct ping, then indirect pings through helpers and a stream in
  * parallel, then a verdict. It never blocks incoming messages.
@@ -7,6 +6,7 @@ import { send } from "../dissemination/outbox.ts"
  * remaining time, so that a healthy prober receives it before its round ends, and does not blame itself for a member
  * that really is dead.
  */
+import { send } from "../dissemination/outbox.ts"
 import { adjustAwareness } from "../health/awareness.ts"
 import { noteOutcome } from "../health/isolation.ts"
 import { merge } from "../merging/merge.ts"

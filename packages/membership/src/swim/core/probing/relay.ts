@@ -1,11 +1,11 @@
-import { send } from "../dissemination/outbox.ts"
-import type { Ack, NotMe, PingReq } from "../messages.ts"
-import { allowed } from "../rateWindow.ts"
-import { nextSeq, type SwimState, type Turn } from "../swimState.ts"
 /**
  * Indirect pings on behalf of other members. An ack is forwarded immediately, and a nack is sent while the requester is
  * still waiting.
  */
+import { send } from "../dissemination/outbox.ts"
+import type { Ack, NotMe, PingReq } from "../messages.ts"
+import { allowed } from "../rateWindow.ts"
+import { nextSeq, type SwimState, type Turn } from "../swimState.ts"
 import { viewHash } from "../sync/comparison.ts"
 import { slotOf } from "../table/memberTable.ts"
 import { type Answerer, isFrom, isMe, sendPing } from "./probe.ts"

@@ -1,6 +1,6 @@
+/** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import { merge } from "../merging/merge.ts"
 import type { Turn } from "../swimState.ts"
-/** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import type { Trouble } from "../table/memberTable.ts"
 
 /** Declares the members dead whose suspicion has timed out, and schedules the next verdict. */

@@ -1,3 +1,4 @@
+/** Push/pull: two nodes compare views over a stream and exchange what differs, which repairs whatever gossip lost. */
 import { onJoinAnswered, onJoinUnanswered } from "../joining/admission.ts"
 import { type SeedFailure, seedFailure } from "../joining/seedFailure.ts"
 import { merge } from "../merging/merge.ts"
@@ -9,7 +10,6 @@ import { hasRoomFor, syncRefusal } from "../table/eligibility.ts"
 import { compareKeys } from "../table/memberKey.ts"
 import { keyAt, pickAlive, slotOf } from "../table/memberTable.ts"
 import { answerTo, openSync, pushBack } from "./exchanges.ts"
-/** Push/pull: two nodes compare views over a stream and exchange what differs, which repairs whatever gossip lost. */
 import type { Exchange } from "./syncState.ts"
 
 /**

@@ -1,7 +1,7 @@
+/** Push/pulls that this node opens, from their request to the closing push. */
 import type { SyncEntry } from "../messages.ts"
 import type { SwimState, Turn } from "../swimState.ts"
 import { bucketCount, bucketOf, digestOf, entryAt, heldSlots } from "./syncEntries.ts"
-/** Push/pulls that this node opens, from their request to the closing push. */
 import type { Exchange } from "./syncState.ts"
 
 /** Maximum number of exchanges that this node has open. */

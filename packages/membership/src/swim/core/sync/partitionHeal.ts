@@ -1,9 +1,9 @@
-import type { SwimState, Turn } from "../swimState.ts"
-import { pickSlots, recordAt, reportedAs, slotOf } from "../table/memberTable.ts"
 /**
  * Reconnects to the rest of the cluster after a partition in which each side declared the other dead, and to seeds that
  * started late.
  */
+import type { SwimState, Turn } from "../swimState.ts"
+import { pickSlots, recordAt, reportedAs, slotOf } from "../table/memberTable.ts"
 import { openSync } from "./exchanges.ts"
 
 /** Tries a push/pull with a random dead member. The probability is the ratio of dead to present members. */

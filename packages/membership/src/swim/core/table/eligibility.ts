@@ -1,5 +1,5 @@
-import type { SwimState } from "../swimState.ts"
 /** Who may be a member. */
+import type { SwimState } from "../swimState.ts"
 import { compareProcesses, isPresent } from "./memberKey.ts"
 import type { MemberRecord } from "./memberRecord.ts"
 import { reportedAs, slotOf } from "./memberTable.ts"

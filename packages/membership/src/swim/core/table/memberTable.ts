@@ -1,5 +1,3 @@
-import { instanceHash } from "../messages.ts"
-import type { Suspicion } from "../suspicion/suspicion.ts"
 /**
  * The table of members. Only this file changes it, so its counts and indices always match its entries.
  *
@@ -8,6 +6,8 @@ import type { Suspicion } from "../suspicion/suspicion.ts"
  * that never joined. So it stores the fact as a rumour, and reports n9 only when an announcement shows that n9 may be
  * alive.
  */
+import { instanceHash } from "../messages.ts"
+import type { Suspicion } from "../suspicion/suspicion.ts"
 import { compareProcesses, type MemberKey, type MemberStanding } from "./memberKey.ts"
 import type { Accusation, Departure, MemberRecord } from "./memberRecord.ts"
 import { mix } from "./mix.ts"

@@ -1,6 +1,6 @@
+/** Forgets dead, left and rumoured members: after their retention time, or oldest first when there are too many. */
 import { sweepPeriodMillis } from "../schedule.ts"
 import { emit, type Turn } from "../swimState.ts"
-/** Forgets dead, left and rumoured members: after their retention time, or oldest first when there are too many. */
 import { isPresent } from "./memberKey.ts"
 import { forgetMember, recordAt, reportedAs, troubleReportedAs, type Trouble } from "./memberTable.ts"
 

@@ -1,6 +1,6 @@
+/** Queries on a node's state between two steps. */
 import type { SwimState } from "../swimState.ts"
 import { heldSlots } from "../sync/syncEntries.ts"
-/** Queries on a node's state between two steps. */
 import type { MemberStanding } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
 import { recordAt, reportedAs, slotOf } from "./memberTable.ts"

@@ -1,5 +1,5 @@
-import type { GossipItem, UserEvent } from "../messages.ts"
 /** Encodes the items that are piggybacked on packets: announcements, accusations, leave messages and user events. */
+import type { GossipItem, UserEvent } from "../messages.ts"
 import type { Accusation, Departure, Evidence, MemberRecord } from "../table/memberRecord.ts"
 import { labelKey, wireLimits } from "./limits.ts"
 import {
