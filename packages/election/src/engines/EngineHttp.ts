@@ -52,7 +52,7 @@ export interface HttpAnswer {
   readonly grpc?: GrpcAnswer
 }
 
-/** Observers of a driver. */
+/** Callbacks that observe the HTTP requests of a driver. */
 export interface EngineHooks {
   /** Called for each request before it is sent, with a path without its query. Must not throw. */
   readonly onRequest?: (method: string, path: string, origin: string) => void

@@ -3,7 +3,7 @@ import { Effect, Schema } from "effect"
 
 import { LeadershipLost } from "../leadership/LeaderLease.ts"
 
-/** One leadership of this process. */
+/** The argument of the work of `lead`, which describes one leadership of this process. */
 export interface Leading {
   /** Aborted when this process leads no more or is to stop. Hand it to everything that waits, and return soon after. */
   readonly signal: AbortSignal

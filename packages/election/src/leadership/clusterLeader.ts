@@ -25,7 +25,7 @@ export const LeaderHandOver = Schema.Struct({
 /** A leader was asked to hand leadership over. */
 export type LeaderHandOver = typeof LeaderHandOver.Type
 
-/** An explanation, and who gave it. */
+/** An explanation of who leads, and the node that gave it. */
 export interface ExplainedLeadership {
   readonly servedBy: NodeId
   /** Why the leader did not answer. Set only when this node answered in its place. */

@@ -50,7 +50,7 @@ const durationText = "a duration such as 500ms, 1s or 2m"
 export const isDurationText = (ast: SchemaAST.AST): boolean =>
   ast.annotations?.["message"] === `expected ${durationText}`
 
-/** A length of time between two bounds, written as 500ms, 1s, 2m, 1h or 1d, or in words, as "5 seconds". */
+/** Makes the schema of a time between two bounds, written as 500ms, 1s, 2m, 1h or 1d, or in words, as "5 seconds". */
 export const durationBetween = (minimum: string, maximum: string) =>
   matching(durationPattern, durationText)
     .check(

@@ -48,7 +48,7 @@ export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("Dispat
   }
 }
 
-/** Carries moves out. */
+/** Carries out the moves that the rebalancer has planned. */
 export class MigrationDispatcher extends Context.Service<
   MigrationDispatcher,
   {

@@ -30,7 +30,7 @@ export const Start = Schema.Struct({ name: Schema.String, command: Lines, notes:
 export const Mode = Schema.Literals(["check", "act", "undo"])
 export type Mode = typeof Mode.Type
 
-/** What a part found in one fresh reading, and what it did. */
+/** What a `MemberRemover` found in one fresh reading, and what it did. */
 export const PartReport = Schema.Struct({
   /** The steps that remain. */
   steps: Schema.Array(Schema.String),

@@ -22,7 +22,7 @@ export const need = (address: string, user: string | undefined, right: string, c
   command
 })
 
-/** What a check found before the first step. */
+/** What a check of permissions found before the first step, such as blockers and their remedies. */
 export interface Precheck {
   readonly blockers: ReadonlyArray<{ readonly problem: string; readonly remedy: string }>
   /** What could not be checked, with the right that it takes; one sentence each. */

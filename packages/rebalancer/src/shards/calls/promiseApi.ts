@@ -69,7 +69,7 @@ export interface CallOptions extends ShardCallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** One of the four outcomes of a call. */
+/** The result of `tryCall`: one of the four outcomes of a call. */
 export type ShardCallResult<Answer = Schema.Json, Failure = Error> =
   | { readonly outcome: "answered"; readonly answer: Answer }
   | ShardCallFailure<Failure>

@@ -62,7 +62,7 @@ export interface RuleInfo {
   readonly page: RulePage
 }
 
-/** `rule` of `@coterie/election/rules` declares one code of the diagnosis. */
+/** The argument of `rule`, which declares one code of the diagnosis. */
 export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo {
   /**
    * A pure function from the facts to the cases, each with its `members`. Cases with the same members need a `subject`
