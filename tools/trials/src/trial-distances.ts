@@ -8,7 +8,9 @@ import { firstNodes as near, idOf, type Platform, type Report, runTrial } from "
 
 const far = [3, 4]
 const groups = Array.from({ length: 7 }, (_, index) => `t${index + 1}`)
-const medianMillisMax = 75
+const farMillis = 150
+/** A write that waits for a distant voter takes a whole round trip. */
+const medianMillisMax = farMillis / 2
 const isNear = (id: string | undefined): boolean => near.some((node) => idOf(node) === id)
 
 const measure = async (platform: Platform, { group, replicas }: Report["groups"][number]) => {
@@ -24,7 +26,7 @@ const measure = async (platform: Platform, { group, replicas }: Report["groups"]
 }
 
 const rttMillis = [...near, ...far].map((from, _, all) =>
-  all.map((to) => (far.includes(from) || far.includes(to) ? 150 : 1))
+  all.map((to) => (far.includes(from) || far.includes(to) ? farMillis : 1))
 )
 
 await runTrial(rttMillis, async (platform) => {

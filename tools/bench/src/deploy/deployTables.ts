@@ -1,13 +1,13 @@
 /** The report of the benchmark for people, in the form that docs/benchmarks.md has. */
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
-import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
+import type { DeployRow, LocalReads, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import type { RestRow } from "./costAtRest.ts"
 
 /** What the benchmark measures; a part that did not run is empty or undefined. */
 export interface DeployReport {
   readonly rows: ReadonlyArray<DeployRow>
-  readonly localReadsPerSecond: number | undefined
+  readonly localReadsPerSecond: LocalReads | undefined
   readonly atRest: ReadonlyArray<RestRow>
 }
 
@@ -79,7 +79,10 @@ export const deployTables = ({ atRest, localReadsPerSecond, rows }: DeployReport
     : [
         markdownTable(
           ["reads at a copy in the caller's own process", "per second"],
-          [["`bounded_staleness:2`, one at a time", whole(localReadsPerSecond)]]
+          [
+            ["`bounded_staleness:2`, one at a time", whole(localReadsPerSecond.bounded)],
+            ["a `Map` behind a promise", whole(localReadsPerSecond.plain)]
+          ]
         )
       ]),
   ...(atRest.length === 0 ? [] : [restTable(atRest)])

@@ -6,6 +6,7 @@ import { startPostgres } from "@coterie/tools-engines"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { Effect } from "effect"
 
+import type { LocalReads } from "./core/missedGoals.ts"
 import { connectCounters, createCounters } from "./counters.ts"
 import { counterState } from "./counterState.ts"
 
@@ -24,7 +25,7 @@ const readsPerSecond = async (read: (key: string) => Promise<unknown>): Promise<
   return (1000 * count) / (performance.now() - start)
 }
 
-const measure = async (database: string): Promise<number> => {
+const measure = async (database: string): Promise<LocalReads> => {
   const counters = connectCounters({ database, loadMillis: 0 })
   const service = await runShards({
     name: "counters",
@@ -36,17 +37,21 @@ const measure = async (database: string): Promise<number> => {
   })
   try {
     await service.ready()
-    const rounds: Array<number> = []
-    for (let round = 0; round < 5; round++)
-      rounds.push(await readsPerSecond((key) => service.read(key, null, { level: "bounded_staleness:2" })))
-    return percentile(rounds, 0.5)
+    const byKey = new Map(keys.map((key) => [key, 0]))
+    const bounded: Array<number> = []
+    const plain: Array<number> = []
+    for (let round = 0; round < 5; round++) {
+      bounded.push(await readsPerSecond((key) => service.read(key, null, { level: "bounded_staleness:2" })))
+      plain.push(await readsPerSecond((key) => Promise.resolve(byKey.get(key))))
+    }
+    return { bounded: percentile(bounded, 0.5), plain: percentile(plain, 0.5) }
   } finally {
     await service.stop()
     await counters.close()
   }
 }
 
-/** Bounded reads a second, one at a time: the median of five rounds of a second. */
+/** The medians of five rounds of a second. */
 export const localReads = Effect.gen(function* () {
   const postgres = yield* startPostgres()
   yield* postgres.query(createCounters(shards))

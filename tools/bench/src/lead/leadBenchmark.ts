@@ -13,6 +13,7 @@ import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
 import { median } from "../harness/median.ts"
+import { nodeAloneMillis } from "../harness/targets.ts"
 
 const nodeAgent = join(import.meta.dirname, "../../../../packages/node-agent")
 const bundle = join(nodeAgent, ".cache/lead")
@@ -20,6 +21,9 @@ const coterieLead = [process.execPath, join(bundle, "bin.js"), "lead"]
 
 /** Prints its parent, itself and its two children. */
 const script = ["sh", "-c", 'sleep 1000 & one=$!; sleep 1000 & echo "runs $PPID $$ $one $!"; wait']
+
+/** A command may take this many times as long to start as Node alone takes. */
+const timesNodeMax = 25
 
 const faults = ["kill -9", "SIGSTOP", "cut"] as const
 const systems = ["coterie lead", "etcdctl lock"] as const
@@ -146,6 +150,7 @@ export const leadBenchmark = (
     const costs = yield* Effect.forEach([redis.url, `etcd:${etcd?.url}`], (store) =>
       measureCost(store, rounds, leaseSeconds)
     )
+    const nodeMillis = yield* Effect.promise(nodeAloneMillis)
     const plan = faults.flatMap((fault) => Array.from({ length: rounds }, () => fault))
     const results = (yield* Effect.forEach(plan, (fault, index) => {
       say(`round ${index + 1} of ${plan.length}: ${fault}`)
@@ -176,8 +181,11 @@ export const leadBenchmark = (
         .filter(({ system, twoMillis }) => system === "coterie lead" && twoMillis > 0)
         .map(({ fault }) => `two scripts ran after ${fault}`),
       ...costs
-        .filter(({ startMillis }) => startMillis > 1000)
-        .map(({ store }) => `the start took over a second on ${store}`)
+        .filter(({ startMillis }) => startMillis > timesNodeMax * nodeMillis)
+        .map(
+          ({ store }) =>
+            `the start on ${store} took over ${timesNodeMax} times the ${nodeMillis.toFixed(0)} ms of Node alone`
+        )
     ]
-    return { tables, data: { results, costs }, broken }
+    return { tables, data: { results, costs, nodeMillis }, broken }
   }).pipe(Effect.scoped, Effect.runPromise)

@@ -80,8 +80,10 @@ const brokenPromises = ({ decisions, noise, sweep }: Omit<LocalityReport, "broke
     expect(steady >= 0.99, `${voters} voters with noise: only ${percent(steady)} without a second transfer`)
   }
   const [seven, thousand] = decisions
-  expect((seven?.medianNanos ?? 0) < 1e6, "a decision for 7 voters takes 1 ms or more")
-  expect((thousand?.medianNanos ?? 0) < 50e6, "1000 groups of 5 take 50 ms or more")
+  expect(
+    (thousand?.medianNanos ?? 0) <= 2000 * (seven?.medianNanos ?? 0),
+    "1000 groups of 5 take over 2000 times as long as one group of 7"
+  )
   return broken
 }
 

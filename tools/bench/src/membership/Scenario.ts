@@ -9,8 +9,12 @@ export interface Figure {
   readonly unit: string
   /** Digits after the point: what is shown is what is judged. */
   readonly digits: number
-  /** Bounds for the median over the rounds of ours; without them the figure only informs. */
-  readonly target?: { readonly min?: number; readonly max: number }
+  /**
+   * The bound for the median over the rounds of ours; without one the figure only informs. Times and costs depend on
+   * the machine, so they are bounded by memberlist's median in the same run. `max` is for counts, and for limits that
+   * the profile sets.
+   */
+  readonly target?: { readonly max: number } | { readonly timesPeer: number }
 }
 
 /** Figures of one run by key; infinite for what did not happen in the time that it was given. */

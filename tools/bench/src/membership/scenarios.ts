@@ -36,7 +36,7 @@ const idle = async (cluster: Cluster): Promise<Figures> => {
   }
 }
 
-const idleFigures = (cpuMax: number | undefined): ReadonlyArray<Figure> => [
+const idleFigures = (cpuTarget?: Figure["target"]): ReadonlyArray<Figure> => [
   {
     key: "datagrams",
     what: "datagrams out per node and second",
@@ -51,7 +51,7 @@ const idleFigures = (cpuMax: number | undefined): ReadonlyArray<Figure> => [
     what: "CPU per node",
     unit: "%",
     digits: 3,
-    ...(cpuMax === undefined ? {} : { target: { max: cpuMax } })
+    ...(cpuTarget === undefined ? {} : { target: cpuTarget })
   },
   { key: "resident", what: "resident memory per node", unit: "MB", digits: 2 },
   count("falseLeaves", "false leaves", 0)
@@ -89,10 +89,13 @@ const kill = async (cluster: Cluster): Promise<Figures> => {
   }
 }
 
+/** The news of a death must reach every node within one probe interval of the profile. */
+const probeIntervalSeconds = 1
+
 const killFigures = (target: Figure["target"]): ReadonlyArray<Figure> => [
   seconds("first", "death noticed first"),
   seconds("median", "death noticed, median node", target),
-  seconds("spread", "from the first to the last node", { max: 1 }),
+  seconds("spread", "from the first to the last node", { max: probeIntervalSeconds }),
   count("health", "worst local health score of the living", 0),
   count("falseLeaves", "false leaves", 0)
 ]
@@ -147,14 +150,21 @@ const base = { rounds: 1, cluster: together, profiles: lan, fromConverged: true 
 
 /** All scenarios in the order in which they run. */
 export const scenarios: ReadonlyArray<Scenario> = [
-  { ...base, name: "idle", what: "at rest for 60 s", nodes: 50, figures: idleFigures(0.05), measure: idle },
+  {
+    ...base,
+    name: "idle",
+    what: "at rest for 60 s",
+    nodes: 50,
+    figures: idleFigures({ timesPeer: 0.5 }),
+    measure: idle
+  },
   {
     ...base,
     name: "idle-sealed",
     what: "at rest for 60 s, AES-256-GCM",
     nodes: 50,
     cluster: { ...together, sealed: true },
-    figures: idleFigures(undefined),
+    figures: idleFigures(),
     measure: idle
   },
   {
@@ -163,18 +173,17 @@ export const scenarios: ReadonlyArray<Scenario> = [
     what: "one dies; equal formulas",
     nodes: 100,
     rounds: 10,
-    // What memberlist was measured to take.
-    figures: killFigures({ min: 9.8, max: 10.8 }),
+    figures: killFigures({ timesPeer: 1.1 }),
     measure: kill
   },
   {
     ...base,
     name: "kill-fast",
-    what: "one dies; profile fast",
+    what: "one dies; profile fast, beside memberlist's lan",
     nodes: 100,
     rounds: 10,
-    profiles: { ours: "fast", memberlist: undefined },
-    figures: killFigures({ max: 7 }),
+    profiles: { ours: "fast", memberlist: "lan" },
+    figures: killFigures({ timesPeer: 0.7 }),
     measure: kill
   },
   {
@@ -185,7 +194,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
     cluster: { ...together, paceMillis: 0 },
     fromConverged: false,
     figures: [
-      seconds("converged", "until all see all", { max: 15 }),
+      seconds("converged", "until all see all", { timesPeer: 2 }),
       count("falseLeaves", "false leaves", 0),
       { key: "cpu", what: "CPU until 10 s later", unit: "s", digits: 1 },
       count("lost", "datagrams lost in full buffers, whole machine")
@@ -199,7 +208,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
     what: "halves parted for 60 s",
     nodes: 16,
     figures: [
-      seconds("whole", "until all see all after the heal", { max: 65 }),
+      seconds("whole", "until all see all after the heal", { timesPeer: 1 }),
       count("falseLeaves", "false leaves within a half", 0)
     ],
     measure: partition
@@ -210,7 +219,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
     what: "half die, are held dead, and start again at once",
     nodes: 32,
     cluster: { ...together, paceMillis: 0 },
-    figures: [seconds("whole", "until all see all", { max: 5 })],
+    figures: [seconds("whole", "until all see all", { timesPeer: 3 })],
     measure: restart
   }
 ]

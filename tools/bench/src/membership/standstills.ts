@@ -85,9 +85,12 @@ const base = {
   fromConverged: true
 } as const
 
+/** A member that was paused must be back everywhere within one probe timeout of the profile. */
+const probeTimeoutSeconds = 0.5
+
 const singleFigures = (declaredMax?: number): ReadonlyArray<Figure> => [
   count("declared", "nodes that held it dead", declaredMax),
-  seconds("back", "until all see all afterwards", { max: 0.5 }),
+  seconds("back", "until all see all afterwards", { max: probeTimeoutSeconds }),
   count("falseLeaves", "false leaves", 0)
 ]
 

@@ -33,7 +33,7 @@ export interface Row {
   readonly target: string
   readonly ours: Spread | undefined
   readonly memberlist: Spread | undefined
-  /** Of ours; undefined without a target or without a round. */
+  /** Of ours; undefined without a target, without a round, or if the target needs memberlist and it did not run. */
   readonly met: boolean | undefined
 }
 
@@ -55,30 +55,37 @@ export const rowsOf = (scenarios: ReadonlyArray<Scenario>, runs: ReadonlyArray<R
       spreadOf(own.flatMap((run) => (run.system === system ? (run.figures?.[key] ?? []) : [])))
     return figures.map((figure): Row => {
       const ours = of("ours", figure)
+      const memberlist = of("memberlist", figure)
       return {
         scenario: name,
         figure: figure.what,
         nodes: own[0]?.nodes ?? 0,
         target: describeTarget(figure),
         ours,
-        memberlist: of("memberlist", figure),
-        met: isMet(figure, ours)
+        memberlist,
+        met: isMet(figure, ours, memberlist)
       }
     })
   })
 
 /** Whether the median is within the target, to the digits that are shown. */
-export const isMet = ({ digits, target }: Figure, ours: Spread | undefined): boolean | undefined => {
+export const isMet = (
+  { digits, target }: Figure,
+  ours: Spread | undefined,
+  memberlist?: Spread
+): boolean | undefined => {
   if (target === undefined || ours === undefined) return undefined
   const shown = Number(ours.median.toFixed(digits))
-  return shown >= (target.min ?? -Infinity) && shown <= target.max
+  if (!Number.isFinite(shown)) return false
+  if ("max" in target) return shown <= target.max
+  return memberlist && shown <= Number((target.timesPeer * memberlist.median).toFixed(digits))
 }
 
 /** What ours must do. */
 export const describeTarget = ({ target, unit }: Figure): string => {
   if (target === undefined) return "-"
-  const { max, min } = target
-  const bounds = min === undefined ? (max === 0 ? "0" : `<= ${max}`) : `${min} to ${max}`
+  if ("timesPeer" in target) return `<= ${target.timesPeer} x memberlist`
+  const bounds = target.max === 0 ? "0" : `<= ${target.max}`
   return unit === "" ? bounds : `${bounds} ${unit}`
 }
 
@@ -107,7 +114,7 @@ export const membershipTable = (scenarios: ReadonlyArray<Scenario>, rows: Readon
             row.target,
             describeSpread(figure, row.ours),
             describeSpread(figure, row.memberlist),
-            row.met === undefined ? "" : row.met ? "met" : "MISSED"
+            row.met === undefined ? (figure.target === undefined ? "" : "not judged") : row.met ? "met" : "MISSED"
           ])
       )
     )

@@ -130,13 +130,22 @@ const brokenPromises = (rows: ReadonlyArray<PlannerRow>, proofMillis: number): R
     ours.find((row) => row.shards === shards && row.planner.endsWith(`${settle}`))
   const quick = find(1e6, 0.05)
   const fine = find(1e6, 0.03)
-  const slots = find(16_384, 0.05)
   expect((quick?.after ?? 9) <= 1.06, "1,000,000 shards: the fullest node is above 1.06 of its fair share")
-  expect((quick?.millis ?? 9e9) <= 2000, "1,000,000 shards: 1.06 of a fair share takes more than 2 s")
   expect((fine?.after ?? 9) <= 1.04, "1,000,000 shards: the fullest node is above 1.04 of its fair share")
-  expect((fine?.millis ?? 9e9) <= 5000, "1,000,000 shards: 1.04 of a fair share takes more than 5 s")
-  expect((slots?.millis ?? 9e9) <= 60, "16,384 slots on 32 nodes take more than 60 ms")
-  expect(proofMillis <= 5, "the proof that nothing needs to move takes more than 5 ms")
+  // The smaller clusters take too little time for a steady ratio.
+  for (const peer of rows.filter(({ planner, shards }) => planner.startsWith("redis-cli") && shards > 10_000)) {
+    const ratio = (find(peer.shards, 0.05)?.millis ?? Number.NaN) / peer.millis
+    expect(
+      ratio <= 6,
+      `${peer.shards} shards take ${ratio.toFixed(1)} times as long as with redis-cli's rule; the target is 6`
+    )
+  }
+  const quickMillis = quick?.millis ?? Number.NaN
+  expect(
+    (fine?.millis ?? Number.NaN) <= 2.5 * quickMillis,
+    "1,000,000 shards: 1.04 of a fair share takes over 2.5 times as long as 1.06"
+  )
+  expect(proofMillis <= 0.02 * quickMillis, "the proof that nothing needs to move takes over 2 % of the time of a plan")
   const growth = growthOf(rows)
   expect(growth <= growthMax, `100 times the shards take ${growth.toFixed(0)} times as long, n log n is ${growthMax}`)
   return broken

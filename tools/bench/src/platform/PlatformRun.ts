@@ -1,6 +1,8 @@
 /** What one run of the platform has cost, and how that is shown and judged. */
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
+import { overReplicaShare } from "../harness/targets.ts"
+
 /** What a node has used during a phase. Memory and replicas are those at its end. */
 export interface NodeCost {
   readonly node: string
@@ -32,32 +34,31 @@ export interface PlatformRun {
   readonly phases: ReadonlyArray<Phase>
 }
 
-const restPercentMax = 6
-const joinSecondsMax = 300
-
 const percent = (cpuMillis: number, seconds: number): number => cpuMillis / seconds / 10
 
 /** The targets that a run misses, one sentence each. */
 export const missedTargets = ({ phases, title }: PlatformRun): ReadonlyArray<string> =>
   phases
-    .flatMap((phase, index) => missedIn(phase, phases[index - 1]?.term ?? phase.term))
+    .flatMap((phase, index) => missedIn(phase, phases[index - 1]?.term ?? phase.term, phases[0]?.seconds ?? 0))
     .map((sentence) => `${title}: ${sentence}`)
 
-const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore: number) => {
-  const busiest = Math.max(...nodes.map(({ agentCpuMillis }) => percent(agentCpuMillis, seconds)))
+const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore: number, startSeconds: number) => {
+  const hosts = nodes.filter(({ replicas }) => replicas > 0)
   return [
     unfinished !== undefined && `the ${name} did not end within ${seconds.toFixed(0)} s: ${unfinished}`,
     // A join changes the list of agents, and each list needs a new term.
     name !== "join" &&
       term !== termBefore &&
       `the agents elected a leader during the ${name} (term ${termBefore} to ${term})`,
-    name === "rest" &&
-      busiest > restPercentMax &&
-      `an agent at rest took ${busiest.toFixed(1)} % of a core; the target is ${restPercentMax} %`,
+    ...(name === "rest" ? hosts : []).flatMap(({ agentCpuMillis, engineCpuMillis, node }) =>
+      overReplicaShare(`at rest, the agent of ${node}`, agentCpuMillis, engineCpuMillis)
+    ),
+    // With too few replicas for all nodes, a join is mostly the new agent's own start.
     name === "join" &&
       unfinished === undefined &&
-      seconds > joinSecondsMax &&
-      `the join took ${seconds.toFixed(0)} s; the target is ${joinSecondsMax} s`
+      hosts.length === nodes.length &&
+      seconds > startSeconds &&
+      `the join took ${seconds.toFixed(0)} s; the target is the ${startSeconds.toFixed(0)} s in which all groups were created`
   ].filter((sentence) => sentence !== false)
 }
 

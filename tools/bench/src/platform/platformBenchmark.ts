@@ -36,7 +36,6 @@ interface PlatformOptions extends Pick<PlatformJob, "joins" | "restSeconds"> {
 
 const ownCheckout = resolve(import.meta.dirname, "../../../..")
 
-/** Longer than the target of a join, so that a near miss gets a figure. */
 const patienceSeconds = 420
 
 /**

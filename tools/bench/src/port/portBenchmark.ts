@@ -13,6 +13,7 @@ import { Effect } from "effect"
 import { cpuMillisOf, processCost, processTree } from "../failover/processCost.ts"
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { median } from "../harness/median.ts"
+import { overReplicaShare } from "../harness/targets.ts"
 import { type Forwarder, groups, startForwarder } from "./startForwarder.ts"
 
 const writers = 32
@@ -97,10 +98,16 @@ const stall = async (forwarder: Forwarder, seconds: number) => {
   return { first, last }
 }
 
-const measure = async (forwarder: Forwarder, paths: Paths, rounds: number, seconds: number) => {
+const measure = async (
+  { forwarder, memberPid }: { readonly forwarder: Forwarder; readonly memberPid: number },
+  paths: Paths,
+  rounds: number,
+  seconds: number
+) => {
   await pause(5000 * seconds)
-  const { cpuMillis, seconds: rested } = await processCost([forwarder.pid], 10 * seconds)
-  const rest = { megabytes: megabytesOf(forwarder), cpuPercent: cpuMillis / rested / 10 }
+  const percentOf = (pid: number) => processCost([pid], 10 * seconds).then((cost) => cost.cpuMillis / cost.seconds / 10)
+  const [cpuPercent, memberCpuPercent] = await Promise.all([percentOf(forwarder.pid), percentOf(memberPid)])
+  const rest = { megabytes: megabytesOf(forwarder), cpuPercent, memberCpuPercent }
   const stalled = await stall(forwarder, 4 * seconds)
   const rows = await compare(paths, rounds, seconds)
   return {
@@ -130,9 +137,9 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
     [`with ${held.count} connections, of ${held.filesMax} open files`]: held.megabytes
   }).map(([when, megabytes]) => [when, `${megabytes.toFixed(0)} MB`])
   const missed = {
-    "a median request takes over 0.3 ms more": port.readMillis - direct.readMillis > 0.3,
+    "a median request takes over 1.4 times as long": port.readMillis > 1.4 * direct.readMillis,
     "the rate of writes is below 85 %": shareOf(port) < 85,
-    "it takes over 60 MB or 0.5 % of a core at rest": rest.megabytes > 60 || rest.cpuPercent > 0.5,
+    "it takes over 60 MB at rest": rest.megabytes > 60,
     "it grows while a client does not read": stalled.last > stalled.first + 2
   }
   return {
@@ -141,7 +148,10 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
       markdownTable(["the forwarder", "memory"], sizes)
     ],
     data,
-    broken: Object.entries(missed).flatMap(([target, isMissed]) => (isMissed ? target : []))
+    broken: [
+      ...Object.entries(missed).flatMap(([target, isMissed]) => (isMissed ? target : [])),
+      ...overReplicaShare("at rest, the forwarder", rest.cpuPercent, rest.memberCpuPercent)
+    ]
   }
 }
 
@@ -150,7 +160,8 @@ const isHaproxy = (pid: number) => readFileSync(`/proc/${pid}/comm`, "utf8") ===
 /** `seconds` is the length of one round of writes. */
 export const portBenchmark = (rounds: number, seconds: number): Promise<BenchmarkReport> =>
   Effect.gen(function* () {
-    const direct = new URL((yield* startEtcdCluster()).nodes[0]?.url ?? "")
+    const [member] = (yield* startEtcdCluster()).nodes
+    const direct = new URL(member?.url ?? "")
     const forwarder = yield* startForwarder(Number(direct.port))
     const HAProxy = yield* startHaproxy(
       (address) => `listen etcd\n mode tcp\n bind ${address}\n server etcd ${direct.host}\n`
@@ -160,5 +171,7 @@ export const portBenchmark = (rounds: number, seconds: number): Promise<Benchmar
       "the group's port": { url: `http://127.0.0.1:${forwarder.ports[0]}`, pid: forwarder.pid },
       HAProxy: { url: HAProxy, pid: processTree(process.pid).find(isHaproxy) }
     }
-    return reportOf(yield* Effect.promise(() => measure(forwarder, paths, rounds, seconds)))
+    return reportOf(
+      yield* Effect.promise(() => measure({ forwarder, memberPid: member?.pid ?? 0 }, paths, rounds, seconds))
+    )
   }).pipe(Effect.scoped, Effect.runPromise)

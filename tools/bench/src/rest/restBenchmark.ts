@@ -13,6 +13,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import { processCost } from "../failover/processCost.ts"
+import { overReplicaShare } from "../harness/targets.ts"
 import { type CommandRow, commandTimes } from "./commandTimes.ts"
 import { fleetSettings, type Membership } from "./fleet.ts"
 
@@ -26,6 +27,8 @@ export interface RestRow {
   readonly cpuPercent: number
   /** The same while it came to rest. */
   readonly startCpuPercent?: number
+  /** The share of the replica beside an agent, in the same seconds. */
+  readonly replicaCpuPercent?: number
   readonly messagesPerSecond: number
 }
 
@@ -34,9 +37,8 @@ const nodeAgent = fileURLToPath(new URL("../../../../packages/node-agent", impor
 const bundle = join(nodeAgent, ".cache/rest")
 const peersProgram = fileURLToPath(new URL("peers.ts", import.meta.url))
 
-/** The promise, with 50 peers. */
-const residentBytesMax = 135e6
-const cpuPercentMax = 1
+/** With 50 peers, an agent may take this many times the memory of Node alone. */
+const timesNodeMax = 3.1
 
 const peersPerProcess = 25
 const startMillis = 120_000
@@ -112,10 +114,17 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
         throw new Error(`the agent says: ${agent.lastWords()}`, { cause })
       })
       const { cpuMillis } = await processCost([agent.child.pid ?? 0], settleSeconds)
-      const rest = await measure(`agent, ${membership}, ${peers} peers`, agent, seconds)
+      const [rest, replica] = await Promise.all([
+        measure(`agent, ${membership}, ${peers} peers`, agent, seconds),
+        processCost([nodes[0]?.pid ?? 0], seconds)
+      ])
       const asked = { cacheFolder: join(folder, "compiled"), endpoint: `127.0.0.1:${port}` }
       return {
-        row: { ...rest, startCpuPercent: cpuMillis / settleSeconds / 10 },
+        row: {
+          ...rest,
+          startCpuPercent: cpuMillis / settleSeconds / 10,
+          replicaCpuPercent: replica.cpuMillis / replica.seconds / 10
+        },
         commands: membership === "swim" ? await commandTimes(join(bundle, "bin.js"), asked) : []
       }
     })
@@ -159,27 +168,31 @@ export const restBenchmark = async (
   )
 }
 
-/** The promises that an agent among 50 peers does not keep. */
-export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
-  rows.flatMap(({ cpuPercent, residentBytes, what }) => [
-    ...(residentBytes < residentBytesMax
-      ? []
-      : [`${what}: ${(residentBytes / 1e6).toFixed(0)} MB, against a limit of ${residentBytesMax / 1e6}`]),
-    ...(cpuPercent < cpuPercentMax
-      ? []
-      : [`${what}: ${cpuPercent.toFixed(2)} % of a core, against a limit of ${cpuPercentMax}`])
-  ])
+/** The targets that the agents miss. The first row is that of Node alone. */
+export const brokenAtRest = ([node, ...agents]: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
+  agents.flatMap(({ cpuPercent, replicaCpuPercent = 0, residentBytes, what }) => {
+    const timesNode = residentBytes / (node?.residentBytes ?? 0)
+    return [
+      ...(timesNode <= timesNodeMax
+        ? []
+        : [`${what} took ${timesNode.toFixed(2)} times the memory of Node alone; the target is ${timesNodeMax}`]),
+      ...overReplicaShare(what, cpuPercent, replicaCpuPercent)
+    ]
+  })
 
 /** The rows for people. */
 export const restTable = (rows: ReadonlyArray<RestRow>): string =>
   markdownTable(
-    ["at rest", "resident memory", "heap", "CPU", "CPU, first 5 min", "messages sent over TCP"],
-    rows.map(({ cpuPercent, heapBytes, messagesPerSecond, residentBytes, startCpuPercent, what }) => [
-      what,
-      `${(residentBytes / 1e6).toFixed(0)} MB`,
-      `${(heapBytes / 1e6).toFixed(0)} MB`,
-      `${cpuPercent.toFixed(2)} % of a core`,
-      startCpuPercent === undefined ? "" : `${startCpuPercent.toFixed(2)} %`,
-      `${messagesPerSecond.toFixed(0)}/s`
-    ])
+    ["at rest", "resident memory", "heap", "CPU", "CPU, first 5 min", "CPU of its replica", "messages sent over TCP"],
+    rows.map(
+      ({ cpuPercent, heapBytes, messagesPerSecond, replicaCpuPercent, residentBytes, startCpuPercent, what }) => [
+        what,
+        `${(residentBytes / 1e6).toFixed(0)} MB`,
+        `${(heapBytes / 1e6).toFixed(0)} MB`,
+        `${cpuPercent.toFixed(2)} % of a core`,
+        startCpuPercent === undefined ? "" : `${startCpuPercent.toFixed(2)} %`,
+        replicaCpuPercent === undefined ? "" : `${replicaCpuPercent.toFixed(2)} %`,
+        `${messagesPerSecond.toFixed(0)}/s`
+      ]
+    )
   )

@@ -2,7 +2,8 @@
 import type { Phase } from "./Axis.ts"
 
 const growthMax = 15
-const stallMillisMax = 250
+/** A quarter of the interval at which leases are renewed. */
+const stallMillisMax = 1000 / 4
 
 /** Below this, one garbage collection decides the ratio. */
 const comparableMillis = 100

@@ -27,6 +27,8 @@ export interface DepartureRow {
 export interface ShardsReport {
   readonly departures: ReadonlyArray<DepartureRow>
   readonly lookupsPerSecond: number
+  /** The limit: lookups of the same keys in a `Map`. */
+  readonly mapLookupsPerSecond: number
   /** Share of a core in %, by hosts and shards. */
   readonly costs: ReadonlyArray<{ readonly hosts: number; readonly shards: number; readonly percent: number }>
   readonly broken: ReadonlyArray<string>
@@ -75,7 +77,7 @@ const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: num
 })
 
 /** From a key to its owner, in the copy that every process has. */
-const lookups = (): number => {
+const lookups = (): Pick<ShardsReport, "lookupsPerSecond" | "mapLookupsPerSecond"> => {
   const shards = 1024
   const table = emptyOwnerTable(shards)
   takeChanges(table, 1, {
@@ -86,7 +88,9 @@ const lookups = (): number => {
   const keys = Array.from({ length: 1024 }, (_, index) => `room-${index}`)
   let at = 0
   const { medianNanos } = time("lookup", () => ownerOf(table, shardOfKey(keys[at++ & 1023] ?? "", shards)))
-  return 1e9 / medianNanos
+  const byKey = new Map(keys.map((key) => [key, "a"]))
+  const plain = time("lookup in a Map", () => byKey.get(keys[at++ & 1023] ?? ""))
+  return { lookupsPerSecond: 1e9 / medianNanos, mapLookupsPerSecond: 1e9 / plain.medianNanos }
 }
 
 interface ShardsOptions {
@@ -105,7 +109,7 @@ export const shardsBenchmark = async (
   const known = shardSystems.map(({ id }) => id)
   if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
   const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
-  const lookupsPerSecond = lookups()
+  const rates = lookups()
   const costs = [
     { hosts: 10, shards: 10_000 },
     { hosts: 100, shards: 100_000 }
@@ -119,31 +123,46 @@ export const shardsBenchmark = async (
       rows.push(...found)
     }
   }
-  return { departures: rows, lookupsPerSecond, costs, broken: brokenPromises(rows, lookupsPerSecond, costs) }
+  const report = { departures: rows, ...rates, costs }
+  return { ...report, broken: [...rows.flatMap(lateDeparture), ...highCosts(report)] }
 }
 
-const brokenPromises = (
-  rows: ReadonlyArray<DepartureRow>,
-  lookupsPerSecond: number,
-  costs: ShardsReport["costs"]
-): ReadonlyArray<string> => [
-  ...rows.flatMap(({ medianMillis, shards, system, what }) => {
-    // The manual promises two leases of 4 s, and three for the coordinator; each limit allows 1 s more.
-    const limit = what.startsWith("SIGTERM") ? 1000 : what.includes("coordinator") ? 13_000 : 9000
-    return system !== "Coterie" || medianMillis <= limit
-      ? []
-      : [`${what} with ${shards} shards: ${medianMillis.toFixed(0)} ms, at most ${limit}`]
-  }),
-  ...(lookupsPerSecond >= 5e6 ? [] : [`${lookupsPerSecond.toFixed(0)} lookups a second, at least 5,000,000`]),
-  ...costs.flatMap(({ hosts, percent }) =>
-    percent < 5
-      ? []
-      : [`the coordinator of ${hosts} hosts needs ${percent.toFixed(1)} % of a core, against a limit of 5`]
-  )
-]
+/** The default lease, with which the hosts run. */
+const leaseMillis = 4000
+
+const lateDeparture = ({ medianMillis, shards, system, what }: DepartureRow): ReadonlyArray<string> => {
+  // The manual promises two leases, and three for the coordinator; each target allows a quarter more.
+  const leasesMax = 0.25 + (what.startsWith("SIGTERM") ? 0 : what.includes("coordinator") ? 3 : 2)
+  const leases = medianMillis / leaseMillis
+  return system !== "Coterie" || leases <= leasesMax
+    ? []
+    : [`${what} with ${shards} shards took ${leases.toFixed(2)} leases; the target is ${leasesMax}`]
+}
+
+const highCosts = ({
+  costs: [small, large],
+  lookupsPerSecond,
+  mapLookupsPerSecond
+}: Omit<ShardsReport, "broken">): ReadonlyArray<string> =>
+  [
+    { what: "a lookup costs", than: "one in a Map", ratio: mapLookupsPerSecond / lookupsPerSecond, most: 5 },
+    {
+      what: "a coordinator of ten times the hosts and shards costs",
+      than: "the smaller one",
+      ratio: (large?.percent ?? 0) / (small?.percent ?? 0),
+      most: 20
+    }
+  ]
+    .filter(({ most, ratio }) => ratio > most)
+    .map(({ most, ratio, than, what }) => `${what} ${ratio.toFixed(1)} times as much as ${than}; the target is ${most}`)
 
 /** The report for people. */
-export const shardsTables = ({ costs, departures: rows, lookupsPerSecond }: ShardsReport): ReadonlyArray<string> => [
+export const shardsTables = ({
+  costs,
+  departures: rows,
+  lookupsPerSecond,
+  mapLookupsPerSecond
+}: ShardsReport): ReadonlyArray<string> => [
   markdownTable(
     ["every shard runs elsewhere after", "system", "shards", "median", "longest"],
     rows.map(({ longestMillis, medianMillis, shards, system, what }) => [
@@ -158,6 +177,7 @@ export const shardsTables = ({ costs, departures: rows, lookupsPerSecond }: Shar
     ["what", "figure"],
     [
       ["lookups of a key's owner per second", Math.round(lookupsPerSecond).toLocaleString("en")],
+      ["lookups in a `Map` per second", Math.round(mapLookupsPerSecond).toLocaleString("en")],
       ...costs.map(({ hosts, percent, shards }) => [
         `coordinator at rest, ${hosts} hosts and ${shards.toLocaleString("en")} shards`,
         `${percent.toFixed(3)} % of a core`

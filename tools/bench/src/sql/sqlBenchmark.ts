@@ -13,9 +13,10 @@ import { Effect } from "effect"
 import { Client } from "pg"
 
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
+import { nodeAloneMillis } from "../harness/targets.ts"
 
-/** The promise for `coterie sql -c` after its first use. */
-const secondsMax = 3
+/** After its first use, `coterie sql -c` may take this many times as long as Node alone. */
+const timesNodeMax = 75
 
 const slotsQuery = "SELECT count(owner) FROM slots"
 
@@ -59,17 +60,19 @@ const measure = Effect.fnUntraced(function* (rounds: number) {
     }
     return found
   })
+  const nodeMillis = yield* Effect.promise(nodeAloneMillis)
   const listener = yield* start("sql", "--listen=127.0.0.1:0")
   const { engine, slots } = yield* Effect.promise(() => connectOnce(listener))
   const rows = [
     ["first use", `${first.toFixed(1)} s`],
     ...[...medians].map(([query, seconds]) => [`\`-c "${query}"\`, median of ${rounds}`, `${seconds.toFixed(1)} s`]),
+    ["Node alone", `${nodeMillis.toFixed(0)} ms`],
     ["memory of the command or listener", `${residentMb(listener.pid)} MB`],
     ["memory of each connection's process", `${engine} MB`],
     ["memory of the agent before, and after", `${agentBefore} MB, ${residentMb(agent.pid)} MB`]
   ]
   const slow = [...medians].flatMap(([query, seconds]) =>
-    seconds > secondsMax ? [`${query} took more than ${secondsMax} s`] : []
+    1000 * seconds > timesNodeMax * nodeMillis ? [`${query} took over ${timesNodeMax} times as long as Node alone`] : []
   )
   return {
     tables: [markdownTable(["what", "figure"], rows)],

@@ -45,7 +45,8 @@ export interface StreamsReport {
 const flood = { messages: 40_000 }
 const paced = { messages: 4000, perSecond: 2000 }
 const manyStreams = 10_000
-const flowingAgainMillisMax = 2000
+/** Each of the many streams has one item in this time. */
+const itemMillis = 1000
 /** Leases are renewed this often, so a shorter stall makes no renewal miss its turn. */
 const renewalMillis = 1000
 
@@ -183,9 +184,11 @@ const behindPeers = (rows: ReadonlyArray<StreamsRow>): ReadonlyArray<string> => 
   })
 }
 
-const brokenByMany = ({ ends, flowingAgainMillis }: ManyReport): ReadonlyArray<string> => [
-  ...(flowingAgainMillis > flowingAgainMillisMax
-    ? [`streams flowed again only ${whole(flowingAgainMillis)} ms after SIGTERM`]
+const brokenByMany = ({ ends, flowingAgainMillis, openMillis }: ManyReport): ReadonlyArray<string> => [
+  ...(flowingAgainMillis > itemMillis + openMillis
+    ? [
+        `streams flowed again only ${whole(flowingAgainMillis)} ms after SIGTERM; opening all of them took ${whole(openMillis)} ms`
+      ]
     : []),
   ...ends
     .filter(({ after }) => after.shardsLost > 0 || after.longestStallMillis >= renewalMillis)

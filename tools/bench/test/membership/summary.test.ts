@@ -50,22 +50,36 @@ describe("spreadOf", () => {
 })
 
 describe("isMet", () => {
-  it("judges what is shown, within both bounds", () => {
+  it("judges what is shown", () => {
     const judge = (value: number, target: Figure["target"]) => isMet(figure(target), spreadOf([value]))
     assert.isTrue(judge(5.04, { max: 5 }))
     assert.isFalse(judge(5.06, { max: 5 }))
-    assert.isFalse(judge(9.7, { min: 9.8, max: 10.8 }))
     assert.isFalse(judge(Infinity, { max: 5 }))
     assert.isUndefined(judge(5, undefined))
     assert.isUndefined(isMet(figure({ max: 5 }), undefined))
+  })
+
+  it.each([
+    [22, 20, true],
+    [22.1, 20, false],
+    [5, 20, true],
+    [5, Infinity, true],
+    [Infinity, Infinity, false],
+    [5, undefined, undefined],
+    [Infinity, undefined, false]
+  ])("judges %d s beside memberlist's %s s in the same run: %s", (ours, theirs, expected) => {
+    const relative = { ...scenario, figures: [figure({ timesPeer: 1.1 })] }
+    const rows = rowsOf([relative], [runOf("ours", ours), runOf("memberlist", theirs)])
+    assert.strictEqual(rows[0]?.met, expected)
+    assert.strictEqual(membershipTable([relative], rows).includes("not judged"), expected === undefined)
   })
 })
 
 describe("texts", () => {
   it("name targets and spreads", () => {
     assert.deepStrictEqual(
-      [{ max: 5 }, { max: 0 }, { min: 1, max: 2 }, undefined].map((target) => describeTarget(figure(target))),
-      ["<= 5 s", "0 s", "1 to 2 s", "-"]
+      [{ max: 5 }, { max: 0 }, { timesPeer: 1.1 }, undefined].map((target) => describeTarget(figure(target))),
+      ["<= 5 s", "0 s", "<= 1.1 x memberlist", "-"]
     )
     assert.strictEqual(describeSpread(figure(undefined), spreadOf([1, 2, 3.14])), "2.0 (1.0-3.1) s")
     assert.strictEqual(describeSpread(figure(undefined), spreadOf([1])), "1.0 s")

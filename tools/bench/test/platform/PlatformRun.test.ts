@@ -2,25 +2,36 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { missedTargets } from "../../src/platform/PlatformRun.ts"
 
+const node = (name, replicas, agentCpuMillis, engineCpuMillis) => ({
+  node: name,
+  replicas,
+  agentCpuMillis,
+  engineCpuMillis
+})
 const phase = (name, seconds, agentCpuMillis, more = {}) => ({
   name,
   seconds,
   term: 1,
-  nodes: [{ agentCpuMillis: 0 }, { agentCpuMillis }],
+  nodes: [node("n1", 3, 0, 10_000), node("n2", 3, agentCpuMillis, 10_000)],
   ...more
 })
 const missed = (...phases) => missedTargets({ title: "etcd", phases: [phase("start", 400, 90_000), ...phases] })
 
 describe("a platform", () => {
-  it("meets its targets with 6 % of a core at rest, a join of five minutes, and one leader", () => {
-    assert.isEmpty(missed(phase("rest", 100, 6000), phase("join", 300, 90_000)))
+  it("meets its targets with 60 % of its replicas' time at rest, a join as long as the start, and one leader", () => {
+    assert.isEmpty(missed(phase("rest", 100, 6000), phase("join", 400, 90_000)))
+  })
+
+  it("meets them on a machine that is ten times as slow, and beside a node without replicas", () => {
+    const nodes = [node("n1", 1, 60_000, 100_000), node("n2", 0, 5000, 0)]
+    assert.isEmpty(missed(phase("rest", 100, 0, { nodes }), phase("join", 401, 0, { nodes })))
   })
 
   it("misses them with a busier agent, a longer join or another term, and says by how much", () => {
-    assert.deepStrictEqual(missed(phase("rest", 100, 6100, { term: 3 }), phase("join", 301, 0, { term: 5 })), [
+    assert.deepStrictEqual(missed(phase("rest", 100, 6100, { term: 3 }), phase("join", 401, 0, { term: 5 })), [
       "etcd: the agents elected a leader during the rest (term 1 to 3)",
-      "etcd: an agent at rest took 6.1 % of a core; the target is 6 %",
-      "etcd: the join took 301 s; the target is 300 s"
+      "etcd: at rest, the agent of n2 took 61 % of its replicas' processor time; the target is 60 %",
+      "etcd: the join took 401 s; the target is the 400 s in which all groups were created"
     ])
   })
 

@@ -3,17 +3,18 @@ import { assert, describe, it } from "@effect/vitest"
 import { slowCommands } from "../../src/rest/commandTimes.ts"
 import { brokenAtRest } from "../../src/rest/restBenchmark.ts"
 
-const row = { what: "agent", residentBytes: 100e6, heapBytes: 30e6, cpuPercent: 0.5, messagesPerSecond: 100 }
+const node = { what: "Node alone", residentBytes: 50e6 }
+const agent = { what: "agent", residentBytes: 155e6, cpuPercent: 3, replicaCpuPercent: 5 }
 
 describe("an agent at rest", () => {
-  it("keeps its promise below 135 MB and 1 % of a core", () => {
-    assert.deepStrictEqual(brokenAtRest([row]), [])
+  it("may take 3.1 times the memory of Node alone, and 60 % of its replica's processor time", () => {
+    assert.deepStrictEqual(brokenAtRest([node, agent]), [])
   })
 
-  it("breaks it with more memory or more time of the processor, and says how much", () => {
-    assert.deepStrictEqual(brokenAtRest([{ ...row, residentBytes: 140e6, cpuPercent: 1.5 }]), [
-      "agent: 140 MB, against a limit of 135",
-      "agent: 1.50 % of a core, against a limit of 1"
+  it("misses its targets with more of either, and says how much", () => {
+    assert.deepStrictEqual(brokenAtRest([node, { ...agent, residentBytes: 160e6, replicaCpuPercent: 4 }]), [
+      "agent took 3.20 times the memory of Node alone; the target is 3.1",
+      "agent took 75 % of its replicas' processor time; the target is 60 %"
     ])
   })
 })

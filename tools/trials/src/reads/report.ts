@@ -62,7 +62,7 @@ export const brokenPromises = ({
     [ways.some(({ isPromised, tooOld }) => !isPromised && tooOld > 0), "the faults made no read too old"],
     [calmLocalShare >= 0.99, "in calm, less than 99 % of the reads were local"],
     [speed.strongRequest >= speedUpMin * speed.gatedRequest, `three reads were not ${speedUpMin} times as fast`],
-    [speed.cachedRequest < 0.1, "three reads from the cache took 0.1 ms or more"],
+    [speed.cachedRequest < speed.plainRead / 5, "three reads from the cache took a fifth of a local read or more"],
     [engine !== "etcd" || speed.gatedRead < 1.1 * speed.plainRead, "the gate added a tenth or more to a local read"]
   ]
   return checks.flatMap(([holds, sentence]) => (holds ? [] : [sentence]))

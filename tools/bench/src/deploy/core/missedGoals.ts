@@ -31,11 +31,20 @@ export interface DeployRow {
   readonly stuck: string | undefined
 }
 
+/** Reads a second in the caller's own process, one at a time. */
+export interface LocalReads {
+  readonly bounded: number
+  /** The limit: an async function that reads a `Map`. */
+  readonly plain: number
+}
+
+/** A tenth of the clients' timeout. */
 const slowestMillis = 500
 const movesPerShardMax = 1.3
 /** Of the calls during a broken release. */
 const failedShareMax = 0.01
-const localReadsPerSecondMin = 200_000
+/** Of the plain reads' rate. */
+const localReadsShareMin = 0.05
 /** Fewer requests prove nothing. The clients send at least 120 a second. */
 const requestsMin = 500
 /**
@@ -47,7 +56,7 @@ const failoverSpreadMillis = 1250
 /** Each goal that was missed, as a sentence. Parts of the benchmark that did not run miss none. */
 export const missedGoals = (
   rows: ReadonlyArray<DeployRow>,
-  localReadsPerSecond: number | undefined
+  localReads: LocalReads | undefined
 ): ReadonlyArray<string> => {
   const yardstick = rows.find(({ system }) => system === "nothing-to-load")
   const missed = rows.flatMap((row) =>
@@ -55,9 +64,13 @@ export const missedGoals = (
       (goal) => `${row.scenario}: ${goal}`
     )
   )
-  return localReadsPerSecond === undefined || localReadsPerSecond > localReadsPerSecondMin
+  const share = localReads && localReads.bounded / localReads.plain
+  return share === undefined || share >= localReadsShareMin
     ? missed
-    : [...missed, `${localReadsPerSecond.toFixed(0)} local reads a second; the goal is over ${localReadsPerSecondMin}`]
+    : [
+        ...missed,
+        `local reads reach ${(100 * share).toFixed(1)} % of the rate of a Map; the goal is ${100 * localReadsShareMin} %`
+      ]
 }
 
 const missedIn = (row: DeployRow, yardstick: DeployRow | undefined): ReadonlyArray<string> => {

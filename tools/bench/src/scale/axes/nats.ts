@@ -1,13 +1,13 @@
 /** Agents beside NATS servers with many idle streams. */
-import { startNatsCluster } from "@coterie/tools-engines"
+import { type NatsCluster, startNatsCluster } from "@coterie/tools-engines"
 import { Duration, Effect, Schedule } from "effect"
 
+import { cpuMillisOf } from "../../failover/processCost.ts"
+import { overReplicaShare } from "../../harness/targets.ts"
 import type { Axis, AxisRun, Phase } from "../Axis.ts"
 import { type Agent, createStreams, metricOf, startAgents, until } from "./natsFleet.ts"
 
 const requestsPerSecondMax = 10
-/** 3 % of a core for 300 streams. */
-const coreShareMax = (streams: number): number => Math.max(0.03, streams / 10_000)
 /** 30 s for 100 leaders. */
 const drainSecondsMax = (leaders: number): number => Math.max(30, 0.3 * leaders)
 
@@ -33,7 +33,13 @@ const costOf = (name: string, agents: ReadonlyArray<Agent>): Effect.Effect<Phase
 const metrics = (agents: ReadonlyArray<Agent>, name: string) =>
   Effect.promise(() => Promise.all(agents.map((agent) => metricOf(agent, name))))
 
-const rest = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, { restSeconds, size }: AxisRun) {
+const rest = Effect.fnUntraced(function* (
+  agents: ReadonlyArray<Agent>,
+  { nodes }: NatsCluster,
+  { restSeconds }: AxisRun
+) {
+  const serversCpuMillis = () => nodes.reduce((sum, { pid = 0 }) => sum + cpuMillisOf(pid), 0)
+  const serversBefore = serversCpuMillis()
   const before = yield* metrics(agents, "nats_requests_total")
   yield* Effect.sleep(Duration.seconds(restSeconds))
   const after = yield* metrics(agents, "nats_requests_total")
@@ -45,7 +51,7 @@ const rest = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, { restSe
     note: `${(100 * share).toFixed(1)} % of a core and ${requests.toFixed(1)} requests/s for each agent`,
     missed: [
       ...(requests > requestsPerSecondMax ? [`the target is ${requestsPerSecondMax} requests/s`] : []),
-      ...(share > coreShareMax(size) ? [`the target is ${100 * coreShareMax(size)} % of a core`] : [])
+      ...overReplicaShare("an agent", phase.cpuMillis, serversCpuMillis() - serversBefore)
     ]
   }
 })
@@ -135,7 +141,7 @@ export const nats: Axis = {
   runsOn,
   run: Effect.fnUntraced(function* (run) {
     const { agents, cluster, first, phase } = yield* start(run.size, { mode: "act" })
-    const phases = [phase, yield* rest(agents, run)]
+    const phases = [phase, yield* rest(agents, cluster, run)]
     yield* Effect.tryPromise(() => first.get("/v1/status"))
     phases.push(yield* costOf("status", agents))
     yield* Effect.tryPromise(() => first.get("/v1/groups"))

@@ -16,7 +16,8 @@ import type { ShardsRequest, ShardsState } from "./shardsProcess.ts"
 type Host = Program<ShardsRequest>
 
 const phaseLimit = "90 seconds"
-const handoverSecondsMax = 15
+/** Half as long again as the default `handOver`. */
+const handoverSecondsMax = 1.5 * 10
 
 const askAll = <A>(hosts: ReadonlyArray<Host>, request: ShardsRequest["for"]) =>
   Effect.forEach(hosts, ({ ask }) => ask<A>({ for: request }), { concurrency: "unbounded" })

@@ -34,7 +34,7 @@ describe("missedGoals", () => {
       row("rolling-restart", { system: "no-state", calls: figures({ failed: 83 }) }),
       yardstick
     ]
-    assert.isEmpty(missedGoals(rows, 200_001))
+    assert.isEmpty(missedGoals(rows, { bounded: 500, plain: 10_000 }))
   })
 
   it.each([
@@ -68,6 +68,8 @@ describe("missedGoals", () => {
   })
 
   it("finds local reads that are too slow", () => {
-    assert.deepStrictEqual(missedGoals([], 200_000), ["200000 local reads a second; the goal is over 200000"])
+    assert.deepStrictEqual(missedGoals([], { bounded: 4_900_000, plain: 1e8 }), [
+      "local reads reach 4.9 % of the rate of a Map; the goal is 5 %"
+    ])
   })
 })
