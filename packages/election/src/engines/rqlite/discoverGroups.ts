@@ -8,12 +8,13 @@ import { type SkippedRecord, Unavailable } from "../../ConsensusGroups.ts"
 import type { RqliteDiscovery } from "./RqliteOptions.ts"
 
 const Name = Schema.NonEmptyString.check(Schema.isMaxLength(256))
+const Port = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 65_535 }))
 
 /** The Orama platform writes snake case. */
 const decodeRecord = Schema.decodeUnknownResult(
   Schema.Union([
-    Schema.Struct({ namespaceName: Name, localPorts: Schema.Struct({ rqliteHttpPort: Schema.Port }) }),
-    Schema.Struct({ namespace_name: Name, local_ports: Schema.Struct({ rqlite_http_port: Schema.Port }) })
+    Schema.Struct({ namespaceName: Name, localPorts: Schema.Struct({ rqliteHttpPort: Port }) }),
+    Schema.Struct({ namespace_name: Name, local_ports: Schema.Struct({ rqlite_http_port: Port }) })
   ])
 )
 const decodeJson = Schema.decodeUnknownResult(Schema.fromJsonString(Schema.Unknown))
