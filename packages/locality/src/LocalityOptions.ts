@@ -14,8 +14,8 @@ const share = (value: number) => withDefault(Schema.Finite.check(Schema.isBetwee
 const off = withDefault(Schema.Boolean, false)
 
 /**
- * The policies. `nearestPeer` uses only the leader's own round trips. `quorumLatency` uses the round trips between all
- * voters. `staticPreference` follows a list.
+ * The name of a policy that places leaders. `nearestPeer` uses only the leader's own round trips. `quorumLatency` uses
+ * the round trips between all voters. `staticPreference` follows a list.
  */
 export const PolicyName = Schema.Literals(["nearestPeer", "quorumLatency", "staticPreference"])
 /** Name of a policy. */
@@ -127,7 +127,7 @@ export const LocalityOptions = Schema.Struct({
 )
 /** How leadership is watched and moved, with every default filled in. */
 export type LocalityOptions = typeof LocalityOptions.Type
-/** The options as a caller gives them: everything may be left out. */
+/** Options of `LeaderLocality` as written by the caller; all are optional. */
 export type LocalityOptionsInput = (typeof LocalityOptions)["~type.make.in"]
 
 /** The name of an option that may change while the reconciler runs. */

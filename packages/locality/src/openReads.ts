@@ -27,7 +27,10 @@ interface CacheOptions<Key, A> extends CacheLimits {
   readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A
 }
 
-/** Values by key, each within the cache's bound. Objects and arrays as keys are compared by value. */
+/**
+ * A cache of `openReads`, whose values are never older than its bound. Objects and arrays as keys are compared by
+ * value.
+ */
 export interface OpenCache<Key, A> {
   /**
    * The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get
@@ -41,7 +44,7 @@ export interface OpenCache<Key, A> {
   readonly invalidate: (key: Key) => void
 }
 
-/** Reads at one replica. */
+/** `openReads` returns this handle, through which a program reads at one replica. */
 export interface OpenReads extends AsyncDisposable {
   /**
    * Runs `read` against the replica if the level allows, and otherwise as a strong read. `read` may run twice, so it
@@ -65,8 +68,8 @@ export interface OpenReads extends AsyncDisposable {
 }
 
 /**
- * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for an invalid option. It does not wait
- * for the store: until the first round has ended, bounded reads are strong.
+ * Opens bounded reads at the replica of rqlite or etcd that `store` names. Rejects with `OptionInvalid` for an invalid
+ * option. It does not wait for the store: until the first round has ended, bounded reads are strong.
  *
  * @example
  *   import { openReads } from "@coterie/locality"

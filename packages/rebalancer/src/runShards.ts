@@ -36,7 +36,10 @@ export type { StreamCall } from "./shards/streams/streamHandler.ts"
 export type { SubscribeOptions } from "./shards/streams/subscribe.ts"
 export { ShardsStopped } from "./shards/ShardsStopped.ts"
 
-/** Set `name`, `shards`, and either `store` or `peers`. Among `peers`, a majority must be running. */
+/**
+ * Options of `runShards`. Set `name`, `shards`, and either `store` or `peers`. Among `peers`, a majority must be
+ * running.
+ */
 export type RunShardsOptions<
   Question = Schema.Json,
   Answer = Schema.Json,

@@ -28,7 +28,7 @@ export interface TransferWish {
   readonly term: number | undefined
 }
 
-/** Any other voter should lead. */
+/** Asks a leader to step down in favour of any other voter. */
 export interface StepDownWish extends Pick<TransferWish, "term"> {
   readonly target: undefined
 }

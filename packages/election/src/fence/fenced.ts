@@ -50,7 +50,10 @@ export const fenced =
       })
     )
 
-/** A resource in this process's memory. It rolls nothing back: the token of a failed write still counts as seen. */
+/**
+ * Makes a `FencedResource` in this process's memory. It rolls nothing back: the token of a failed write still counts as
+ * seen.
+ */
 export const memoryFence = (name: string): Effect.Effect<FencedResource> =>
   Effect.gen(function* () {
     const turn = yield* Semaphore.make(1)

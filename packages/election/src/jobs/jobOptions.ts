@@ -44,7 +44,7 @@ const Options = Schema.Struct({
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
-/** An option that is `undefined` counts as unset, and an unknown option causes a warning. */
+/** Options of `openJobs`. An option that is `undefined` counts as unset, and an unknown option causes a warning. */
 export type OpenJobsOptions = OptionsInput<typeof Options> &
   LoggerOption & {
     /** Calls `stop()` when it is aborted. Without it, SIGTERM and SIGINT do that. */

@@ -25,7 +25,10 @@ const Options = Schema.Struct({
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
-/** Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown option causes a warning. */
+/**
+ * Options of `lead`. Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown
+ * option causes a warning.
+ */
 export type LeadOptions = OptionsInput<typeof Options> &
   LoggerOption & {
     /** Stops the work and hands leadership over when it is aborted. Without it, SIGTERM and SIGINT do that. */

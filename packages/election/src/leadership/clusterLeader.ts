@@ -60,8 +60,8 @@ const transferCall = PeerCall.make({
 export const explainCall = PeerCall.make({ name: "leader.explain", reply: LeadershipExplanation })
 
 /**
- * Serves peers until the scope closes. A node without a vote serves no explanations, as it would have to ask a voter
- * itself.
+ * Makes a `ClusterLeader`, and serves the peers' requests until the scope closes. A node without a vote serves no
+ * explanations, as it would have to ask a voter itself.
  */
 export const makeClusterLeader = Effect.fnUntraced(function* (
   election: Election["Service"],

@@ -68,8 +68,8 @@ export const piggybackConfig = Effect.fnUntraced(function* (
 })
 
 /**
- * `piggybackConfig` for an election whose core ignores other nodes' settings: warns about differences, and returns the
- * settings received.
+ * Exchanges an election's settings over heartbeats, warns about differences, and returns the settings received. It is
+ * for an election whose core ignores other nodes' settings; others use `piggybackConfig`.
  */
 export const watchConfigs = Effect.fnUntraced(function* (heartbeats: Heartbeats["Service"], own: string) {
   let heard: HeardConfigs = { own, voters: heartbeats.configured, others: new Map() }

@@ -27,7 +27,7 @@ export interface LeaderDocument<A> {
   readonly update: (change: (value: A) => A) => Effect.Effect<A, NoLeader | DocumentInvalid | DocumentTooLarge>
 }
 
-/** Give all nodes the same options. */
+/** Options of a `LeaderDocument`. Give all nodes the same options. */
 export interface LeaderDocumentOptions<A> {
   /** The name of the document: 1 to 54 lower-case letters, digits and `._:-`. */
   readonly name: string

@@ -21,7 +21,7 @@ export interface OpenNote {
   change<E>(next: (text: string) => Effect.Effect<string, E>): Effect.Effect<string, E | LeadershipLost>
 }
 
-/** The leader's note. */
+/** Stores a small text that only the leader changes, and that the next leader reads. */
 export class LeaderNote extends Context.Service<
   LeaderNote,
   {

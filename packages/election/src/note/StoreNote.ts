@@ -8,7 +8,7 @@ import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import { nodeOf } from "../strategies/lease/core/leaseContenderState.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 
-/** The leader's note in the store of its lease. */
+/** Provides `LeaderNote` from the store that holds the lease. */
 export const StoreNote = {
   /**
    * `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect

@@ -17,7 +17,7 @@ import type { NoteQuestion } from "./core/noteVoter.ts"
 import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 import { type NoteFileFailed, openNoteFile, WrittenNote } from "./noteFile.ts"
 
-/** The leader's note on the voters' disks. */
+/** Provides `LeaderNote` from the voters' disks. */
 export const VotersNote = {
   /**
    * Stores this voter's copy in `file`, and creates its directory if necessary. A further note needs a `name` of

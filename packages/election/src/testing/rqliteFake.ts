@@ -41,7 +41,7 @@ export interface RqliteFake {
   readonly requests: Effect.Effect<ReadonlyArray<FakeRequest>>
 }
 
-/** Starts a fake on free ports; it ends with the scope. */
+/** Starts a fake rqlite cluster on free ports; it ends with the scope. */
 export const startRqliteFake = (options: RqliteFakeOptions = {}): Effect.Effect<RqliteFake, never, Scope.Scope> =>
   Effect.gen(function* () {
     const cluster = makeCluster(options)

@@ -5,7 +5,7 @@ import type { Duration, Latch } from "effect"
 
 import type { Misbehaviour } from "./fakeServer.ts"
 
-/** How the fake begins. */
+/** The initial state of a fake rqlite cluster. */
 export interface RqliteFakeOptions {
   /** Default `["1", "2", "3"]`; the first one leads. */
   readonly voters?: ReadonlyArray<string>

@@ -13,8 +13,8 @@ export const VoterObstacle = Schema.Literals(["away", "draining", "excluded", "l
 export type VoterObstacle = typeof VoterObstacle.Type
 
 /**
- * A voter as leader, one that is away as if it were back, in ms per operation; a number is left out while it depends on
- * an unmeasured link.
+ * How a voter would perform as the leader, in ms per operation. A voter that is down is scored as if it were back, and
+ * a number is left out while it depends on an unmeasured link.
  */
 export const VoterExplanation = Schema.Struct({
   id: Schema.String,

@@ -1,7 +1,10 @@
 /** What-if plans: where leaders would be under assumptions such as `n3 down` and `zone b +80ms`. */
 import { Schema } from "effect"
 
-/** Leadership of a group in one world; scores in ms per operation, absent while they depend on an unmeasured link. */
+/**
+ * A group's leadership in one scenario. Scores are in ms per operation, and absent while they depend on an unmeasured
+ * link.
+ */
 export const PlacementReport = Schema.Struct({
   /** Absent when it is down. */
   leader: Schema.optional(Schema.String),

@@ -2,8 +2,8 @@
 import { Schema } from "effect"
 
 /**
- * What this node's agent must do. `normal`: place leaders. `paused`: move nothing. `draining`: give all leadership away
- * and accept none; `nearestPeer` ignores this.
+ * Says whether this node's agent places leaders, is paused or is draining. `normal`: place leaders. `paused`: move
+ * nothing. `draining`: give all leadership away and accept none; `nearestPeer` ignores this.
  */
 export const LocalityStance = Schema.Literals(["normal", "paused", "draining"])
 /** What is asked of this node's agent. */

@@ -7,7 +7,7 @@ import { freshnessAt as freshnessOf } from "./core/groupView.ts"
 import type { PlacementLimits } from "./core/placementState.ts"
 import type { MatrixPolicyLimits } from "./core/policy/matrixPolicy.ts"
 
-/** The limits of a policy. */
+/** Derives the limits of a `MatrixPolicy` from `LocalityOptions`. */
 export const matrixLimits = (options: LocalityOptions): MatrixPolicyLimits => ({
   persistenceRounds: options.persistenceRounds,
   persistenceMillis: Duration.toMillis(options.persistence),
@@ -25,7 +25,10 @@ export const matrixLimits = (options: LocalityOptions): MatrixPolicyLimits => ({
   rttThresholdMillis: Duration.toMillis(options.rttThreshold)
 })
 
-/** The limits of the whole core. Exported for programs that run the core themselves, such as a simulation. */
+/**
+ * Derives the limits of the whole placement core from `LocalityOptions`. Exported for programs that run the core
+ * themselves, such as a simulation.
+ */
 export const placementLimits = (options: LocalityOptions): PlacementLimits => ({
   ...matrixLimits(options),
   policy: options.policy,

@@ -77,7 +77,7 @@ export const ReadsOptions = Schema.Struct({
   )
 )
 
-/** The options as a program writes them. */
+/** Options of `Reads` as written by the caller. */
 export type ReadsOptionsInput = OptionsInput<typeof ReadsOptions>
 
 /** The options with every default filled in. A wrong or unknown option is a defect (`OptionInvalid`). */

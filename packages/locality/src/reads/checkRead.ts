@@ -5,7 +5,7 @@ import { Effect } from "effect"
 
 import { ReadFailed } from "./ReadFailed.ts"
 
-/** The third argument of `run`. */
+/** Options of one read: the third argument of `reads.run`. */
 export interface ReadOptions {
   /** The position of a write that the read must see: rqlite's `raft_index`, or etcd's `header.revision`. */
   readonly after?: number | string | bigint | undefined

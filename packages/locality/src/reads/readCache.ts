@@ -11,7 +11,7 @@ import type { GatedAnswer } from "./gatedRead.ts"
 import { ageMillisAt } from "./readRoute.ts"
 import type { TrackedReplica } from "./trackReplica.ts"
 
-/** Values by key, each within the cache's bound. Keys are compared by value, as `Equal.equals` does. */
+/** A cache of `Reads`, whose values are never older than its bound. Keys are compared by value, as `Equal.equals` does. */
 export interface ReadCache<Key, A, E> {
   /**
    * The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get

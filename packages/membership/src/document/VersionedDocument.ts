@@ -28,7 +28,7 @@ export interface VersionedDocument<A> {
   replace(value: A, version: number): Effect.Effect<void, VersionNotNewer | DocumentTooLarge | DocumentInvalid>
 }
 
-/** Give all nodes the same options, except `initial`. */
+/** Options of a `VersionedDocument`. Give all nodes the same options, except `initial`. */
 export interface VersionedDocumentOptions<A> {
   /** The name of the document: 1 to 54 lower-case letters, digits and `._:-`. */
   readonly name: string

@@ -9,7 +9,7 @@ import { Schema } from "effect"
 import { heartbeatPeersMax } from "../members/core/clusterLimits.ts"
 import { Metadata, NodeId } from "../Membership.ts"
 
-/** Version of this format; nodes of different versions refuse each other with a reason. */
+/** The version of the heartbeat format; nodes of different versions refuse each other with a reason. */
 export const protocolVersion = 1
 
 /** Largest request, and largest reply to a heartbeat, in bytes of JSON: 64 KiB. */
@@ -74,7 +74,7 @@ const Goodbye = Schema.TaggedStruct("Goodbye", envelope)
 /** A call to one peer, answered by the handler that is registered under its name. */
 const Call = Schema.TaggedStruct("Call", { ...envelope, name: PayloadName, payload: Schema.Json })
 
-/** Everything a node may be sent. */
+/** Any request that a `HeartbeatTransport` carries: a heartbeat, a goodbye or a call. */
 export const HeartbeatRequest = Schema.Union([Beat, Goodbye, Call])
 /** Everything a node may be sent. */
 export type HeartbeatRequest = typeof HeartbeatRequest.Type
@@ -109,7 +109,7 @@ export const Refusal = Schema.TaggedStruct("Refusal", {
 /** The request was not accepted. */
 export type Refusal = typeof Refusal.Type
 
-/** Everything a node may answer. */
+/** Any reply that a `HeartbeatTransport` carries. */
 export const HeartbeatReply = Schema.Union([Beat, Farewell, Answer, Refusal])
 /** Everything a node may answer. */
 export type HeartbeatReply = typeof HeartbeatReply.Type

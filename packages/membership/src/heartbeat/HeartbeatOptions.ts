@@ -39,7 +39,7 @@ export const listedTwice = (ids: ReadonlyArray<NodeId>): NodeId | undefined =>
 const intervalMin = Duration.millis(10)
 const intervalMax = Duration.minutes(1)
 
-/** Give all members the same `interval` and `deadAfter`. */
+/** Options of `HeartbeatMembership`. Give all members the same `interval` and `deadAfter`. */
 export const HeartbeatOptions = Schema.Struct({
   /** The name of the cluster. Nodes of other clusters are refused. */
   cluster: ClusterName,
@@ -83,7 +83,7 @@ export type HeartbeatOptions = typeof HeartbeatOptions.Type
 /** Options of `HeartbeatMembership` as written by the caller. */
 export type HeartbeatOptionsInput = (typeof HeartbeatOptions)["~type.make.in"]
 
-/** The options are unusable; nothing was started. */
+/** The options of `HeartbeatMembership` are invalid; nothing was started. */
 export class HeartbeatOptionsInvalid extends Schema.TaggedError<HeartbeatOptionsInvalid>()("HeartbeatOptionsInvalid", {
   detail: Schema.String
 }) {

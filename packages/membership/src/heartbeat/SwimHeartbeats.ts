@@ -22,7 +22,10 @@ import { makeSentPayloads } from "./sentPayloads.ts"
 import { answerBeats, makeSwimRound } from "./swimRound.ts"
 import { withPeers } from "./withPeers.ts"
 
-/** Give all members the same options. `deadAfter` affects only elections, because SWIM decides who is alive. */
+/**
+ * Options of `SwimHeartbeats`. Give all members the same options. `deadAfter` affects only elections, because SWIM
+ * decides who is alive.
+ */
 export const SwimHeartbeatsOptions = Schema.Struct({
   /** The 1 to 9 members that take part in elections. Any other member only follows them, and never leads. */
   voters: Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isMaxLength(votersMax)),
@@ -41,7 +44,7 @@ export type SwimHeartbeatsOptions = typeof SwimHeartbeatsOptions.Type
 /** Options of `SwimHeartbeats` as written by the caller. */
 export type SwimHeartbeatsOptionsInput = (typeof SwimHeartbeatsOptions)["~type.make.in"]
 
-/** The options are unusable; nothing was started. */
+/** The options of `SwimHeartbeats` are invalid; nothing was started. */
 export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInvalid>()("SwimHeartbeatsInvalid", {
   detail: Schema.String
 }) {

@@ -11,7 +11,7 @@ import { SwimMembership } from "../SwimMembership.ts"
 import { isSeed, seedForms } from "../transport/seedNames.ts"
 import { UdpTransport } from "../transport/udp.ts"
 
-/** Give all members the same `cluster`, `keys` and `profile`. */
+/** Options of `joinCluster`. Give all members the same `cluster`, `keys` and `profile`. */
 export interface JoinClusterOptions {
   /** The name of the cluster. Members refuse a process that gives another name. */
   readonly cluster: string

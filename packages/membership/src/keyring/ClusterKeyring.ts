@@ -16,7 +16,7 @@ import { makeSteadyCache } from "../platform/monotonicCache.ts"
 import { HeldKey, KeyChange, KeyChangeFailed, type OwnKeyring } from "./OwnKeyring.ts"
 import { Claim, makeReservedRing, type ReservedRing } from "./ReservedRing.ts"
 
-/** What one member says of its ring. */
+/** The keyring that one member reports. */
 export interface MemberRing {
   readonly node: string
   readonly state: MemberState
@@ -26,7 +26,7 @@ export interface MemberRing {
   readonly detail: string | undefined
 }
 
-/** The keys of all members. */
+/** Lists and changes the keys of all members. */
 export interface ClusterKeyring {
   /** The keyrings of all members that have not left. Concurrent callers share one result. */
   readonly list: Effect.Effect<ReadonlyArray<MemberRing>>
@@ -59,7 +59,7 @@ const keyringCall = PeerCall.make({
   timeout: answerTimeout
 })
 
-/** Answers the peers until the scope closes. */
+/** Makes a `ClusterKeyring`, and serves the peers' requests for this node's keyring until the scope closes. */
 export const makeClusterKeyring = Effect.fnUntraced(function* (
   own: OwnKeyring,
   membership: Membership["Service"],

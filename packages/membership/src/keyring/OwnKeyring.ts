@@ -18,13 +18,13 @@ export const KeyId = Schema.String.check(
   Schema.isPattern(/^[0-9a-f]{8}$/, { message: "expected 8 hexadecimal digits" })
 )
 
-/** What is to be done to a ring. */
+/** A change to a keyring: install, use or remove a key. */
 export const KeyChange = Schema.TaggedUnion({
   install: { key: Schema.RedactedFromValue(Schema.String.check(Schema.isMaxLength(64))) },
   use: { keyId: KeyId },
   remove: { keyId: KeyId }
 })
-/** What is to be done to a ring. */
+/** A change to a keyring: install, use or remove a key. */
 export type KeyChange = typeof KeyChange.Type
 
 /** A ring was not changed; `detail` says why. */
@@ -36,7 +36,7 @@ export class KeyChangeFailed extends Schema.TaggedError<KeyChangeFailed>()("KeyC
   }
 }
 
-/** The ring of this node. */
+/** Lists and changes the keys of this node. */
 export interface OwnKeyring {
   readonly list: Effect.Effect<ReadonlyArray<HeldKey>>
   /** Changes the ring, saves it, and returns the id of the key. A change that cannot be saved is undone. */
@@ -49,7 +49,7 @@ interface NamedRing {
   readonly keys: Map<string, Redacted.Redacted>
 }
 
-/** The ring of a running node that was started with the saved keys. */
+/** Makes the `OwnKeyring` of a running node that was started with the saved keys. */
 export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (ring: Keyring, { keys, save }: KeptKeyring) {
   const turn = Semaphore.makeUnsafe(1)
   const own: NamedRing = { ring, keys: new Map() }

@@ -36,7 +36,7 @@ const encode = Schema.encodeEffect(Content)
 /** The keys of a keyring. The node sends with the first. */
 export type RingKeys = readonly [Redacted.Redacted, ...ReadonlyArray<Redacted.Redacted>]
 
-/** A ring on disk. */
+/** A keyring that is stored on disk, as `openKeyring` returns it. */
 export interface KeptKeyring {
   /** The keys to start with. */
   readonly keys: RingKeys

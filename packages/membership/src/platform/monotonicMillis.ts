@@ -7,5 +7,5 @@ export const monotonicMillis: Effect.Effect<number> = Effect.map(
   (nanos) => Number(nanos) / 1e6
 )
 
-/** The same for callbacks, which run outside an effect. */
+/** Reads `monotonicMillis` from a clock, for callbacks that run outside an effect. */
 export const monotonicMillisOf = (clock: Clock.Clock): number => Number(clock.monotonicTimeNanosUnsafe()) / 1e6

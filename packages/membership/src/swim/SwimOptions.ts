@@ -42,7 +42,7 @@ const Settings = Schema.Struct({
   onConflict: Schema.optionalKey(Schema.Literals(["shutdown", "takeover", "observe"]))
 }) satisfies Schema.Codec<Partial<SwimSettings>>
 
-/** Give all members the same `cluster`, keys and timing. */
+/** Options of `SwimMembership`. Give all members the same `cluster`, keys and timing. */
 export const SwimOptions = Schema.Struct({
   /** The name of the cluster. Nodes of other clusters are refused. */
   cluster: ClusterName,
@@ -109,7 +109,7 @@ export type SwimOptions = typeof SwimOptions.Type
 /** Options of `SwimMembership` as written by the caller. */
 export type SwimOptionsInput = (typeof SwimOptions)["~type.make.in"]
 
-/** The options are unusable; nothing was started. */
+/** The options of `SwimMembership` are invalid; nothing was started. */
 export class SwimOptionsInvalid extends Schema.TaggedError<SwimOptionsInvalid>()("SwimOptionsInvalid", {
   detail: Schema.String
 }) {

@@ -18,7 +18,7 @@ export class SeedUnresolved extends Schema.TaggedError<SeedUnresolved>()("SeedUn
   }
 }
 
-/** This end of a stream. */
+/** This node's end of a reliable stream to another SWIM node. */
 export interface SwimStream {
   /**
    * Writes bytes, in order. `sent` is called later, once they have left this process, and never if the stream breaks
@@ -48,7 +48,7 @@ export interface SwimTransportHandler {
   onStream(stream: SwimStream, from: string): SwimStreamHandler
 }
 
-/** Packets and streams of one node. */
+/** Carries the packets and streams of one SWIM node. */
 export class SwimTransport extends Context.Service<
   SwimTransport,
   {

@@ -6,7 +6,7 @@ import { Effect, Schema } from "effect"
 import { replaceFileSync } from "../platform/replaceFile.ts"
 import { generationMax } from "./core/table/memberKey.ts"
 
-/** The generation cannot be kept; nothing was started. */
+/** The file with this node's SWIM generation cannot be read or written; nothing was started. */
 export class GenerationFileFailed extends Schema.TaggedError<GenerationFileFailed>()("GenerationFileFailed", {
   path: Schema.String,
   detail: Schema.String

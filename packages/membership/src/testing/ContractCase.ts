@@ -17,7 +17,7 @@ export class ContractBroken extends Schema.TaggedError<ContractBroken>()("Contra
   }
 }
 
-/** The failure of a case. */
+/** Makes the `ContractBroken` of a case, from what was expected and what was found. */
 export const broken = (expected: string, found: unknown): ContractBroken =>
   new ContractBroken({ expected, found: typeof found === "string" ? found : Formatter.format(found) })
 

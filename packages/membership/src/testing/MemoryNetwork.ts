@@ -11,7 +11,7 @@ import { HeartbeatTransport, TransportError } from "../heartbeat/HeartbeatTransp
 import { decodeReply, encodeReply, encodeRequest } from "../heartbeat/messageCodec.ts"
 import { type Inbox, makeInbox } from "../transport/inbox.ts"
 
-/** A network of addresses; any string is one. */
+/** An in-memory network for heartbeats, in which any string is an address. */
 export interface MemoryNetwork {
   /** A transport that lives at the address until the scope closes. */
   endpoint(address: string): Effect.Effect<HeartbeatTransport["Service"], never, Scope.Scope>
@@ -26,7 +26,7 @@ export interface MemoryNetwork {
 
 const link = (from: string, to: string) => `${from} -> ${to}`
 
-/** Makes an empty network without delay. */
+/** Makes an empty `MemoryNetwork` without delay. */
 export const makeMemoryNetwork: Effect.Effect<MemoryNetwork> = Effect.sync(() => {
   const inboxes = new Map<string, Inbox>()
   const cuts = new Set<string>()

@@ -13,7 +13,7 @@ import {
 } from "../swim/SwimTransport.ts"
 import { makeServing } from "../transport/serving.ts"
 
-/** A network of addresses. */
+/** An in-memory network for SWIM's packets and streams. */
 export interface SwimMemoryNetwork {
   /** A transport that lives at the address until the scope closes. */
   endpoint(address: string): Effect.Effect<SwimTransport["Service"], never, Scope.Scope>
@@ -33,7 +33,7 @@ export interface SwimMemoryNetwork {
   delay(duration: Duration.Input, address?: string): void
 }
 
-/** Makes an empty network without loss or delay. Its timers end with the scope. */
+/** Makes an empty `SwimMemoryNetwork` without loss or delay. Its timers end with the scope. */
 export const makeSwimMemoryNetwork = Effect.gen(function* () {
   const run = yield* FiberSet.makeRuntime()
   const random = yield* Random.Random

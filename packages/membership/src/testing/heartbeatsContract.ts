@@ -9,7 +9,7 @@ import { Context, Effect, Exit, Queue } from "effect"
 import type { HeartbeatPiggyback, Heartbeats } from "../heartbeat/Heartbeats.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
-/** Two members without piggybacks. */
+/** Gives `heartbeatsContract` two members without piggybacks. */
 export class HeartbeatsWorld extends Context.Service<
   HeartbeatsWorld,
   { readonly one: Heartbeats["Service"]; readonly other: Heartbeats["Service"] }

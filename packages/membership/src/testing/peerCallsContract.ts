@@ -10,7 +10,7 @@ import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
-/** Two members. */
+/** Gives `peerCallsContract` two members that can call each other. */
 export class PeerCallsWorld extends Context.Service<
   PeerCallsWorld,
   {

@@ -32,7 +32,7 @@ export const splitSwimTransport = Effect.fnUntraced(function* (transport: SwimTr
   return (cluster: string): SwimTransport["Service"] => ({ ...transport, serve: serve(hashLabel(cluster)) })
 })
 
-/** The same for heartbeats. */
+/** Lets several clusters share one heartbeat transport, as `splitSwimTransport` does for SWIM. */
 export const splitHeartbeatTransport = Effect.fnUntraced(function* (transport: HeartbeatTransport["Service"]) {
   const { find, serve } = makeHandlers<string, HeartbeatHandler>()
   yield* transport.serve(

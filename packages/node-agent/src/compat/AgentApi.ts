@@ -55,7 +55,7 @@ const ofGroups = joinGroups(joinGroups(ofRuntime, MemberListApi), joinGroups(Gro
 const state = joinGroups(joinGroups(joinGroups(ofGroups, OkToStopApi), DecisionsApi), ValkeyStoreApi)
 const steering = joinGroups(joinGroups(joinGroups(OverridesApi, GroupPinsApi), SlotPinsApi), ShardPinsApi)
 
-/** The operators' API. */
+/** Describes the agent's HTTP API, from which Effect can derive a typed client. */
 export const AgentApi = apiOf(
   HealthGroup,
   state,

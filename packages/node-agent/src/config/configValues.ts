@@ -186,11 +186,11 @@ export const secretOf = (lengthMin: number) =>
  */
 export const Secret = secretOf(0)
 
-/** One of a few words. */
+/** Makes the schema of a key that takes one of a few words. */
 export const oneOf = <const Words extends ReadonlyArray<string>>(...words: Words) =>
   Schema.Literals(words).annotate({ message: `expected one of ${words.join(", ")}` })
 
-/** true or false. */
+/** The schema of a key that is true or false. */
 export const Switch = Schema.Boolean.annotate({ message: "expected true or false" })
 
 /** Documents a key that must be set. */

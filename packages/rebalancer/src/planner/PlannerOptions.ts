@@ -45,5 +45,5 @@ export const PlannerOptions = Schema.Struct({
 )
 /** The options with every default filled in. */
 export type PlannerOptions = typeof PlannerOptions.Type
-/** The options as a caller gives them: everything may be left out. */
+/** Options of `Planner` as written by the caller; all are optional. */
 export type PlannerOptionsInput = (typeof PlannerOptions)["~type.make.in"]

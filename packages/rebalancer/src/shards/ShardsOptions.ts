@@ -36,7 +36,7 @@ const Load = Schema.declare(
   { expected: `"calls", "count" or a function` }
 )
 
-/** How this process takes part, and the timing. */
+/** Options of `Shards`: how this process takes part, and the timing. */
 export const ShardsOptions = Schema.Struct({
   ...shardSetOptions,
   /** How much this process can carry compared with the others, above 0 and up to 1000. Default 1. */

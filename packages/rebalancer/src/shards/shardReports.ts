@@ -103,7 +103,7 @@ const ShardFailure = Schema.Struct({
   lastError: Schema.String
 })
 
-/** The shards of one name. */
+/** A summary of the shards of one name. */
 export const ShardSpace = Schema.Struct({
   name: Schema.String,
   shards: Schema.Natural,
@@ -133,10 +133,10 @@ export const ShardSpace = Schema.Struct({
     })
   )
 })
-/** The shards of one name. */
+/** A summary of the shards of one name. */
 export type ShardSpace = typeof ShardSpace.Type
 
-/** One shard. */
+/** Where one shard is, as `ShardDirectory` lists it. */
 export const ShardPlace = Schema.Struct({
   shard: Schema.Natural,
   /** Absent while nobody owns it. */
@@ -156,7 +156,7 @@ export const ShardPlace = Schema.Struct({
   /** The copies of its state, the owner's first. Absent where shards have no state. */
   copies: Schema.optionalKey(Schema.Array(ShardCopy))
 })
-/** One shard. */
+/** Where one shard is, as `ShardDirectory` lists it. */
 export type ShardPlace = typeof ShardPlace.Type
 
 /** Which shards of a name to list. */
@@ -180,7 +180,7 @@ export const ShardWanted = Schema.Struct({
 /** A shard by its number or by a key. */
 export type ShardWanted = typeof ShardWanted.Type
 
-/** Some shards of one name. */
+/** A selection of the shards of one name, each with its place. */
 export const ShardList = Schema.Struct({ space: ShardSpace, shards: Schema.Array(ShardPlace) })
 /** Some shards of one name. */
 export type ShardList = typeof ShardList.Type

@@ -65,5 +65,5 @@ export const RebalancerOptions = Schema.Struct({
 })
 /** The options with every default filled in. */
 export type RebalancerOptions = typeof RebalancerOptions.Type
-/** The options as a caller gives them: everything may be left out. */
+/** Options of `Rebalancer` as written by the caller; all are optional. */
 export type RebalancerOptionsInput = (typeof RebalancerOptions)["~type.make.in"]

@@ -41,7 +41,7 @@ import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
 import { clearAlarm, type Cluster, defragment, readStorage } from "./storage.ts"
 import { withGrpc } from "./withGrpc.ts"
 
-/** The members of etcd clusters, with the options of `layerEtcd`; an invalid option is a defect (`OptionInvalid`). */
+/** Provides `GroupMembers` for etcd, with the options of `layerEtcd`. An invalid option is a defect (`OptionInvalid`). */
 export const layerEtcdMembers = (
   input: (typeof EtcdOptions)["~type.make.in"],
   hooks: EngineHooks = {}

@@ -36,8 +36,8 @@ import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
 /**
- * The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; an invalid option is a
- * defect (`OptionInvalid`).
+ * Provides `GroupMembers` for the servers of a NATS cluster. It takes the options of `layerNats`, and needs `system`.
+ * An invalid option is a defect (`OptionInvalid`).
  */
 export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): Layer.Layer<GroupMembers> =>
   Layer.effect(

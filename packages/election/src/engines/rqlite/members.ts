@@ -32,7 +32,10 @@ import { bodyOf, decodeNodes, decodeStatus } from "./replies.ts"
 import { rqliteHeaders, type RqliteEndpoint } from "./RqliteClient.ts"
 import { RqliteOptions } from "./RqliteOptions.ts"
 
-/** The members of rqlite groups, with the options of `layerRqlite`; an invalid option is a defect (`OptionInvalid`). */
+/**
+ * Provides `GroupMembers` for rqlite, with the options of `layerRqlite`. An invalid option is a defect
+ * (`OptionInvalid`).
+ */
 export const layerRqliteMembers = (
   input: (typeof RqliteOptions)["~type.make.in"],
   hooks: EngineHooks = {}

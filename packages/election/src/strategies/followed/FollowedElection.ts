@@ -11,7 +11,7 @@ import type { LeadershipExplanation } from "../../leadership/LeadershipExplanati
 import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
 import { answerAfterReset, bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
 
-/** What is followed. */
+/** Options of `FollowedElection`, such as the voters to ask. */
 export interface FollowOptions {
   readonly voters: ReadonlyArray<NodeId>
   /** The time between two polls, and the timeout of each. It grows when many nodes poll, and while nothing changes. */

@@ -6,7 +6,7 @@ import { Duration, Schema } from "effect"
 import type { ContenderTiming } from "./core/leaseContenderState.ts"
 import { drift, guardMillisOf, leaseProblem } from "./leaseOptionFields.ts"
 
-/** All nodes of one election need the same `name` and `drift`. */
+/** Options of `LeaseElection`. All nodes of one election need the same `name` and `drift`. */
 export const LeaseElectionOptions = Schema.Struct({
   /** This node's id, different on every node. */
   self: NodeId,

@@ -8,7 +8,10 @@ import { Duration, Effect, Schema } from "effect"
 import { drift, guardMillisOf, leaseProblem } from "../lease/leaseOptionFields.ts"
 import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 
-/** Give every node the same options. Nodes with different leases don't vote for each other. */
+/**
+ * Options of `LeasedQuorumElection`. Give every node the same options. Nodes with different leases don't vote for each
+ * other.
+ */
 export const LeasedQuorumOptions = Schema.Struct({
   /**
    * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it,

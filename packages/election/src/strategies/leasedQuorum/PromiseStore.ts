@@ -17,7 +17,7 @@ export class PromiseStoreFailed extends Schema.TaggedError<PromiseStoreFailed>()
   }
 }
 
-/** The promised epoch of one node in one election. */
+/** Stores the epoch that one node has promised in one election. */
 export class PromiseStore extends Context.Service<
   PromiseStore,
   {

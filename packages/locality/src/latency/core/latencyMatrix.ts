@@ -10,7 +10,7 @@ import { addRound, estimateLink, type LinkEstimate, type LinkRounds, noRounds, t
 /** A measured or claimed row: estimates by the node at the other end. */
 type Row = ReadonlyMap<string, LinkEstimate>
 
-/** All rows that a node knows, its own included; times are monotonic ms of this node. */
+/** All round trips that a node knows, including its own; times are monotonic ms of this node. */
 export interface LatencyMatrix {
   /** What this node measured from its own places, by from and to. */
   readonly own: ReadonlyMap<string, ReadonlyMap<string, LinkRounds>>

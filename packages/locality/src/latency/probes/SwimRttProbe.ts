@@ -23,7 +23,7 @@ export interface SwimRttProbeOptions {
   readonly latenessMax?: TimeInput
 }
 
-/** Round trips by calls over SWIM. */
+/** Measures round trips with calls over SWIM. */
 export const SwimRttProbe = {
   /** Measures and answers until its scope closes. An invalid option is a defect (`OptionInvalid`). */
   layer: (options: SwimRttProbeOptions = {}): Layer.Layer<RttProbe, never, PeerCalls> =>

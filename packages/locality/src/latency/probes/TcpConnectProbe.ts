@@ -28,7 +28,7 @@ const Limits = Schema.Struct({ timeout: duration("3 seconds") }).check(
   Schema.makeFilter((limits) => timeProblem(limits, { endless: true }))
 )
 
-/** Round trips by TCP connect. */
+/** Measures round trips by opening TCP connections. */
 export const TcpConnectProbe = {
   /** Opens and at once closes one connection per sample. An invalid option is a defect (`OptionInvalid`). */
   layer: (options: TcpConnectProbeOptions = {}): Layer.Layer<RttProbe> =>

@@ -38,7 +38,7 @@ export interface UdpEchoProbeOptions {
   readonly latenessMax?: TimeInput
 }
 
-/** Round trips by UDP echo. */
+/** Measures round trips with UDP echoes. */
 export const UdpEchoProbe = {
   /**
    * Measures and answers until its scope closes. Fails when the socket cannot be opened; one that breaks later is

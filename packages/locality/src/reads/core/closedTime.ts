@@ -59,7 +59,7 @@ const never = Number.NEGATIVE_INFINITY
 /** Enough for a replica that is always 30 s behind, at two rounds a second. */
 const openMax = 64
 
-/** Nothing is known yet. */
+/** The `Tracker` of a replica that has not been observed yet. */
 export const untracked: Tracker = {
   closedMillis: never,
   position: never,

@@ -20,7 +20,7 @@ import {
 } from "./commands.ts"
 import { backendStatus } from "./status.ts"
 
-/** What a program may give in code. */
+/** The services that a program may give to the feature `groups` in code. */
 export interface GroupsParts {
   /** The groups of the engines, instead of `backend` and `backends`. */
   readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>

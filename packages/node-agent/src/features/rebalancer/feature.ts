@@ -12,7 +12,7 @@ import { rebalanceCommand } from "./commands.ts"
 import { rebalancerKeys } from "./config.ts"
 import { rebalancerStatus } from "./status.ts"
 
-/** What a program gives in code. */
+/** The services that a program gives to the feature `rebalancer` in code. */
 export interface RebalancerParts {
   /** The ports of the rule `nodedbCompat`, which then runs on the elected node when `rebalancer.enabled` is set. */
   readonly rebalancing?: Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>

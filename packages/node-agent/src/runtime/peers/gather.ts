@@ -23,7 +23,10 @@ export interface Gathered<A, E> {
 
 const askedAtOnce = 16
 
-/** Asks these agents, 16 at a time. It never fails, and waits as long as `ask` does: a `PeerCall` has its own timeout. */
+/**
+ * Calls each of these agents, 16 at a time, and collects the responses. It never fails, and waits as long as `ask`
+ * does: a `PeerCall` has its own timeout.
+ */
 export const gather = Effect.fnUntraced(function* <A, E, R>(
   agents: Iterable<string>,
   ask: (agent: string) => Effect.Effect<A, E, R>

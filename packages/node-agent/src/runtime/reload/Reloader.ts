@@ -48,8 +48,8 @@ export const Reloader = Context.Reference<Reloader | undefined>("@coterie/node-a
 })
 
 /**
- * Takes part in every reload that changes a key. Call it in a feature's layer, and list the keys in the feature's
- * `reloadable`.
+ * Registers a function that takes part in every reload that changes a key of the configuration. Call it in a feature's
+ * layer, and list the keys in the feature's `reloadable`.
  */
 export function onReload<Config extends RuntimeConfig>(prepare: PrepareReload<Config>): Effect.Effect<void>
 export function onReload(prepare: PrepareReload<RuntimeConfig>): Effect.Effect<void> {

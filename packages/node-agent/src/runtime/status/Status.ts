@@ -13,7 +13,10 @@ interface Fields {
   readonly findings: ReadonlyArray<Finding>
 }
 
-/** Features register here while the agent starts. A later registration replaces an earlier one of the same name. */
+/**
+ * Collects the problems and fields of `coterie status`, which features register while the agent starts. A later
+ * registration replaces an earlier one of the same name.
+ */
 export class Status extends Context.Service<
   Status,
   {

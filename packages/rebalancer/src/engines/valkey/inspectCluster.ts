@@ -11,8 +11,8 @@ import type { ValkeySurvey } from "./ValkeySurvey.ts"
 const gap = Duration.millis(gapMillis)
 
 /**
- * Takes what `clusterReading` judges. Returns within `timeout`, and as soon as all servers have answered if the cluster
- * is well.
+ * Inspects the servers of a cluster, for `clusterReading` to judge. Returns within `timeout`, and as soon as all
+ * servers have answered if the cluster is well.
  */
 export const inspectCluster = (
   surveys: ValkeySurvey["Service"],

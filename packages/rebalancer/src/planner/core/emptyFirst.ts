@@ -10,9 +10,9 @@ import { rehome } from "./repair/repair.ts"
 import { netMoves } from "./schedule/netMoves.ts"
 
 /**
- * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns.
- * Moves to a node that may not be given shards are dropped. A plan that keeps the rule is returned as it is. It looks
- * for homes for at most `most` copies.
+ * Puts the urgent moves that a plan lacks in front of it: moves off nodes that must be emptied, and homes for shards
+ * that nobody owns. Moves to a node that may not be given shards are dropped. A plan that keeps the rule is returned as
+ * it is. It looks for homes for at most `most` copies.
  */
 export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, most = Infinity): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))

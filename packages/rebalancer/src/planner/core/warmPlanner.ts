@@ -16,7 +16,7 @@ export interface LoadChange {
   readonly load: ReadonlyArray<number>
 }
 
-/** A snapshot that can change. */
+/** Plans repeatedly from one snapshot whose loads change. */
 export interface WarmPlanner {
   /** Takes new loads in: finite numbers of at least 0. */
   readonly update: (changes: ReadonlyArray<LoadChange>) => void
@@ -24,7 +24,10 @@ export interface WarmPlanner {
   readonly plan: () => ExplainedPlan
 }
 
-/** Indexes the snapshot once. Anything but loads that changes, such as a node or an owner, needs a new one. */
+/**
+ * Makes a `WarmPlanner`, which indexes the snapshot once. Anything but loads that changes, such as a node or an owner,
+ * needs a new one.
+ */
 export const makeWarmPlanner = (snapshot: ClusterSnapshot, changes: Partial<PlannerSettings> = {}): WarmPlanner => {
   const settings = withDefaults(changes)
   const current = { ...snapshot, shards: { ...snapshot.shards, load: snapshot.shards.load.slice() } }

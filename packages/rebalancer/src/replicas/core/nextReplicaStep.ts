@@ -13,8 +13,8 @@ import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaSte
 import { clearNode, createdTwice, restartRetiredVoter, retireNewStray, strayStep } from "./strayStep.ts"
 
 /**
- * The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer
- * than the facts.
+ * Chooses the next step for a group's replicas from the facts and a reading. A majority must have confirmed the
+ * reading, and it must be newer than the facts.
  */
 export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
   const group = assessGroup(facts, reading)

@@ -63,7 +63,7 @@ export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answer
   readonly serve: (server: Server | RequestListener) => void
 }
 
-/** The third argument of `call` and `tryCall`. */
+/** Options of one call: the third argument of `call` and `tryCall`. */
 export interface CallOptions extends ShardCallOptions {
   /** Aborts the call. The handler's own `signal` then fires too. */
   readonly signal?: AbortSignal | undefined

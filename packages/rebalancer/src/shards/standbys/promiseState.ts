@@ -37,7 +37,7 @@ export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Jso
   readonly close?: ((state: State, shard: number) => unknown) | undefined
 }
 
-/** The third argument of `read`. */
+/** Options of one read: the third argument of `read`. */
 export interface ReadOptions extends ShardReadOptions {
   /** Aborts the read. */
   readonly signal?: AbortSignal | undefined

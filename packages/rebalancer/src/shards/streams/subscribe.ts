@@ -8,7 +8,7 @@ import type { ShardStreamOptions } from "../calls/ShardQuestion.ts"
 import { copyValue, decodeValue, type Encoded } from "../calls/values.ts"
 import type { ShardsService } from "../ShardsService.ts"
 
-/** The third argument of `subscribe`. */
+/** Options of one stream: the third argument of `subscribe`. */
 export interface SubscribeOptions extends ShardStreamOptions<() => unknown> {
   /** Closes the stream. The loop that reads it then throws `ShardCallFailed` with the code `aborted`. */
   readonly signal?: AbortSignal | undefined

@@ -1,6 +1,6 @@
 /** Compares members that should be alike. */
 
-/** The members that have one value. */
+/** The members that share one value of a setting in which the cluster differs. */
 export interface Side {
   readonly value: string
   readonly members: ReadonlyArray<string>

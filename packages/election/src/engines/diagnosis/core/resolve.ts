@@ -9,7 +9,7 @@ export interface ResolveOptions {
   readonly muted?: ReadonlyArray<string> | undefined
 }
 
-/** Both lists have the worst first. */
+/** The findings that `resolve` returns. Both lists have the worst first. */
 export interface Resolved {
   readonly findings: ReadonlyArray<Finding>
   readonly muted: ReadonlyArray<Finding>

@@ -53,7 +53,7 @@ export const rolesInAddition = (reading: MembersReading, wanted: Newcomer): Role
   return { old: undefined, newcomer, others: reading.members.filter((one) => one !== newcomer), held: [] }
 }
 
-/** A learner has no name until it has started, so its address identifies it. */
+/** Finds the new member in a reading. A learner has no name until it has started, so its address identifies it. */
 export const findNewcomer = (
   { joinsAs, members }: MembersReading,
   { name, peerAddress }: Newcomer

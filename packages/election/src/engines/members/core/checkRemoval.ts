@@ -11,7 +11,7 @@ import {
 import type { MembersReading } from "./MembersReading.ts"
 import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"
 
-/** The outlook of a removal. */
+/** What `checkRemoval` has found, such as the blockers of a removal. */
 export interface RemovalCheck {
   readonly blockers: ReadonlyArray<Blocker>
   /** What is weaker than the operator may expect, one sentence each. */

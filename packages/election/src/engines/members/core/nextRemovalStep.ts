@@ -18,7 +18,7 @@ import {
 import type { GroupMember, MemberChange, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 import { additionBlockers, type Blocker, removalBlockers } from "./removalBlockers.ts"
 
-/** What to do now. */
+/** What to do next in a removal, as `nextRemovalStep` returns it. */
 export type RemovalStep =
   /** `summary` says what the change does, such as "remove n2". */
   | { readonly _tag: "Change"; readonly change: MemberChange; readonly summary: string }

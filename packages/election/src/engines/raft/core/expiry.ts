@@ -27,7 +27,7 @@ export interface Expiry {
   readonly date: string
 }
 
-/** The first end in the chain that is near, if there is one. */
+/** Finds the first certificate in a chain that is near its expiry, if there is one. */
 export const expiryOf = (chain: ReadonlyArray<Validity>, nowMillis: number): ReadonlyArray<Expiry> =>
   chain
     .toSorted((a, b) => a.toMillis - b.toMillis)

@@ -32,9 +32,9 @@ export const replicaAgeMillis = ({ closedMillis }: ReplicaProgress, atMillis: nu
   Math.max(0, atMillis - closedMillis) / (1 - drift)
 
 /**
- * Whether the replica may answer at once. Otherwise the read waits for a catch-up that begins after it arrived, and
- * fails if the position is still below `after` then. A strong read always waits: equal clock readings don't show which
- * event came first.
+ * Whether a replica is fresh enough to serve a read at once. Otherwise the read waits for a catch-up that begins after
+ * it arrived, and fails if the position is still below `after` then. A strong read always waits: equal clock readings
+ * don't show which event came first.
  */
 export const mayServeRead = (replica: ReplicaProgress, demand: ReadDemand, drift: number): boolean =>
   demand.stalenessMillis > 0 &&

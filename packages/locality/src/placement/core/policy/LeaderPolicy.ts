@@ -24,7 +24,7 @@ export type PolicyReason = Extract<
   { readonly _tag: "notLeader" | "singleVoter" | "voterUnreachable" | "withinThreshold" | "cooldown" }
 >
 
-/** What a policy wants. */
+/** The decision of a `LeaderPolicy`: keep the leader, or transfer leadership. */
 export type Verdict =
   | { readonly _tag: "Stay"; readonly reason: PolicyReason }
   | { readonly _tag: "Transfer"; readonly target: string; readonly gainMillis: number }

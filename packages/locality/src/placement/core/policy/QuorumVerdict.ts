@@ -16,7 +16,7 @@ export type QuorumReason = Exclude<StayReason, { readonly _tag: "withinThreshold
 /** A directed link by the ids of its ends. */
 export type LinkEnds = Extract<StayReason, { readonly _tag: "staleData" }>["links"][number]
 
-/** What a policy wants; its own reasons to stay may go beyond those that all have. */
+/** The decision of a `MatrixPolicy`, which may add its own reasons to keep the leader. */
 export type QuorumVerdict<Reason = QuorumReason> =
   | { readonly _tag: "Stay"; readonly reason: Reason }
   | ({

@@ -62,7 +62,7 @@ export interface GuardState {
   readonly forgivenUntilMillis: number
 }
 
-/** Nothing was seen yet. */
+/** The `GuardState` of a group that has not been observed yet. */
 export const unguarded: GuardState = {
   leadership: undefined,
   wish: undefined,

@@ -26,7 +26,7 @@ import { uncheckedIn } from "./unchecked.ts"
  */
 export const gapMillis = 1200
 
-/** Each shard is a group, and so is the vote of the primaries. */
+/** Turns an `Inspection` into an `EngineReading`. Each shard is a group, and so is the vote of the primaries. */
 export const clusterReading = (inspection: Inspection): EngineReading => {
   const facts = readFacts(inspection)
   const earlier = inspection.earlier && readFacts({ ...inspection.earlier, marks: inspection.marks })

@@ -5,7 +5,10 @@ import type { PrimaryView } from "./clusterView.ts"
 import { type SlotWait, waitBetween } from "./readiness.ts"
 import { type MemoryRules, roomOf } from "./usage.ts"
 
-/** What makes room, for the end of a sentence. `evicts`: whether the full primary may have an eviction policy. */
+/**
+ * Advises how to make room on a full primary, as the end of a sentence. `evicts`: whether the full primary may have an
+ * eviction policy.
+ */
 export const howToMakeRoom = ({ evicts }: { readonly evicts: boolean }): string =>
   evicts
     ? "raise maxmemory, add a primary, or set rebalancer.acceptEvictions if this is a cache"

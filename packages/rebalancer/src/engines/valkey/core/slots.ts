@@ -17,7 +17,7 @@ export const toRanges = (slots: ReadonlyArray<number>): ReadonlyArray<SlotRange>
 export const countSlots = (ranges: ReadonlyArray<SlotRange>): number =>
   ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 
-/** `0-99, 105`. */
+/** Formats slots as ranges, such as `0-99, 105`. */
 export const formatSlots = (slots: ReadonlyArray<number>): string =>
   toRanges(slots)
     .map(({ first, last }) => (first === last ? String(first) : `${first}-${last}`))

@@ -1,7 +1,7 @@
 /** Finds what changed between two plans. */
 import type { Plan, ShardMove } from "../model/plan.ts"
 
-/** Moves by what became of them. */
+/** How the moves of two plans differ, as `diffPlans` returns it. */
 export interface PlanDifference {
   /** Only the later plan has them. */
   readonly added: ReadonlyArray<ShardMove>

@@ -6,7 +6,7 @@ interface Named {
   readonly unit?: string
 }
 
-/** Why a node stays hot, and what would help. */
+/** Says why a node stays hot, and what would help. */
 export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: HotNode & Named): string => {
   const hot = `${node} stays hot (${dimension} at ${percent(ratio)} of its fair share)`
   switch (reason._tag) {

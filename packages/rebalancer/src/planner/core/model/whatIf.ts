@@ -1,7 +1,7 @@
 /** Builds hypothetical snapshots for what-if plans. */
 import type { ClusterSnapshot, SnapshotNode } from "./snapshot.ts"
 
-/** Changes to try. */
+/** The changes that `whatIf` applies to a snapshot. */
 export interface ClusterEdit {
   /** Nodes to add: a number of empty ones like the first active node, or the nodes themselves. */
   readonly add?: number | ReadonlyArray<SnapshotNode>

@@ -14,7 +14,7 @@ import { cutAt, type OwnerOf, ownersBy, rangesBy, rangesName } from "./slotRange
 
 type Answer = NonNullable<ClusterServer["answer"]>
 
-/** The facts about a cluster. */
+/** Derives the facts that `clusterRules` judge from an `Inspection`. */
 export const readFacts = (survey: Inspection): ClusterFacts => {
   const servers = withServersOutOfReach(
     serversIn(survey).toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }))
