@@ -180,7 +180,11 @@ const setGroup = Effect.fnUntraced(function* (wanted: SetRequest, coordinator: C
   const { clientCa, profile = "default" } = yield* coordinator.show(wanted.group)
   const { settings, warnings } = yield* tenants.admit(wanted.group, profile, wanted, clientCa)
   const change = yield* coordinator.resize({ ...wanted, ...settings })
-  return { ...change, sentences: [...change.sentences, ...tenants.whenApplied(wanted), ...warnings] }
+  const restart =
+    wanted.clientCa === undefined
+      ? "on etcd, the limit applies once coterie restart has restarted its replicas"
+      : "its replicas keep the old CA until coterie restart restarts them"
+  return { ...change, sentences: [...change.sentences, restart, ...warnings] }
 })
 
 const serveUploads = (

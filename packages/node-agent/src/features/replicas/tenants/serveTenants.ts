@@ -82,11 +82,6 @@ export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, report
         sentences: [...describeAccess(group, facts, pem ?? undefined), ...(files.length === 0 ? [] : [named])]
       }
     }),
-    /** Says which part of a change waits for a restart. etcd gets the limit as its quota, which is a flag. */
-    whenApplied: ({ clientCa }: Wanted): ReadonlyArray<string> => {
-      if (clientCa !== undefined) return ["its replicas keep the old CA until coterie restart restarts them"]
-      return node.engine.kind === "etcd" ? ["the limit applies once coterie restart has restarted its replicas"] : []
-    },
     detailsOf: Effect.fnUntraced(function* ({ clientCa, group, profile = "default" }: GroupRecord) {
       const [{ facts }, readings] = yield* Effect.all([askAll(group, profile), health.about({ groups: [group] })], {
         concurrency: 2
