@@ -37,7 +37,7 @@ export const mistakes = {
     wrong: "true"
   },
   "deletion-without-proof": {
-    file: "/replicas/state/core/classifyReplica.ts",
+    file: "/replicas/model/core/lifecycle/classifyReplica.ts",
     right: "identity?.discarded.includes(replica.name) === true",
     // Every replica that is no member counts as discarded.
     wrong: "identity !== undefined && isStray && (conflicts.delete(replica.name), true)"

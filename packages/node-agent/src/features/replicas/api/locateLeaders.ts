@@ -8,9 +8,9 @@ import { Duration, Effect } from "effect"
 
 import type { LocateLeaders } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
+import { isAdvertised, knowledgeOf } from "../model/core/lifecycle/mayServe.ts"
+import { type ReportedReplica, votersKnownTo } from "../model/core/lifecycle/ReplicaState.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { type ReportedReplica, votersKnownTo } from "../state/core/ClusterState.ts"
-import { isAdvertised, knowledgeOf } from "../state/core/mayServe.ts"
 import type { LastReport, LastReports } from "../state/lastReports.ts"
 import { makeIsReplaced } from "./endpoints.ts"
 
@@ -64,7 +64,7 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
         const isProbe = groups.length === 1 && node === self
         if (
           (replica === undefined ? yield* isVouchedFor(group, leader, node) : serves(replica)) &&
-          !(isProbe && (yield* nodes.isQuarantinedNow({ group, name: leader })))
+          !(isProbe && (yield* nodes.isBarredNow({ group, name: leader })))
         )
           return { ...row, leaderNode: node, leaderUrl: replica?.url }
         return {

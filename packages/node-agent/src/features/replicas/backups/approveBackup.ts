@@ -9,10 +9,10 @@ import { DataDamaged, Refused } from "../../../runtime/replicaFailure.ts"
 import { isClean, isCorruptEverywhere, isOutvoted } from "../health/core/judgeData.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { markReported } from "../health/watchDamage.ts"
+import type { ReportedReplica } from "../model/core/lifecycle/ReplicaState.ts"
 import { markOf } from "../model/core/marks.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import type { ReportedReplica } from "../state/core/ClusterState.ts"
 
 /**
  * Replicas copy each other's pages, and an inspection checks only small files. So another node must have a backup

@@ -29,13 +29,13 @@ import { Clock, Effect, Result } from "effect"
 
 import { warnOf } from "../../../runtime/replicaFailure.ts"
 import type { BackupSummary } from "../model/backupCalls.ts"
+import type { ReportedReplica } from "../model/core/lifecycle/ReplicaState.ts"
 import { healthOf, isUsable } from "../model/core/replicaHealth.ts"
 import type { ReplicaHealth } from "../model/responses.ts"
 import type { CheckedHost, HostedBackup } from "../node/checkedHost.ts"
 import { latestById, localBackupsOf } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import type { BackupTaker } from "./takeBackup.ts"
 
 interface Scheduled {

@@ -9,8 +9,7 @@ import { tableLines } from "../../../cli/print/table.ts"
 import { shortBytes } from "../../../core/shortBytes.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { GroupListApi } from "../api/routes.ts"
-import { BackupListReport, BackupReport } from "../model/responses.ts"
-import type { ListedBackup, RunningBackup } from "../model/responses.ts"
+import { BackupListReport, BackupReport, type ListedBackup, type RunningBackup } from "../model/responses.ts"
 
 export const backUp = Effect.fnUntraced(function* (group: string) {
   const line = makeProgressLine()

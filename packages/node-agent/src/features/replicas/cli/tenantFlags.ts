@@ -5,6 +5,7 @@ import { ByteSize, Effect, FileSystem, Option } from "effect"
 
 import { usageError } from "../../../cli/exit.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
+import { Refused } from "../../../runtime/replicaFailure.ts"
 import { checkClientCa } from "../tenants/clientCaFile.ts"
 
 export interface TenantFlags {
@@ -29,9 +30,9 @@ const readCa = (path: string) =>
   readDer(path).pipe(
     Effect.catch(() => readArmoured(path)),
     Effect.mapError((why) => (/^is not (UTF-8 )?text/.test(why) ? `is no text file; ${toPem}` : why)),
-    Effect.mapError((why) => `${path} ${why}`),
+    Effect.mapError((why) => new Refused({ message: `${path} ${why}` })),
     Effect.flatMap((text) => checkClientCa(path, text)),
-    Effect.mapError((why) => usageError(`--client-ca: ${why}`))
+    Effect.mapError(({ message }) => usageError(`--client-ca: ${message}`))
   )
 
 /** In any case, and with or without the B, as Kubernetes writes it. An `i` makes the unit binary. */

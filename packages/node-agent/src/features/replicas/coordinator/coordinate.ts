@@ -25,14 +25,15 @@
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { reportDefect } from "@coterie/membership/keepRunning"
-import { Cause, Duration, Effect, Option, Queue, Result, Stream } from "effect"
+import { Cause, Data, Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
 import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
-import { deletedIdsOf } from "../model/core/groupIds.ts"
+import { encodeEndedIds, voidedIdsOf } from "../model/core/lifecycle/codec.ts"
+import { deletedIdsOf } from "../model/core/lifecycle/endedIds.ts"
 import type { EndedIds } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import { endedIdsMax } from "../node/EndedGroups.ts"
@@ -87,7 +88,7 @@ export const coordinate = Effect.fnUntraced(
     const changed = yield* Queue.sliding<void>(1)
     const term = yield* beginTerm(options, Queue.offer(changed, undefined))
     const round = Effect.flatMap(planRound(term), (planned) => startWork(term, planned))
-    const waitFor = (missing: string) =>
+    const waitFor = ({ missing }: NotReady) =>
       Effect.as(
         Effect.sync(() => options.publish(`the coordinator ${self} is waiting for ${missing}`)),
         1000
@@ -146,26 +147,32 @@ const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: Coordi
   return yield* Effect.never
 })
 
-const deletedIn = ({ entries }: Registry): EndedIds => ({
-  ...deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions)),
+const deletedIn = ({ entries }: Registry): EndedIds => {
   // A request has room for only so many, so each group's latest come first.
-  voided: [...entries.values()]
-    .flatMap(({ group }) => Array.from((group?.voided ?? []).toReversed().entries()))
+  const voidedIds = [...entries.values()]
+    .flatMap(({ group }) => Array.from(voidedIdsOf(group).toReversed().entries()))
     .toSorted(([one], [other]) => one - other)
     .slice(0, endedIdsMax)
     .map(([, id]) => id)
-})
+  return encodeEndedIds(deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions)), voidedIds)
+}
 
-/** The first half of a round. Fails with what the coordinator must learn before it may act. */
+/** The coordinator must learn `missing` before it may act. */
+class NotReady extends Data.TaggedError("NotReady")<{ readonly missing: string }> {}
+
+/** The first half of a round. */
 const planRound = Effect.fnUntraced(function* (term: Term) {
   const { memory, plan, reports, roundTrips, settings } = term
   const { members, self } = yield* Membership
   const { agents } = yield* PeerNetwork
   memory.hasAskedAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
-  if (!memory.hasAskedAll) return yield* Effect.fail("the nodes' reports")
+  if (!memory.hasAskedAll) return yield* new NotReady({ missing: "the nodes' reports" })
   const wanted = term.wanted()
-  if (wanted === undefined) return yield* Effect.fail("its host's wanted()")
-  const decisions = yield* Effect.mapError(readDecisions, ({ message }) => `the drains and pauses (${message})`)
+  if (wanted === undefined) return yield* new NotReady({ missing: "its host's wanted()" })
+  const decisions = yield* Effect.mapError(
+    readDecisions,
+    ({ message }) => new NotReady({ missing: `the drains and pauses (${message})` })
+  )
   const retired = yield* (yield* Status).retiredMembers
   const readCluster = clusterStateOf(term, wanted.groups, decisions, retired)
   const now = yield* monotonicMillis

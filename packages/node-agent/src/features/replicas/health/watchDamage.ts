@@ -3,7 +3,7 @@ import type { EngineReading } from "@coterie/election"
 import { Effect, FiberMap, Semaphore } from "effect"
 
 import { markKey, markOf } from "../model/core/marks.ts"
-import type { Named } from "../model/core/membershipRecord.ts"
+import type { Named } from "../model/core/Named.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { isComplete } from "./core/judgeData.ts"
 import type { InspectingNode } from "./Inspector.ts"

@@ -1,4 +1,7 @@
-/** What a node stores about its replicas. Agents of different releases read these records, so add only optional fields. */
+/**
+ * What a node stores about its replicas. Agents of different releases read these records, so add only optional fields.
+ * `core/lifecycle/codec.ts` reads and writes the flags of a replica's lifecycle.
+ */
 import { Schema } from "effect"
 
 import { MoveCause } from "./responses.ts"

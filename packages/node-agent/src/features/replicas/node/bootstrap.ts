@@ -8,12 +8,14 @@ import { Effect, Fiber, Semaphore } from "effect"
 import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import { recordedIn } from "../model/core/groupSettings.ts"
-import { isSame, without } from "../model/core/membershipRecord.ts"
+import { asRecoverySource, encodeEndedIds } from "../model/core/lifecycle/codec.ts"
+import { type DeletionProof, proofByFailedFounding, proofByUncommittedCopy } from "../model/core/lifecycle/mayDelete.ts"
+import { isSame, without } from "../model/core/Named.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
 import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
-import { removeReplica } from "./deletions.ts"
+import { deleteReplica } from "./deletions.ts"
 import { holdReplica, releaseReplicas, resumeReplica } from "./heldReplicas.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
@@ -79,6 +81,9 @@ const firstRecord = (command: BootstrapCommand, { peerAddress }: Replica) => {
   return { group, name, ...recordedIn(command), joined, identity: { ...identity, addresses: [peerAddress] } }
 }
 
+const tryToDelete = (proof: DeletionProof | undefined, node: LocalNode, local: LocalReplicas) =>
+  proof === undefined ? Effect.void : Effect.ignore(deleteReplica(proof, node, local))
+
 const createFirst = Effect.fnUntraced(function* (
   command: BootstrapCommand,
   backup: Backup | undefined,
@@ -96,7 +101,7 @@ const createFirst = Effect.fnUntraced(function* (
   return yield* Effect.andThen(local.list, record).pipe(
     Effect.andThen(configureNew(replica, command.tenancy, node)),
     Effect.andThen(host.found(replica, backup ?? { _tag: "empty" })),
-    Effect.tapError(() => Effect.ignore(removeReplica(replica, node, local))),
+    Effect.tapError(() => tryToDelete(proofByFailedFounding(replica, command), node, local)),
     Effect.tap(local.report({ refresh: group }))
   )
 })
@@ -126,13 +131,13 @@ const buildCopy = Effect.fnUntraced(function* (
 const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, local: LocalReplicas) {
   const { group, identity, joined, name, voids } = copy
   const source = copy.survivor === undefined ? undefined : { group, name: copy.survivor }
-  yield* node.ended.learn({ deleted: [], abandoned: [], voided: voids }, "recent")
+  yield* node.ended.learn(encodeEndedIds({ deleted: [], abandoned: [] }, voids), "recent")
   yield* local.list
   yield* node.store.update(({ copies = [], records = [] }) => ({
     copies: without(copies, copy),
     records: [
       ...(source
-        ? [...without(records, source), { ...source, ...records.find(isSame(source)), wasSource: true }]
+        ? [...without(records, source), asRecoverySource({ ...source, ...records.find(isSame(source)) })]
         : records),
       { group, name, identity, joined, ...recordedIn(copy), voters: [name] }
     ]
@@ -144,8 +149,7 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
   const { group, id, survivor } = copy
   const replica = (yield* local.list).find(isSame(copy))
-  // Its source has all of its data, so the host need not keep that on a disk that is short.
-  if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local, true))
+  if (replica !== undefined) yield* tryToDelete(proofByUncommittedCopy(replica, node.store.records()), node, local)
   if (survivor !== undefined) yield* resumeReplica({ group, name: survivor }, id, node, local)
   yield* node.store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
 })

@@ -28,11 +28,13 @@ import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { endedCallName } from "../../../runtime/peers/endedCallName.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { endOf, union } from "../model/core/groupIds.ts"
-import { isSame, keyOf } from "../model/core/membershipRecord.ts"
+import { union } from "../model/core/groupIds.ts"
+import { proofByDeletedGroup } from "../model/core/lifecycle/mayDelete.ts"
+import { isFenced } from "../model/core/lifecycle/mustStop.ts"
+import { keyOf } from "../model/core/Named.ts"
 import { EndedIds } from "../model/RegistryEntry.ts"
 import type { Listed } from "./checkedHost.ts"
-import { removeReplica } from "./deletions.ts"
+import { deleteReplica } from "./deletions.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 const endedCall = PeerCall.make({
@@ -90,7 +92,7 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
     schedule: Schedule.spaced("250 millis")
   }).pipe(
     Effect.timeoutOption(bootPatience),
-    Effect.map(() => host.allowStarts((spec) => endOf({ spec }, ended.ends) === undefined)),
+    Effect.map(() => host.allowStarts((spec) => !isFenced({ spec }, ended.ends))),
     Effect.andThen(Effect.repeat(askUnheard([]), Schedule.spaced("1 second"))),
     Effect.forkScoped
   )
@@ -110,16 +112,12 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
 const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const { ended, host, settings, store } = node
   const stopped = new Set<string>()
-  const needsStop = (one: Listed[number]) =>
-    endOf(one, ended.ends) !== undefined && (one.isRunning || !stopped.has(keyOf(one)))
+  const needsStop = (one: Listed[number]) => isFenced(one, ended.ends) && (one.isRunning || !stopped.has(keyOf(one)))
   const stop = Effect.fnUntraced(function* (replica: Listed[number]) {
     const fields = { event: "replicas.fence", group: replica.group, replica: replica.name }
     if (replica.isRunning) yield* Effect.logInfo("stopping a replica of a deleted or recovered group", fields)
-    // No other node may know of a replica that is still joining, so a tombstone can miss it.
-    const isJoining = store.records().intents.some((one) => isSame(one)(replica) && one.stage !== "voter")
-    yield* isJoining && endOf(replica, ended.ends) === "deleted"
-      ? removeReplica(replica, node, local)
-      : host.stop(replica)
+    const proof = proofByDeletedGroup(replica, store.records(), ended.ends)
+    yield* proof === undefined ? host.stop(replica) : deleteReplica(proof, node, local)
     stopped.add(keyOf(replica))
   })
   const failureOfStop = (replica: Listed[number]) =>

@@ -5,8 +5,9 @@
 import { Effect } from "effect"
 
 import { Failed } from "../../../runtime/replicaFailure.ts"
-import { endOf } from "../model/core/groupIds.ts"
-import { isSame, type Named } from "../model/core/membershipRecord.ts"
+import { decodeLocalStates } from "../model/core/lifecycle/codec.ts"
+import { mayResume } from "../model/core/lifecycle/mustStop.ts"
+import { isSame, type Named } from "../model/core/Named.ts"
 import type { HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
@@ -42,7 +43,9 @@ export const resumeReplica = Effect.fnUntraced(function* (
   local: LocalReplicas
 ) {
   const replica = (yield* local.list).find(isSame(named))
-  const { held = [], retired } = store.records()
-  const stopped = [...retired.filter(({ mayRun }) => mayRun !== true), ...held.filter((one) => one.id !== id)]
-  if (replica && endOf(replica, ended.ends) === undefined && !stopped.some(isSame(named))) yield* host.resume(replica)
+  if (replica === undefined) return
+  const records = store.records()
+  const isHeld = records.held?.some((one) => one.id !== id && isSame(one)(named)) === true
+  const state = decodeLocalStates(records)(replica)
+  if (mayResume(replica, { ends: ended.ends, isHeld, state })) yield* host.resume(replica)
 })

@@ -7,12 +7,17 @@ import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
 import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { decodeLocalStates, toCancelled, toRetired, toStage } from "../model/core/lifecycle/codec.ts"
+import { proofByOrder } from "../model/core/lifecycle/mayDelete.ts"
+import { obeysStop } from "../model/core/lifecycle/mustStop.ts"
+import { acceptsOrder, stateAfterCancel } from "../model/core/lifecycle/orders.ts"
 import { markOf } from "../model/core/marks.ts"
-import { isSame, type Named, without } from "../model/core/membershipRecord.ts"
+import { isSame, type Named, without } from "../model/core/Named.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
+import { deleteReplica } from "./deletions.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 /**
@@ -59,7 +64,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
 }
 
 /** One request, with what its handlers need. */
-interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks"> {
+interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks" | "store"> {
   readonly own: Named
   readonly local: LocalReplicas
   readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
@@ -83,55 +88,40 @@ const obey = Effect.fnUntraced(function* (
     cas,
     host,
     marks,
+    store,
     local,
     record: (change) => store.admit(token, change)
   }
   yield* job.record()
   const key = `${group} ${order.name}`
-  const stage = localStageOf(own, store.records())
-  if (moving.includes(stage)) forgetOldest(hadMove.add(key))
+  const state = decodeLocalStates(store.records())(own)
+  if (state._tag === "Joining") forgetOldest(hadMove.add(key))
   else if (order._tag === "Prepare" && hadMove.has(key)) return
-  // The next report tells the coordinator what holds.
-  if (!stagesFor(order).includes(stage)) return
-  const retire = (mayRun?: boolean) => (now: Records) => ({
-    intents: without(now.intents, own),
-    retired: [...without(now.retired, own), { ...own, mayRun }]
-  })
+  if (!acceptsOrder(state, order)) return
   switch (order._tag) {
     case "Prepare":
       return yield* prepare(job, order)
     case "Start":
       return isHeld(own, store.records()) ? undefined : yield* start(job, order.role)
     case "StopLearner":
-      return yield* stop(job, atStage(own, "caughtUp"))
+      return yield* stop(job, toStage(own, "caughtUp"))
     case "NoteVote":
-      return yield* job.record(atStage(own, "voter"))
+      return yield* job.record(toStage(own, "voter"))
     case "Finish":
       return yield* job.record((now) => ({ intents: without(now.intents, own) }))
     case "Cancel":
-      // The replica may have got its vote since the last recorded stage, so only a later reading can justify its stop.
-      return yield* job.record(retire(stage !== "prepared"))
+      return yield* job.record(toCancelled(own, stateAfterCancel(state)))
     case "Retire":
-      return yield* stop(job, retire())
+      return yield* stop(job, toRetired(own))
     case "Destroy":
-      return yield* destroy(job, store.records())
+      return yield* deleteRetired(job, store.records())
     case "Stop":
-      return yield* stopIfDoubtful(job, store.records())
+      return obeysStop(store.records().records?.find(isSame(own))) ? yield* stop(job, () => ({})) : undefined
   }
 })
 
 /** A restore has stopped it, and counts on that. */
 const isHeld = (own: Named, { held = [] }: Records): boolean => held.some(isSame(own))
-
-const atStage =
-  (own: Named, stage: ReplicaIntent["stage"]) =>
-  ({ intents, retired }: Records) => {
-    const intent = intents.find(isSame(own))
-    return {
-      intents: intent === undefined ? intents : [...without(intents, own), { ...intent, stage }],
-      retired: without(retired, own)
-    }
-  }
 
 /** The replica as the host lists it now. If a running replica has its address, the host may confuse their data too. */
 const find = Effect.fnUntraced(function* ({ local, own }: Job) {
@@ -161,7 +151,7 @@ const start = Effect.fnUntraced(function* (job: Job, role: "learner" | "voter") 
   const { command, hide } = yield* local.planStart(job, role, replica.isRunning)
   // The step after `Prepare` goes by the list, so it may come although that request has failed halfway.
   if (replica.tenancy === undefined) yield* configureNew(replica, job.tenancy, job)
-  yield* record(atStage(own, role))
+  yield* record(toStage(own, role))
   if (replica.isRunning) yield* host.stop(replica)
   yield* host.start(replica, { role, command }, hide)
   yield* local.noteStart(own)
@@ -173,53 +163,13 @@ const stop = Effect.fnUntraced(function* (job: Job, change: (records: Records) =
   yield* job.host.stop(replica)
 })
 
-/** A later recovery may have chosen this replica. */
-const stopIfDoubtful = (job: Job, { records = [] }: Records) =>
-  records.find(isSame(job.own))?.isDoubtful === true ? stop(job, () => ({})) : Effect.void
-
-const destroy = Effect.fnUntraced(function* (job: Job, { records: before = [] }: Records) {
-  const { host, local, own, record } = job
+const deleteRetired = Effect.fnUntraced(function* (job: Job, records: Records) {
+  const { local, marks, own, token } = job
   const replica = yield* find(job)
   if (replica.isRunning) return
   // The host may have been slow, so the token is checked again.
-  yield* record()
-  const isDiscarded = before.find(isSame(own))?.identity?.discarded.includes(own.name) === true
-  yield* host.destroy(replica, { isReplaced: !isDiscarded && !markOf(job.marks.current(), own, "differs") })
-  const left = yield* local.list
-  if (left.some(isSame(own))) return yield* new Failed({ message: `list() still shows ${own.name} after destroy()` })
-  yield* record(({ admitted, records = [], retired }) => ({
-    records: without(records, own),
-    retired: retired.filter((one) => left.some(isSame(one))),
-    admitted: admitted.filter((one) => left.some(({ group }) => group === one.group))
-  }))
+  yield* job.record()
+  const differs = markOf(marks.current(), own, "differs") !== undefined
+  const proof = proofByOrder(replica, records, { differs, token })
+  if (proof !== undefined) yield* deleteReplica(proof, job, local)
 })
-
-/** Where a replica stands in this node's records. `plain`: it has none, like any voter. */
-type LocalStage = ReplicaIntent["stage"] | "retired" | "plain"
-
-const localStageOf = (own: Named, { intents, retired }: Records): LocalStage =>
-  intents.find(isSame(own))?.stage ?? (retired.some(isSame(own)) ? "retired" : "plain")
-
-const moving: ReadonlyArray<LocalStage> = ["prepared", "learner", "caughtUp", "voter"]
-
-/** A move's stages only go forward, and only a replica without a move may be stopped for good. */
-const stagesFor = (order: HostOrder): ReadonlyArray<LocalStage> => {
-  switch (order._tag) {
-    case "Prepare":
-      return ["plain", "prepared"]
-    case "Start":
-      return order.role === "learner" ? ["prepared", "learner"] : ["learner", "caughtUp", "voter", "retired"]
-    case "StopLearner":
-    case "NoteVote":
-      return ["learner"]
-    case "Finish":
-    case "Cancel":
-      return moving
-    case "Retire":
-      return ["plain", "retired"]
-    case "Destroy":
-      return ["retired"]
-    case "Stop":
-      return [...moving, "plain", "retired"]
-  }
-}

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 
 import { hideValues } from "../../../core/hideValues.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import { keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { keyOf, type Named } from "../model/core/Named.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { ReplicaSettings, StartRecord } from "../model/records.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"

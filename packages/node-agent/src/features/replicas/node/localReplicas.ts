@@ -6,7 +6,8 @@ import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
-import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { isBarred } from "../model/core/lifecycle/mayServe.ts"
+import { isSame, keyOf, type Named } from "../model/core/Named.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import type { ClientCas } from "../tenants/ClientCas.ts"
@@ -48,7 +49,7 @@ export interface LocalReplicas extends PollSignal {
   /** The node reports it as a problem of its host, until a call with undefined. */
   readonly noteStopFailure: (problem: string | undefined) => void
   /** Reads the replica now, and says whether clients must stay away from it. */
-  isQuarantinedNow(replica: Named): Effect.Effect<boolean>
+  isBarredNow(replica: Named): Effect.Effect<boolean>
   readonly reportBackups: (summary: NodeReport["backups"]) => void
   report(request: ReportRequest): Effect.Effect<ReportReply>
 }
@@ -114,7 +115,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
-    isQuarantinedNow: records.isQuarantinedNow,
+    isBarredNow: records.isBarredNow,
     report
   } satisfies LocalReplicas
 })
@@ -235,7 +236,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
 const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))
   const lastResort = new Set(
-    records.filter((one) => isQuarantined(one) || one.identity?.discarded.includes(one.name) === true).map(keyOf)
+    records.filter((one) => isBarred(one) || one.identity?.discarded.includes(one.name) === true).map(keyOf)
   )
   const usable = replicas
     .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))

@@ -4,7 +4,10 @@ import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { isOnlyVoter } from "../model/core/identity.ts"
-import { afterAssignment, afterView, isQuarantined, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { decodeLocalStates, saysForget } from "../model/core/lifecycle/codec.ts"
+import { isBarred } from "../model/core/lifecycle/mayServe.ts"
+import { afterAssignment, afterView } from "../model/core/lifecycle/updateRecord.ts"
+import { keyOf, type Named } from "../model/core/Named.ts"
 import type { LocalView } from "../model/nodeCalls.ts"
 import type { Assignment, Records } from "../model/records.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
@@ -39,11 +42,11 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({ keepsRecords, store
       yield* store.update(withAssignments(assignments, listing.last()))
       listing.tellDrivers()
     }),
-    isQuarantinedNow: Effect.fnUntraced(function* (replica: Named) {
+    isBarredNow: Effect.fnUntraced(function* (replica: Named) {
       yield* views.read(replica.group)
       const record = store.records().records?.find((one) => keyOf(one) === keyOf(replica))
       const view = views.of(replica)
-      return isQuarantined(record && view ? afterView(record, view) : record)
+      return isBarred(record && view ? afterView(record, view) : record)
     })
   }
 })
@@ -82,16 +85,19 @@ const withAssignments =
     const records = byKey(before.records)
     const present = new Set(listed.map(keyOf))
     for (const assignment of assignments) {
-      const { group, hasEnded = false, name } = assignment
+      const { group, name } = assignment
       const key = keyOf(assignment)
-      if (hasEnded && !present.has(key)) records.delete(key)
-      if (!hasEnded && present.has(key))
+      const isOver = saysForget(assignment)
+      if (isOver && !present.has(key)) records.delete(key)
+      if (!isOver && present.has(key))
         records.set(key, afterAssignment(records.get(key) ?? { group, name }, assignment))
     }
-    // A replica that has got its vote despite a cancellation is an ordinary voter, and the mark would count as proof of its removal.
+    // A cancelled replica that has got its vote becomes a `Member`. Otherwise its state would count as proof of its
+    // removal.
+    const stateOf = decodeLocalStates(before)
     const votes = (one: Named) => records.get(keyOf(one))?.identity?.voters.includes(one.name) === true
     return {
       records: [...records.values()],
-      retired: before.retired.filter((one) => one.mayRun !== true || !votes(one))
+      retired: before.retired.filter((one) => stateOf(one)._tag !== "Cancelled" || !votes(one))
     }
   }

@@ -9,8 +9,8 @@ import { delegate } from "../../../runtime/peers/delegate.ts"
 import { type ReplicaFailure, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { describeBackupCall } from "../model/backupCalls.ts"
-import { endOf } from "../model/core/groupIds.ts"
-import { isSame, type Named } from "../model/core/membershipRecord.ts"
+import { isFenced } from "../model/core/lifecycle/mustStop.ts"
+import { isSame, type Named } from "../model/core/Named.ts"
 import {
   endRecoveryCall,
   foundCall,
@@ -27,7 +27,7 @@ import {
 } from "../model/nodeCalls.ts"
 import { followTenancies } from "../tenants/applyTenancy.ts"
 import { makeBootstrapper } from "./bootstrap.ts"
-import { makeDeleter } from "./deletions.ts"
+import { makeTombstoneSweeper, purgeGroup } from "./deletions.ts"
 import { fenceEnded } from "./fenceEnded.ts"
 import { followOutages } from "./followOutages.ts"
 import { followPermissions } from "./followPermissions.ts"
@@ -38,7 +38,7 @@ import { reportPorts } from "./reportPorts.ts"
 import { makeRestoreSources } from "./restoreSources.ts"
 import { watchStorage } from "./watchStorage.ts"
 
-const forConsumers = ["afterEachPoll", "isQuarantinedNow", "nextPoll", "observed", "reportBackups", "symptoms"] as const
+const forConsumers = ["afterEachPoll", "isBarredNow", "nextPoll", "observed", "reportBackups", "symptoms"] as const
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -59,7 +59,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const obey = yield* makeCommandHandler(node, local)
   const bootstrapper = yield* makeBootstrapper(node, local)
   const { founding } = bootstrapper
-  const removeDeleted = yield* makeDeleter(node, local, (group) => founding().includes(group))
+  const removeDeleted = yield* makeTombstoneSweeper(node, local, (group) => founding().includes(group))
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
     const { deleted, token = 0 } = request
@@ -93,9 +93,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     restartHung: yield* delegateWork(restartHungCall, (request) =>
       mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
     ),
-    purge: yield* delegateWork(purgeCall, ({ group, token }) =>
-      mayAct.pipe(Effect.andThen(node.store.admit(token)), Effect.andThen(node.host.purge(group)))
-    ),
+    purge: yield* delegateWork(purgeCall, (request) => Effect.andThen(mayAct, purgeGroup(request, node))),
     lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
     host: yield* delegateWork(
       hostCall,
@@ -116,7 +114,7 @@ const delegateWork = <Request, Reply>(
 const profilesOf = ({ host }: LocalNode) =>
   Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)
 
-const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) => endOf(command, ended.ends) !== undefined
+const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) => isFenced(command, ended.ends)
 
 const serveBootstraps = Effect.fnUntraced(function* (
   node: LocalNode,

@@ -6,7 +6,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import type { Settings } from "../config.ts"
-import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { isSame, keyOf, type Named } from "../model/core/Named.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import { afterPoll, isHung, type Liveness } from "./core/hangs.ts"
 

@@ -4,7 +4,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
-import { keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { keyOf, type Named } from "../model/core/Named.ts"
 import type { StorageOrder, StorageReport } from "../model/storageCalls.ts"
 import { baselineOf, storageState } from "./core/fragmentation.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"

@@ -6,7 +6,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Schedule } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import { isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { isSame, keyOf, type Named } from "../model/core/Named.ts"
 import { isolationMillis, type Observation } from "../model/core/replicaHealth.ts"
 import type { CheckedHost, DiskFaults, Listed } from "./checkedHost.ts"
 

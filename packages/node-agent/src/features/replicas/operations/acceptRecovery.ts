@@ -7,6 +7,7 @@ import { Effect } from "effect"
 import { messageOf } from "../../../runtime/engines/attempt.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { keepsMajority, newIdentity, theVoters } from "../model/core/identity.ts"
+import { asRecovery, beganWithRecovery } from "../model/core/lifecycle/codec.ts"
 import { refuse } from "../model/errors.ts"
 import { confirmedBy } from "../reconciler/core/confirm.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
@@ -44,7 +45,10 @@ export const acceptRecovery = Effect.fnUntraced(function* (
       `the cluster that ${node} reaches has ${theVoters(confirmed.voters)}, and not the replica on ${from}; if ${node} runs two replicas of the group, stop the other one`
     )
   const isDone =
-    identity?.isRecovered === true && !conflicts.has(survivor.name) && keepsMajority(identity.voters, confirmed.voters)
+    identity !== undefined &&
+    beganWithRecovery(identity) &&
+    !conflicts.has(survivor.name) &&
+    keepsMajority(identity.voters, confirmed.voters)
   const change = { group, id: identity?.id, replica: survivor.name, isDone }
   if (isDone) return { ...change, sentences: [`${survivor.name} already belongs to the recovered group ${group}`] }
   const lost = writesGivenUp(confirmed.members, status)
@@ -56,10 +60,7 @@ export const acceptRecovery = Effect.fnUntraced(function* (
     ])
   ]
   if (dryRun === true) return { ...change, sentences }
-  const recovered = {
-    ...newIdentity(confirmed, latestIdentity, yield* tools.records.origin),
-    isRecovered: true
-  }
+  const recovered = asRecovery(newIdentity(confirmed, latestIdentity, yield* tools.records.origin))
   yield* storeIdentity(group, recovered, tools)
   yield* announce(`${group}: ${by} recovered it from ${from}`)
   return { ...change, id: recovered.id, isDone: true, sentences }

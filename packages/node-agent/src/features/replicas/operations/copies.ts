@@ -30,6 +30,7 @@ import { Effect } from "effect"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { withId } from "../model/core/groupIds.ts"
 import { asRecorded, resumed, withSettings } from "../model/core/groupSettings.ts"
+import { asRecovery, voidedIdsOf } from "../model/core/lifecycle/codec.ts"
 import { refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
@@ -78,8 +79,8 @@ export const planCopy = Effect.fnUntraced(function* (wanted: Omit<Copy, "command
   const latest = yield* snapshotOf(group, tools)
   yield* checkPhase(latest)
   if (latest.status.registered?.id !== registered?.id) return yield* changedMeanwhile(group)
-  const identity = { ...first.identity, isRecovered: true }
-  const voids = withId(spec, first.spec.id, []).voided
+  const identity = asRecovery(first.identity)
+  const voids = voidedIdsOf(withId(spec, first.spec.id, []))
   return {
     ...wanted,
     command: { ...first, identity, ...asRecorded({ ...spec, tenancy: resumed(spec.tenancy) }), voids }

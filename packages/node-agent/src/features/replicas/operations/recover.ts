@@ -8,8 +8,10 @@ import { Effect, Fiber, Option } from "effect"
 import type { LeaderUnavailable, NotThere } from "../../../api/problems.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
-import { isOutsider } from "../model/core/groupIds.ts"
 import { settingsIn } from "../model/core/groupSettings.ts"
+import { isRecoverySource } from "../model/core/lifecycle/codec.ts"
+import { isOutsider } from "../model/core/lifecycle/endedIds.ts"
+import type { ReportedReplica } from "../model/core/lifecycle/ReplicaState.ts"
 import { type GroupChangeRefused, refuse } from "../model/errors.ts"
 import type { GroupSpec } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
@@ -25,7 +27,6 @@ import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
-import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import { awaitsCommit, mayHaveBeenSource } from "../state/core/earlierReleases.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
@@ -116,11 +117,11 @@ const specOf = ({ record, spec }: ReportedReplica, { registered }: CoordinatedGr
 const checkSource = (request: ReplicaRequest, survivor: ReportedReplica, spec: GroupSpec, hadQuorum: boolean) => {
   const { group, name, node, record } = survivor
   // The registry knows only the latest source. A node knows all of its own, once it has heard of the commit.
-  const wasSource = spec.source === name || record?.wasSource === true || mayHaveBeenSource(survivor, spec)
+  const isRepeat = spec.source === name || isRecoverySource(record) || mayHaveBeenSource(survivor, spec)
   // The recovered replica may have moved on, so that the node has only the old one.
   const needsName = request.node !== name && (hadQuorum || isOutsider(survivor, spec))
-  if (!needsName && (!wasSource || request.again === true)) return Effect.void
-  const line = `${recoverFrom(group, name)}${wasSource ? " --again" : ""}`
+  if (!needsName && (!isRepeat || request.again === true)) return Effect.void
+  const line = `${recoverFrom(group, name)}${isRepeat ? " --again" : ""}`
   return Effect.fail(
     refuse(
       `group ${group} has gone on without ${name}, the replica on ${node}; to go back to its data and give up all later writes, run ${line}`

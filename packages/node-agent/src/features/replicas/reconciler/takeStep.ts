@@ -7,15 +7,16 @@ import { Effect, Random, Result } from "effect"
 import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { movingReplica } from "../model/core/describeMove.ts"
+import { hasUnsettledRecovery, onProbation } from "../model/core/lifecycle/codec.ts"
+import { isLeftBehind } from "../model/core/lifecycle/mustStop.ts"
+import { describeReason } from "../model/core/lifecycle/Reason.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
-import { mustStop } from "../state/core/classifyReplica.ts"
 import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import { type CoordinatedGroup, damagedVoters, type GroupSnapshot } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
-import { describeReason } from "../state/core/Reason.ts"
 import { closeHungPorts } from "./closeHungPorts.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
 import { guarded } from "./core/guards.ts"
@@ -33,7 +34,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   yield* refreshNodes(group, tools, changingNodes(yield* snapshot))
   yield* tools.records.store(yield* snapshot)
   const { status, cluster } = yield* snapshot
-  if (mayAct) yield* stopVoided(status, tools)
+  if (mayAct) yield* stopLeftBehind(status, tools)
   const token = mayAct && status.identity !== undefined ? tools.token : undefined
   const facts = factsOf(task, status, cluster, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
   const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
@@ -72,12 +73,12 @@ export const crashedStep = ({ group, mayAct }: Task, { groups }: ClusterStatus, 
 })
 
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
-const stopVoided = (
+const stopLeftBehind = (
   { conflicts, group, identity, registered, replicas }: CoordinatedGroup,
   { nodes, reports, token }: StepTools
 ) =>
   Effect.forEach(
-    replicas.filter((replica) => registered?.isRecovering !== true && mustStop(replica, { conflicts, identity })),
+    replicas.filter((replica) => !hasUnsettledRecovery(registered) && isLeftBehind(replica, { conflicts, identity })),
     Effect.fnUntraced(function* ({ name, node }) {
       if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
       const step = `stop ${name}, which the recovery has left behind`
@@ -180,11 +181,12 @@ const carryOut = Effect.fnUntraced(function* (
 const specFor = (order: HostCommand["order"], { status, cluster }: GroupSnapshot): HostCommand["spec"] => {
   const { registered, replicas } = status
   if (order._tag !== "Prepare" || registered === undefined) return undefined
-  const isRebuilt =
+  const isRebuild =
     damagedVoters(status).some(({ name }) => name === order.replaces) ||
     replicas.some(
       ({ isBroken, name, node }) =>
         name === order.replaces && isBroken === true && !hasHostFault(cluster.nodes.get(node))
     )
-  return { id: registered.id, profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
+  const spec = { id: registered.id, profile: registered.profile }
+  return isRebuild ? onProbation(spec) : spec
 }

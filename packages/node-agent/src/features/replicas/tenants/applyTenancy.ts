@@ -7,7 +7,7 @@ import { Effect, Queue } from "effect"
 
 import { warnOf } from "../../../runtime/replicaFailure.ts"
 import { tenancyKey } from "../model/core/groupSettings.ts"
-import { keyOf } from "../model/core/membershipRecord.ts"
+import { keyOf } from "../model/core/Named.ts"
 import type { Tenancy } from "../model/records.ts"
 import type { LocalNode, LocalReplicas } from "../node/localReplicas.ts"
 

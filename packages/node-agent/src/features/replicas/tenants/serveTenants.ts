@@ -64,7 +64,9 @@ export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, report
       currentCa: string | undefined
     ) {
       const pem =
-        typeof clientCa === "string" ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), refuse) : clientCa
+        typeof clientCa === "string"
+          ? yield* Effect.mapError(checkClientCa("the CA file", clientCa), ({ message }) => refuse(message))
+          : clientCa
       const { facts, unable } = yield* askAll(group, profile)
       const refusal = refusalOf({ clientCa, maxBytes }, profile, facts, unable)
       if (refusal !== undefined) return yield* refuse(refusal)

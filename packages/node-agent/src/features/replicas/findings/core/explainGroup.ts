@@ -4,6 +4,7 @@ import { listed, plural, shellLine } from "@coterie/election/rules"
 import { shortDuration } from "../../../../core/shortDuration.ts"
 import { describeMove, moveReasons } from "../../model/core/describeMove.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
+import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
 import { describeHealth, isNotable } from "../../model/core/replicaHealth.ts"
 import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
@@ -124,7 +125,7 @@ const explainSilence = (
   if (cluster.nodes.get(node)?.hasTurn === true)
     return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
   if (isDead) return `${silence}, and counts as dead`
-  if (group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true))
+  if (group.replicas.some((one) => one.name === name && one.isBroken === true && isOnProbation(one)))
     return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardLine(group, name)}`
   if (group.conflicts.has(name)) return `${name} is quarantined, and is replaced after ${replaceAfter}`
   if (stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) === undefined)

@@ -1,10 +1,10 @@
 /** Turns the coordinator's last round into the overview that `coterie replicas` shows. */
 import { backupStateOf } from "../../backups/core/backupState.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
+import { isKept, isWithdrawn, reasonOf } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
-import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { type CoordinatedGroup, groupState } from "../../state/core/groupStatus.ts"
 import { holdOf } from "../../state/core/holds.ts"
@@ -110,7 +110,7 @@ const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
 }
 
 /** While no replica lists the members, a replica counts as the voter that it last was. */
-const roleOfStray = ({ isRetired, name }: CoordinatedGroup["strays"][number], { states, members }: CoordinatedGroup) =>
-  members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter"
+const roleOfStray = ({ localState, name }: CoordinatedGroup["strays"][number], { states, members }: CoordinatedGroup) =>
+  members.length > 0 || isWithdrawn(localState) || isKept(states.get(name)) ? "stray" : "voter"
 
 export const noTarget = "no other node can take a replica"

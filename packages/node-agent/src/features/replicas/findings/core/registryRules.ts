@@ -4,6 +4,7 @@
  */
 import { fewOf, listed, rule, type Rule, shellLine } from "@coterie/election/rules"
 
+import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
 import { stallMillis } from "../../operations/core/followEntry.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
@@ -60,8 +61,10 @@ const deleting = rule({
 
 const brokenAgainIn = ({ replicas, voters }: CoordinatedGroup) =>
   replicas.find(
-    ({ isBroken, name, spec }) =>
-      isBroken === true && spec?.isRebuilt === true && voters.some((one) => one.name === name && !one.isDead)
+    (replica) =>
+      replica.isBroken === true &&
+      isOnProbation(replica) &&
+      voters.some((one) => one.name === replica.name && !one.isDead)
   )?.name
 
 const brokenAgain = rule({

@@ -4,11 +4,11 @@
  */
 import { shellLine } from "@coterie/election/rules"
 
+import { describeReason } from "../../model/core/lifecycle/Reason.ts"
+import { isKept, reasonOf } from "../../model/core/lifecycle/ReplicaState.ts"
 import { recoverFrom } from "../../operations/core/commandLines.ts"
-import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
-import { describeReason } from "../../state/core/Reason.ts"
 
 /** The replicas that are quarantined or orphaned. A stopped one that is no member does no harm. */
 export const keptReplicas = ({ identity, replicas, states, wanted }: CoordinatedGroup) =>

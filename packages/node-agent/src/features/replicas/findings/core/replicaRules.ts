@@ -1,8 +1,9 @@
 /** These rules report problems of single replicas. */
 import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
 
+import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
+import { isWithdrawn } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { mayDelete } from "../../state/core/classifyReplica.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { discardLine, keptReplicas, movedVoter, remedyFor, restartAdvice, stoppedVoter } from "./remedies.ts"
@@ -90,7 +91,9 @@ export const cannotRun: Rule<Round> = rule({
   detect: ({ cluster }: Round) => {
     const broken = [...cluster.groups.values()]
       .flatMap(({ replicas, states }) => replicas.filter(({ name }) => !mayDelete(states.get(name))))
-      .filter(({ isBroken, isRetired, problem }) => isBroken === true && problem !== undefined && !isRetired)
+      .filter(
+        ({ isBroken, localState, problem }) => isBroken === true && problem !== undefined && !isWithdrawn(localState)
+      )
       .toSorted((one, other) => (one.group < other.group ? -1 : 1))
     return [...Map.groupBy(broken, ({ node }) => node)].flatMap(([node, [first, ...others]]) =>
       first === undefined ? [] : [{ members: [], subject: node, first, others: others.length }]
@@ -114,7 +117,8 @@ export const outdated: Rule<Round> = rule({
     const replicas = [...cluster.groups.values()]
       .flatMap((group) => group.replicas)
       .filter(
-        ({ isOutdated, isRetired, versionProblem }) => isOutdated === true && !isRetired && versionProblem === undefined
+        ({ isOutdated, localState, versionProblem }) =>
+          isOutdated === true && !isWithdrawn(localState) && versionProblem === undefined
       )
       .map(({ group, node }) => `${group} on ${node}`)
     return replicas.length === 0 ? [] : [{ members: [], replicas: replicas.toSorted() }]

@@ -2,7 +2,7 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
-import { endOf } from "../../model/core/groupIds.ts"
+import { endOf } from "../../model/core/lifecycle/endedIds.ts"
 import { deleteLine, recoverFrom } from "../../operations/core/commandLines.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { type CoordinatedGroup, groupState, workingVoters } from "../../state/core/groupStatus.ts"

@@ -1,6 +1,7 @@
 /** These rules report new replicas that lack some of their group's flags. They name the flags, but never their values. */
 import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
+import { isWithdrawn } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { ReplicaSettings } from "../../model/records.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
@@ -10,8 +11,8 @@ type FlagsOf = (settings: ReplicaSettings) => ReadonlyArray<string>
 
 const exampleIn = ({ replicas }: CoordinatedGroup, namesOf: FlagsOf) =>
   replicas
-    .flatMap(({ isRetired, name, settings }) =>
-      isRetired || settings === undefined ? [] : [{ name, names: namesOf(settings) }]
+    .flatMap(({ localState, name, settings }) =>
+      isWithdrawn(localState) || settings === undefined ? [] : [{ name, names: namesOf(settings) }]
     )
     .find(({ names }) => names.length > 0)
 

@@ -16,8 +16,8 @@
 import type { EngineReading, Finding } from "@coterie/election"
 
 import { keepsMajority } from "../../model/core/identity.ts"
-import { markKinds, type MarkKind, markOf, type Marks } from "../../model/core/marks.ts"
-import type { Named } from "../../model/core/membershipRecord.ts"
+import { type MarkKind, markKinds, markOf, type Marks } from "../../model/core/marks.ts"
+import type { Named } from "../../model/core/Named.ts"
 
 /** The members with broken pages. A fault that all copies share singles out none, since a rebuild would only copy it. */
 export const corruptIn = ({ findings }: EngineReading): ReadonlyArray<string> =>

@@ -6,7 +6,7 @@ import type { EngineReading, Finding, ReplicaCopy } from "@coterie/election"
 import { listed, rule, shellLine } from "@coterie/election/rules"
 
 import { type MarkKind, markOf, type Marks } from "../../model/core/marks.ts"
-import type { Named } from "../../model/core/membershipRecord.ts"
+import type { Named } from "../../model/core/Named.ts"
 import { describeHealth } from "../../model/core/replicaHealth.ts"
 import type { ReplicaHealth } from "../../model/responses.ts"
 import { isDrift, isExplained, knownIn } from "./judgeData.ts"

@@ -23,7 +23,7 @@
  *   registry, the registry says which id is current.
  *
  * `reconciler/core/confirm.ts` judges a reading, and `reconciler/core/assignments.ts` hands the links to the nodes.
- * `membershipRecord.ts` notices a jump on the replica's own node, without a coordinator. `state/core/conflicts.ts`
+ * `lifecycle/updateRecord.ts` notices a jump on the replica's own node, without a coordinator. `lifecycle/conflicts.ts`
  * finds the replicas that contradict the chain.
  */
 import { listed } from "@coterie/election/rules"

@@ -1,6 +1,6 @@
 /** Looks marks up, and merges those of two agents. */
 import type { Mark } from "../Mark.ts"
-import { keyOf, type Named } from "./membershipRecord.ts"
+import { keyOf, type Named } from "./Named.ts"
 
 /**
  * Only `damaged` starts a repair. The others are findings, which a comparison ends; `health/core/judgeData.ts` has the

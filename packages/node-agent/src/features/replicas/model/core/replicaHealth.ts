@@ -2,7 +2,7 @@
 import type { Mark } from "../Mark.ts"
 import type { ReplicaHealth } from "../responses.ts"
 import { markOf, type Marks } from "./marks.ts"
-import type { Named } from "./membershipRecord.ts"
+import type { Named } from "./Named.ts"
 
 /** What a node has observed of a replica. */
 export interface Observation {

@@ -21,12 +21,15 @@
  * living agents which ids have ended. A replica on a decommissioned node is no witness for an id, because that node may
  * have missed a deletion.
  */
-import { endOf, type Ends, isOutsider, withId } from "../../model/core/groupIds.ts"
+import { withId } from "../../model/core/groupIds.ts"
 import { isLaterThan, keepingPort, settingsIn } from "../../model/core/groupSettings.ts"
 import { isLater, keepsMajority, latestOf } from "../../model/core/identity.ts"
-import { isQuarantined } from "../../model/core/membershipRecord.ts"
+import { beganWithRecovery, voidedIdsOf } from "../../model/core/lifecycle/codec.ts"
+import { endOf, type Ends, isOutsider } from "../../model/core/lifecycle/endedIds.ts"
+import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
+import { type ReportedReplica, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
-import { isGivenUp, type ReportedReplica, votersKnownTo } from "../../state/core/ClusterState.ts"
+import { isGivenUp } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { holdersOf } from "../../state/core/tombstones.ts"
 
@@ -55,11 +58,11 @@ const latestOtherId = (registered: GroupSpec | undefined, { cluster, status }: G
   )
   const identity = latestOf(witnesses.map(({ record }) => record?.identity))
   const first = witnesses.find(({ record }) => record?.identity === identity)
-  if (first?.spec === undefined || registered?.voided?.includes(first.spec.id) === true) return undefined
+  if (first?.spec === undefined || voidedIdsOf(registered).includes(first.spec.id)) return undefined
   const { id, profile } = first.spec
-  // Quarantined replicas don't count, unless the registry names another id: that alone quarantines all of them.
+  // Barred replicas don't count, unless the registry names another id: that alone bars all of them.
   const same = witnesses.filter(
-    ({ record, spec }) => spec?.id === id && (registered !== undefined || !isQuarantined(record))
+    ({ record, spec }) => spec?.id === id && (registered !== undefined || !isBarred(record))
   )
   const hasMajority = keepsMajority(
     identity?.voters ?? votersKnownTo(first) ?? [],
@@ -93,7 +96,12 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
  */
 const supersedes = ({ hasMajority, identity }: OtherId, spec: GroupSpec, status: CoordinatedGroup): boolean => {
   if (spec.founding !== undefined) return hasMajority && status.replicas.every((one) => isOutsider(one, spec))
-  return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
+  return (
+    identity !== undefined &&
+    beganWithRecovery(identity) &&
+    status.identity !== undefined &&
+    isLater(identity, status.identity)
+  )
 }
 
 const withLostChange = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {

@@ -1,4 +1,5 @@
 /** Brings an entry of the registry up to date: a new group becomes ready, and a tombstone ends once no node is awaited. */
+import { hasUnsettledRecovery } from "../../model/core/lifecycle/codec.ts"
 import type { GroupSpec, RegistryEntry } from "../../model/RegistryEntry.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
 import { settleEarlierRecovery } from "../../state/core/earlierReleases.ts"
@@ -24,7 +25,7 @@ export const followEntry = (entry: RegistryEntry, { cluster, status }: GroupSnap
 }
 
 const followSpec = (spec: GroupSpec | undefined, { cluster, status }: GroupSnapshot) => {
-  if (spec?.isRecovering === true) return settleEarlierRecovery(spec, status)
+  if (spec !== undefined && hasUnsettledRecovery(spec)) return settleEarlierRecovery(spec, status)
   const hasBecomeReady = spec?.founding !== undefined && groupPhase(status, cluster) === "Ready"
   if (hasBecomeReady) return { ...spec, founding: undefined }
   const corrected = correctSpec(spec, { cluster, status })

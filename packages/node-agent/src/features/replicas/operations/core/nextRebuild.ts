@@ -4,6 +4,7 @@
  */
 import { shellLine } from "@coterie/election/rules"
 
+import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
 import { makeTargetFilter, penaltyOf, takesReplicas } from "../../scheduler/core/filters.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { type CoordinatedGroup, damagedVoters } from "../../state/core/groupStatus.ts"
@@ -21,7 +22,7 @@ const holdOf = (name: string, status: CoordinatedGroup, { cluster, policy }: Rou
   if (2 * damagedVoters(status).length >= voters.length)
     return `too few voters are undamaged; run coterie group restore ${group} with a backup that is not suspect`
   if (2 * sound.length <= voters.length) return "too few sound voters respond; start the others"
-  if (replicas.some((one) => one.name === name && one.spec?.isRebuilt === true))
+  if (replicas.some((one) => one.name === name && isOnProbation(one)))
     return `it was rebuilt less than a day ago; fix the cause, and run ${shellLine(["coterie", "group", "discard", group, name])}`
   if (!hasPlace(name, status, cluster)) return "no node can take its successor; add a machine, or free some space"
   if (policy.mode !== "act") return "the agents only advise; set replicas.mode: act"

@@ -4,7 +4,8 @@
  */
 import { listed } from "@coterie/election/rules"
 
-import { isOutsider, union } from "../../model/core/groupIds.ts"
+import { union } from "../../model/core/groupIds.ts"
+import { isOutsider } from "../../model/core/lifecycle/endedIds.ts"
 import { isGivenUp, mayExist, nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 
@@ -30,14 +31,14 @@ export const whyStillServing = (
   { cluster, status }: GroupSnapshot
 ): string | undefined => {
   const nodeOf = (name: string) => nodeOfMember(name, cluster.nodes) ?? name
-  const mayRun = (name: string) =>
+  const couldRun = (name: string) =>
     !stopped.some((one) => one.name === name) &&
     mayExist(status.group, name, cluster) &&
     !isGivenUp(nodeOf(name), cluster)
   const lists = voterLists(status)
   const unread = [...cluster.nodes.values()].filter(({ id, state }) => state !== "up" && !isGivenUp(id, cluster))
-  const majority = lists.find((voters) => 2 * voters.filter(mayRun).length > voters.length) ?? []
-  const nodes = lists.length === 0 ? unread.map(({ id }) => id) : union(majority.filter(mayRun).map(nodeOf))
+  const majority = lists.find((voters) => 2 * voters.filter(couldRun).length > voters.length) ?? []
+  const nodes = lists.length === 0 ? unread.map(({ id }) => id) : union(majority.filter(couldRun).map(nodeOf))
   return nodes.length === 0
     ? undefined
     : `group ${status.group} could still serve on ${listed(nodes)}, where Coterie cannot stop it; check the agents there, or switch those machines off and add --voters-gone`

@@ -1,7 +1,6 @@
 /** Compares the nodes' records with the group's status, and says which records must change. */
 import { nodeOfReplica } from "@coterie/election/rules"
 
-import { isOutsider } from "../../model/core/groupIds.ts"
 import {
   areSame,
   asRecorded,
@@ -11,17 +10,13 @@ import {
   type RecordedSettings
 } from "../../model/core/groupSettings.ts"
 import { agree, keepsMajority, latestOf } from "../../model/core/identity.ts"
+import { beganWithRecovery, encodeBar, encodeForget, isBarredByCoordinator } from "../../model/core/lifecycle/codec.ts"
+import { hasOtherId } from "../../model/core/lifecycle/conflicts.ts"
+import { isOutsider } from "../../model/core/lifecycle/endedIds.ts"
+import { isKept, type ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
-import { isKept } from "../../state/core/classifyReplica.ts"
-import {
-  type ClusterState,
-  isGivenUp,
-  type NodeStatus,
-  type ReportedReplica,
-  responds
-} from "../../state/core/ClusterState.ts"
-import { hasOtherId } from "../../state/core/conflicts.ts"
+import { type ClusterState, isGivenUp, type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
@@ -40,7 +35,7 @@ export const assignmentsAt = (
       !(isManaged && group.identity?.members.includes(record.name) === true)
   )
   return [
-    ...ended.map((record) => ({ group: name, name: record.name, hasEnded: true })),
+    ...ended.map((record) => encodeForget({ group: name, name: record.name })),
     ...groupReport.replicas.flatMap(
       (replica) => (isManaged ? assignmentOf(replica, group, cluster) : leftoverOf(replica, cluster)) ?? []
     )
@@ -55,8 +50,8 @@ const leftoverOf = (
   { group, name, node, record, spec }: ReportedReplica,
   cluster: ClusterState
 ): Assignment | undefined =>
-  spec !== undefined && record !== undefined && record.isDoubtful !== true && isGivenUp(node, cluster)
-    ? { group, name, identity: record.identity, joined: record.joined, isDoubtful: true }
+  spec !== undefined && record !== undefined && !isBarredByCoordinator(record) && isGivenUp(node, cluster)
+    ? { group, name, identity: record.identity, joined: record.joined, ...encodeBar(true) }
     : undefined
 
 /** By node, without the nodes whose records of the group are current. */
@@ -75,7 +70,7 @@ const assignmentOf = (
   const record: Partial<MembershipRecord> = replica.record ?? {}
   // A node never goes back to an earlier chain, and the replica of another id may have a later one.
   const identity = isOutsider(replica, registered) ? latestOf([group.identity, record.identity]) : group.identity
-  const isDoubtful = conflicts.has(name) || isKept(states.get(name)) ? true : undefined
+  const mustBar = conflicts.has(name) || isKept(states.get(name))
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
       ? { id: identity.id, epoch: identity.epoch }
@@ -83,10 +78,10 @@ const assignmentOf = (
   const settings = keepingPort(record, settingsFor(replica, registered))
   const isCurrent =
     areSame(record, settings) &&
-    isDoubtful === record.isDoubtful &&
+    mustBar === isBarredByCoordinator(record) &&
     isSameJoin(identity, record.identity) &&
     isSameJoin(joined, record.joined)
-  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, ...settings }
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, ...encodeBar(mustBar), ...settings }
 }
 
 /** A record with a later revision stays, because it corrects the registry. */
@@ -104,7 +99,7 @@ const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["jo
  */
 const isEstablished = (identity: GroupIdentity, { records }: CoordinatedGroup, { nodes }: ClusterState): boolean => {
   const holders = records.filter((record) => record.identity?.id === identity.id)
-  if (identity.isRecovered === true || holders.some(({ joined }) => joined?.id === identity.id)) return true
+  if (beganWithRecovery(identity) || holders.some(({ joined }) => joined?.id === identity.id)) return true
   const names = holders.map(({ name }) => name)
   // A member that is not ours stores nothing, and neither does an agent of an earlier release.
   const couldStore = (voter: string) => {

@@ -1,7 +1,6 @@
 /** Decides whether a reading comes from this group, and what it adds to the group's identity. */
 import { listed, nodeOfReplica } from "@coterie/election/rules"
 
-import { isOutsider } from "../../model/core/groupIds.ts"
 import {
   type Confirmed,
   keepsMajority,
@@ -11,19 +10,14 @@ import {
   theVoters,
   withoutRemovalOf
 } from "../../model/core/identity.ts"
+import { hasOtherId } from "../../model/core/lifecycle/conflicts.ts"
+import { isOutsider } from "../../model/core/lifecycle/endedIds.ts"
+import { describeReason } from "../../model/core/lifecycle/Reason.ts"
+import { isWithdrawn, type ReportedReplica, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { GroupIdentity } from "../../model/records.ts"
-import {
-  type ClusterState,
-  mayExist,
-  nodeOfMember,
-  type ReportedReplica,
-  responds,
-  votersKnownTo
-} from "../../state/core/ClusterState.ts"
-import { hasOtherId } from "../../state/core/conflicts.ts"
+import { type ClusterState, mayExist, nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import { isUnrecordedRival, unreadAddresses } from "../../state/core/earlierReleases.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
-import { describeReason } from "../../state/core/Reason.ts"
 
 /** What counts here of a reading that a majority has confirmed. */
 export interface Reading {
@@ -104,8 +98,9 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: CoordinatedGroup): 
   const { registered, intents, replicas, wanted = 0 } = group
   const found = `it has no id yet, and its reading has ${theVoters(voters)}`
   for (const replica of replicas) {
-    const { isRetired, name } = replica
-    if (isRetired || isOutsider(replica, registered) || intents.some((intent) => intent.name === name)) continue
+    const { localState, name } = replica
+    if (isWithdrawn(localState) || isOutsider(replica, registered) || intents.some((intent) => intent.name === name))
+      continue
     const known = votersKnownTo(replica)
     if (known !== undefined && !keepsMajority(known, voters)) return `${found}, but ${name} lists ${theVoters(known)}`
     // An emptied replica founds a cluster of one long before the real members have opened their data.

@@ -1,11 +1,12 @@
 /** Builds the input of `nextReplicaStep`, and chooses the agents that read a group. */
 import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
 
+import { encodeForStep } from "../../model/core/lifecycle/codec.ts"
+import { isKept, reasonOf, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { StepRequest } from "../../model/nodeCalls.ts"
 import { sizeOf } from "../../scheduler/core/diskRoom.ts"
 import type { Task } from "../../scheduler/core/selectTasks.ts"
-import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
-import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
+import { type ClusterState, groupThatLists, responds } from "../../state/core/ClusterState.ts"
 import { findsDamage } from "../../state/core/earlierReleases.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
@@ -47,9 +48,7 @@ const replicasFor = (status: CoordinatedGroup, cluster: ClusterState): GroupFact
     // The chain knows no removal from before its first link, but the replica still lists itself.
     const wasMember =
       identity?.removed.some((one) => one.name === name) === true || votersKnownTo(reported)?.includes(name)
-    // A cancelled replica that keeps crashing looks stopped, and still needs its `Retire`.
-    const needsStop = reported.mayRun === true && status.strays.includes(reported)
-    const replica = { ...reported, wasMember, isRetired: reported.isRetired && !needsStop }
+    const replica = { ...reported, wasMember, ...encodeForStep(reported.localState, status.strays.includes(reported)) }
     // An operator has given it up, whichever leader it follows.
     if (states.get(name)?._tag === "Discarded") return [{ ...replica, follows: undefined }]
     if (reasonOf(states.get(name)) !== undefined) return []

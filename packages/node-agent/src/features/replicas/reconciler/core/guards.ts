@@ -6,9 +6,10 @@ import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 import type { ReplicaStep } from "@coterie/rebalancer/replicas"
 
+import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
+import type { CoordinatedState } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { StepRequest } from "../../model/nodeCalls.ts"
 import { blockingDifferences } from "../../node/core/settings.ts"
-import { mayDelete, type ReplicaState } from "../../state/core/classifyReplica.ts"
 
 /** Each of the two agents gives what it knows. */
 interface StepEvidence {
@@ -27,7 +28,7 @@ interface StepEvidence {
     readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
   }
   /** The replicas' states after the reading. */
-  readonly states?: ReadonlyMap<string, ReplicaState>
+  readonly states?: ReadonlyMap<string, CoordinatedState>
   /** False if an agent of an earlier release has chosen the step. */
   readonly findsDamage?: boolean
 }

@@ -5,14 +5,15 @@
 import type { GroupPort } from "@coterie/rebalancer"
 
 import { portAction } from "../../health/core/portAction.ts"
-import { type Ends, hasBeenReady } from "../../model/core/groupIds.ts"
 import { isOnlyVoter } from "../../model/core/identity.ts"
+import { type Ends, hasBeenReady } from "../../model/core/lifecycle/endedIds.ts"
+import { knowledgeOf, mayServe } from "../../model/core/lifecycle/mayServe.ts"
+import type { ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Marks } from "../../model/core/marks.ts"
-import { isSame, keyOf, type Named } from "../../model/core/membershipRecord.ts"
+import { isSame, keyOf, type Named } from "../../model/core/Named.ts"
 import { healthOf, isMajorityDamaged, type Observation } from "../../model/core/replicaHealth.ts"
 import type { MembershipRecord } from "../../model/records.ts"
-import type { GroupReport, ReportedReplica } from "../../state/core/ClusterState.ts"
-import { knowledgeOf, mayServe } from "../../state/core/mayServe.ts"
+import type { GroupReport } from "../../state/core/ClusterState.ts"
 
 interface OwnReport {
   readonly groupReports: ReadonlyMap<string, GroupReport>

@@ -1,5 +1,5 @@
 /** Decides whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
-import { isKept } from "../../state/core/classifyReplica.ts"
+import { isKept } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"

@@ -4,7 +4,7 @@
  */
 import type { ConsideredMove } from "@coterie/rebalancer"
 
-import { isKept } from "../../state/core/classifyReplica.ts"
+import { isKept } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
 import { type CoordinatedGroup, sourceOf } from "../../state/core/groupStatus.ts"
 import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"

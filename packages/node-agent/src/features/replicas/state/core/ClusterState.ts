@@ -1,15 +1,12 @@
 /** The coordinator decides from these inputs: the nodes with their reports, the wanted groups, and its own memory. */
-import {
-  type GroupFacts,
-  type HostedReplica,
-  type HostState,
-  nodeOfReplica,
-  type ReplicaIntent
-} from "@coterie/rebalancer/replicas"
+import { type GroupFacts, type HostState, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
-import type { Ends } from "../../model/core/groupIds.ts"
+import { decodeLocalStates } from "../../model/core/lifecycle/codec.ts"
+import type { Ends } from "../../model/core/lifecycle/endedIds.ts"
+import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
+import type { ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Marks } from "../../model/core/marks.ts"
-import { isQuarantined, isSame, type Named } from "../../model/core/membershipRecord.ts"
+import { isSame, type Named } from "../../model/core/Named.ts"
 import { healthOf } from "../../model/core/replicaHealth.ts"
 import type { NodeReport, ReportReply } from "../../model/nodeCalls.ts"
 import type { GroupIdentity, MembershipRecord } from "../../model/records.ts"
@@ -83,13 +80,12 @@ const emptyReport = (): GroupReport => ({ replicas: [], intents: [], admitted: [
 export const groupReportsOf = (node: string, report: NodeReport): ReadonlyMap<string, GroupReport> => {
   const groupReports = new Map<string, GroupReport>()
   const of = (group: string) => groupReports.get(group) ?? groupReports.set(group, emptyReport()).get(group)
-  const retired = new Map(report.retired.map((one) => [`${one.group} ${one.name}`, one]))
+  const stateOf = decodeLocalStates(report)
   for (const record of report.records ?? []) of(record.group)?.records.push(record)
   for (const replica of report.replicas) {
     const record = groupReports.get(replica.group)?.records.find(({ name }) => name === replica.name)
-    const mark = retired.get(`${replica.group} ${replica.name}`)
-    const marks = { isRetired: mark !== undefined, mayRun: mark?.mayRun }
-    of(replica.group)?.replicas.push({ ...replica, ...marks, node, record, follows: replica.view?.leader })
+    const localState = stateOf(replica)
+    of(replica.group)?.replicas.push({ ...replica, localState, node, record, follows: replica.view?.leader })
   }
   for (const intent of report.intents) of(intent.group)?.intents.push({ ...intent, node })
   for (const learner of report.admitted) groupReports.get(learner.group)?.admitted.push(learner)
@@ -119,16 +115,6 @@ export const healthIn = ({ marks, nodes }: ClusterState, member: Named): Replica
   return healthOf(reported ?? { ...member, isRunning: !isGone, problem }, marks)
 }
 
-/** A replica with all that its node reports about it. */
-export interface ReportedReplica extends HostedReplica, Omit<NodeReport["replicas"][number], keyof HostedReplica> {
-  readonly record?: MembershipRecord | undefined
-  readonly mayRun?: boolean | undefined
-}
-
-/** The voters that the replica itself lists, or listed when it last ran. */
-export const votersKnownTo = ({ record, view }: ReportedReplica): ReadonlyArray<string> | undefined =>
-  view !== undefined && view.voters.length > 0 ? view.voters : record?.voters
-
 /** Whether a first replica is being built now, by this coordinator's order or an earlier one's. */
 export const isBootstrapping = (group: string, { bootstraps, nodes }: ClusterState): boolean =>
   bootstraps?.get(group)?.isRunning === true ||
@@ -140,16 +126,16 @@ export const isGivenUp = (node: string, { nodes, retired }: ClusterState): boole
 
 /**
  * Finds a group that still sends its log to the replica's address. The replica's own group counts only through its
- * quarantined replicas, because a fresh reading shows the addresses of its members.
+ * barred replicas, because a fresh reading shows the addresses of its members.
  */
 export const groupThatLists = (
-  { group: own, peerAddress }: HostedReplica,
+  { group: own, peerAddress }: ReportedReplica,
   { identities, nodes }: ClusterState
 ): string | undefined => {
   for (const [group, { addresses }] of identities) if (group !== own && addresses.includes(peerAddress)) return group
   for (const { groupReports } of nodes.values())
     for (const [group, { records }] of groupReports)
-      if (records.some((one) => one.addresses?.includes(peerAddress) === true && (group !== own || isQuarantined(one))))
+      if (records.some((one) => one.addresses?.includes(peerAddress) === true && (group !== own || isBarred(one))))
         return group
   return undefined
 }

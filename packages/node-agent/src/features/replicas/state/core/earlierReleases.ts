@@ -1,8 +1,10 @@
 /** What the coordinator needs only for the agents of earlier releases, and for the registries that they have written. */
 import { withId } from "../../model/core/groupIds.ts"
+import { voidedIdsOf, withVoidedIds } from "../../model/core/lifecycle/codec.ts"
+import { type ReportedReplica, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { StepReply } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
-import { type NodeStatus, type ReportedReplica, votersKnownTo } from "./ClusterState.ts"
+import type { NodeStatus } from "./ClusterState.ts"
 import type { CoordinatedGroup } from "./groupStatus.ts"
 
 /** An earlier agent chooses a step without looking for damage. */
@@ -29,8 +31,8 @@ export const isUnrecordedRival = (
 ): boolean => record === undefined && conflicts.has(name) && follows !== undefined
 
 /** Earlier releases recorded no source, so any replica that they have voided may have been one. */
-export const mayHaveBeenSource = (replica: ReportedReplica, { source, voided }: GroupSpec): boolean =>
-  source === undefined && voided?.includes(replica.spec?.id ?? "") === true
+export const mayHaveBeenSource = (replica: ReportedReplica, spec: GroupSpec): boolean =>
+  spec.source === undefined && voidedIdsOf(spec).includes(replica.spec?.id ?? "")
 
 /**
  * Earlier releases stored a recovery's id before its copy was built. The latest id whose replicas have run is the
@@ -38,7 +40,7 @@ export const mayHaveBeenSource = (replica: ReportedReplica, { source, voided }: 
  */
 export const settleEarlierRecovery = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupSpec => {
   const hasRun = (id: string) => replicas.some((one) => one.spec?.id === id && votersKnownTo(one) !== undefined)
-  if (hasRun(spec.id)) return { ...spec, isRecovering: undefined, voided: spec.earlier?.ids }
-  const id = spec.earlier?.ids.findLast((one) => spec.voided?.includes(one) !== true && hasRun(one))
-  return id === undefined ? spec : { ...withId(spec, id, []), voided: spec.voided }
+  if (hasRun(spec.id)) return withVoidedIds(spec, spec.earlier?.ids ?? [])
+  const id = spec.earlier?.ids.findLast((one) => !voidedIdsOf(spec).includes(one) && hasRun(one))
+  return id === undefined ? spec : withVoidedIds(withId(spec, id, []), voidedIdsOf(spec))
 }

@@ -1,5 +1,5 @@
 /** Says where a group is in its life cycle. */
-import { hasBeenReady, isOutsider } from "../../model/core/groupIds.ts"
+import { hasBeenReady, isOutsider } from "../../model/core/lifecycle/endedIds.ts"
 import { type ClusterState, isBootstrapping } from "./ClusterState.ts"
 import { type CoordinatedGroup, groupState } from "./groupStatus.ts"
 

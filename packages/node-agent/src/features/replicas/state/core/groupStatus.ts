@@ -2,23 +2,26 @@
 import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
 import { areSame } from "../../model/core/identity.ts"
+import { classifyReplica } from "../../model/core/lifecycle/classifyReplica.ts"
+import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
+import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
+import { isLeftBehind } from "../../model/core/lifecycle/mustStop.ts"
+import { type CoordinatedState, isKept, type ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { LocalView } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
-import type { Overview } from "../../model/responses.ts"
-import type { ReplicaHealth } from "../../model/responses.ts"
-import { classifyReplica, isKept, mayDelete, mustStop, type ReplicaState } from "./classifyReplica.ts"
+import type { Overview, ReplicaHealth } from "../../model/responses.ts"
 import {
   type ClusterState,
   type GroupReport,
+  groupThatLists,
   healthIn,
   nodeOfMember,
   type NodeStatus,
-  type ReportedReplica,
   responds
 } from "./ClusterState.ts"
-import { type Identified, identify } from "./conflicts.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
 import { hasHostFault } from "./hostFaults.ts"
+import { type Identified, identify } from "./identify.ts"
 
 export interface MemberStatus {
   readonly name: string
@@ -52,7 +55,7 @@ export interface CoordinatedGroup extends GroupReport, Identified {
   /** The replicas that are no members and have no intent. */
   readonly strays: ReadonlyArray<ReportedReplica>
   /** By the name of the replica. */
-  readonly states: ReadonlyMap<string, ReplicaState>
+  readonly states: ReadonlyMap<string, CoordinatedState>
   /**
    * The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last
    * reading.
@@ -111,8 +114,14 @@ const combine = (group: string, groupReports: ReadonlyArray<GroupReport>, cluste
   const moves = intents.filter(({ name }) => progress?.givenUp.includes(name) !== true && !conflicts.has(name))
   // While nothing responds, the members look like strays too.
   const outside = strays.filter(({ name }) => identity?.members.includes(name) !== true)
-  const evidence = { ...identified, intents, strays: outside, term: termOf(view) }
-  const states = new Map(replicas.map((one) => [one.name, classifyReplica(one, evidence, cluster)]))
+  const evidence = {
+    ...identified,
+    intents,
+    strays: outside,
+    term: termOf(view),
+    groupThatLists: (one: ReportedReplica) => groupThatLists(one, cluster)
+  }
+  const states = new Map(replicas.map((one) => [one.name, classifyReplica(one, evidence)]))
   const leader = progress?.reading?.leader ?? view?.leader
   const outage = outageOf(group, heard, nodes)
   const stored = { replicas, intents, admitted, records, registered: cluster.entries?.get(group)?.group }
@@ -170,7 +179,7 @@ const isSettled = (
   return identity === undefined
     ? strays.length === 0
     : areSame(identity.voters, names) &&
-        strays.every((one) => isKept(states.get(one.name)) && !mustStop(one, { conflicts, identity }))
+        strays.every((one) => isKept(states.get(one.name)) && !isLeftBehind(one, { conflicts, identity }))
 }
 
 /** Nothing is known about a member that is not ours, so it counts as healthy. */
@@ -205,7 +214,7 @@ const bestView = (replicas: ReadonlyArray<ReportedReplica>): LocalView | undefin
  */
 const isReplaceable = (
   { group, name, node }: Pick<HostedReplica, "group" | "name" | "node">,
-  isDoubtful: boolean,
+  isQuarantined: boolean,
   { entries, nodes, replaceMillis, progressByGroup }: ClusterState
 ): boolean => {
   const progress = progressByGroup.get(group)
@@ -215,18 +224,18 @@ const isReplaceable = (
   const host = nodes.get(node)
   if (host === undefined) return silentMillis >= replaceMillis
   const replica = host.groupReports.get(group)?.replicas.find((one) => one.name === name)
-  const isGone = hasLost(host, replica, isDoubtful) || (entries?.has(group) === true && hasHostFault(host))
+  const isGone = hasLost(host, replica, isQuarantined) || (entries?.has(group) === true && hasHostFault(host))
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
   return isGone && !host.hasTurn && silentMillis >= limit
 }
 
-const hasLost = (host: NodeStatus, replica: ReportedReplica | undefined, isDoubtful: boolean): boolean =>
+const hasLost = (host: NodeStatus, replica: ReportedReplica | undefined, isQuarantined: boolean): boolean =>
   host.state === "dead" ||
   host.isDrained ||
-  (host.state === "up" && (replica === undefined || needsRebuild(replica) || isDoubtful))
+  (host.state === "up" && (replica === undefined || needsRebuild(replica) || isQuarantined))
 
 /** A rebuilt replica that breaks again is left to the operator. */
-const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean => isBroken === true && spec?.isRebuilt !== true
+const needsRebuild = (replica: ReportedReplica): boolean => replica.isBroken === true && !isOnProbation(replica)
 
 /** The voters that respond. */
 export const workingVoters = ({ voters }: CoordinatedGroup): number => voters.filter(({ isUp }) => isUp).length

@@ -5,9 +5,9 @@
 import { fewOf, formatBytes, shellLine } from "@coterie/election/rules"
 
 import { isSuspended } from "../../model/core/groupSettings.ts"
+import { isWithdrawn, type ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Tenancy } from "../../model/records.ts"
 import { exceedsLimit, ownReplicas } from "../../tenants/core/limits.ts"
-import type { ReportedReplica } from "./ClusterState.ts"
 import type { CoordinatedGroup } from "./groupStatus.ts"
 
 export const raiseLimit = (group: string): string =>
@@ -28,7 +28,7 @@ const forRoom = (replicas: ReadonlyArray<ReportedReplica>): string | undefined =
  * respond.
  */
 export const holdOfReplicas = (replicas: ReadonlyArray<ReportedReplica>): string | undefined => {
-  const limited = replicas.find((one) => !one.isRetired && (one.isOverLimit === true || isSuspended(one)))
+  const limited = replicas.find((one) => !isWithdrawn(one.localState) && (one.isOverLimit === true || isSuspended(one)))
   return limited?.tenancy === undefined ? forRoom(replicas) : forLimit(limited.group, limited.tenancy)
 }
 

@@ -8,8 +8,9 @@ import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
 import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
-import { isQuarantined } from "../../model/core/membershipRecord.ts"
-import { type GroupReport, votersKnownTo } from "./ClusterState.ts"
+import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
+import { isWithdrawn, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
+import type { GroupReport } from "./ClusterState.ts"
 
 /** A group as the nodes' reports show it. */
 export interface ReportedGroup {
@@ -45,7 +46,7 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
   )
   const byGroup = Map.groupBy(all, ({ group }) => group)
   const groups = [...byGroup].map(([group, listed]): ReportedGroup => {
-    const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isQuarantined(record))
+    const replicas = listed.filter(({ localState, record }) => !isWithdrawn(localState) && !isBarred(record))
     const named = replicas.flatMap((replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? [])
     const others = [...new Set(named)].filter((name) => !replicas.some((one) => one.name === name))
     const readers = replicas
@@ -67,7 +68,7 @@ export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGr
  * group.
  */
 const isStoppedOnPurpose = (listed: GroupReport["replicas"]): boolean => {
-  const replicas = listed.filter(({ record }) => !isQuarantined(record))
+  const replicas = listed.filter(({ record }) => !isBarred(record))
   const latest = Math.max(...replicas.map(({ record }) => record?.revision ?? 0))
   return replicas.some(
     ({ isRunning, record }) => isSuspended(record) && !isRunning && (record?.revision ?? 0) === latest

@@ -1,5 +1,6 @@
 /** Finds the nodes that a deletion still waits for, and hides the replicas that it applies to. */
-import { deletedIdsOf, isDeleted, union } from "../../model/core/groupIds.ts"
+import { union } from "../../model/core/groupIds.ts"
+import { deletedIdsOf, hasTombstone } from "../../model/core/lifecycle/endedIds.ts"
 import type { RegistryEntry, Tombstone } from "../../model/RegistryEntry.ts"
 import { type ClusterState, type GroupReport, isGivenUp, nodeOfMember, type NodeStatus } from "./ClusterState.ts"
 import type { CoordinatedGroup } from "./groupStatus.ts"
@@ -12,7 +13,7 @@ export const withoutDeleted = (
   const affected = deleting.flatMap(([group, deletions]) => {
     const groupReport = node.groupReports.get(group)
     const ids = deletedIdsOf(deletions)
-    const names = (groupReport?.replicas ?? []).filter((one) => isDeleted(one, ids)).map(({ name }) => name)
+    const names = (groupReport?.replicas ?? []).filter((one) => hasTombstone(one, ids)).map(({ name }) => name)
     return groupReport === undefined || names.length === 0 ? [] : [[group, withoutNames(names, groupReport)] as const]
   })
   if (affected.length === 0) return node

@@ -6,8 +6,8 @@
  * the suspension in the registry, and the other replicas stop too. Otherwise the stopped replica would look like a
  * failure, and the majority would keep growing. All keep their data and their seats.
  */
-import { isOutsider } from "../../model/core/groupIds.ts"
 import { isSuspended, withSettings } from "../../model/core/groupSettings.ts"
+import { isOutsider } from "../../model/core/lifecycle/endedIds.ts"
 import type { Tenancy } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"

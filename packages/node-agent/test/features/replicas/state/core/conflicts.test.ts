@@ -1,7 +1,7 @@
 import { assert, it } from "vitest"
 
-import { afterView } from "../../../../../src/features/replicas/model/core/membershipRecord.ts"
-import { contradictionOf } from "../../../../../src/features/replicas/state/core/conflicts.ts"
+import { contradictionOf } from "../../../../../src/features/replicas/model/core/lifecycle/conflicts.ts"
+import { afterView } from "../../../../../src/features/replicas/model/core/lifecycle/updateRecord.ts"
 
 /** It had the voters n1 to n3, and has replaced two of them since. */
 const identity = {

@@ -4,12 +4,12 @@
  */
 import { assert, it } from "vitest"
 
+import { mayDelete } from "../../../../../src/features/replicas/model/core/lifecycle/mayDelete.ts"
+import { knowledgeOf, mayServe } from "../../../../../src/features/replicas/model/core/lifecycle/mayServe.ts"
 import { followEntry } from "../../../../../src/features/replicas/operations/core/followEntry.ts"
-import { mayDelete } from "../../../../../src/features/replicas/state/core/classifyReplica.ts"
 import { groupPhase } from "../../../../../src/features/replicas/state/core/groupPhase.ts"
 import { groupStatusOf } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
 import { holdOf } from "../../../../../src/features/replicas/state/core/holds.ts"
-import { knowledgeOf, mayServe } from "../../../../../src/features/replicas/state/core/mayServe.ts"
 import { nodeStatuses } from "../../../../../src/features/replicas/state/nodeStatuses.ts"
 
 const voters = ["n1", "n2", "n3"]

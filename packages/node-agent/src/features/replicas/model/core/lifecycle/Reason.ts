@@ -1,7 +1,7 @@
-/** Why Coterie neither trusts nor deletes a replica. */
+/** Why a replica is quarantined or orphaned, so that Coterie neither trusts nor deletes it. */
 import { listed } from "@coterie/election/rules"
 
-import { theVoters } from "../../model/core/identity.ts"
+import { theVoters } from "../identity.ts"
 
 type Voters = ReadonlyArray<string>
 
@@ -14,7 +14,7 @@ export type Reason =
   | { readonly _tag: "laterTerm"; readonly own: number; readonly theirs: number }
   | { readonly _tag: "addressListed"; readonly by: string }
 
-/** A sentence that names both sides. */
+/** A sentence for the operator, which says how the replica and its group differ. */
 export const describeReason = (name: string, reason: Reason): string => {
   switch (reason._tag) {
     case "deleted":
