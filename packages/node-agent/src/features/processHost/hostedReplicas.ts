@@ -1,12 +1,15 @@
-/** The set of this node's replicas, from `prepare` until `destroy`. */
+/** The set of this node's replicas, from `prepare`, which gives each its ports, until `destroy`. */
+import { createServer } from "node:net"
+
 import { monotonicMillis } from "@coterie/membership"
 import { formatHostPort } from "@coterie/membership/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
-import { Effect, FiberMap, Scope, Semaphore } from "effect"
+import { Effect, FiberMap, Random, Scope, Semaphore } from "effect"
 
-import { DiskUnavailable, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { codeOf } from "../../runtime/engines/attempt.ts"
+import { DiskUnavailable, Failed, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { candidatePairs } from "./core/ports.ts"
 import type { HostDirectory } from "./directory/hostDirectory.ts"
-import { findPorts } from "./findPorts.ts"
 import { sizeOf } from "./measure.ts"
 import { isAlive } from "./processes.ts"
 import { setAside } from "./removedReplicas.ts"
@@ -149,3 +152,28 @@ const newRecord = Effect.fnUntraced(function* (
     hasHeldData: false
   }
 })
+
+/** Finds two free ports in a row, and returns the first. `ip` is the address on which the replica will listen. */
+const findPorts = Effect.fnUntraced(function* (range: string, ip: string, ports: Parameters<typeof candidatePairs>[1]) {
+  // Groups take their ports from the top of the range.
+  for (const port of candidatePairs(range, ports, (yield* Random.next) / 2))
+    if ((yield* isFree(ip, port)) && (yield* isFree(ip, port + 1))) return port
+  return yield* new Refused({ message: `the ports ${range} are all in use; widen replicas.host.ports` })
+})
+
+const isFree = (host: string, port: number) =>
+  Effect.callback<boolean, ReplicaFailure>((resume) => {
+    const server = createServer((socket) => socket.destroy())
+    server.once("error", (cause) =>
+      resume(
+        codeOf(cause) === "EADDRINUSE"
+          ? Effect.succeed(false)
+          : Effect.fail(
+              new Failed({
+                message: `cannot listen on ${host} (${codeOf(cause)}); set replicas.host.address or replicas.host.listen`
+              })
+            )
+      )
+    )
+    server.listen({ host, port }, () => server.close(() => resume(Effect.succeed(true))))
+  })

@@ -1,4 +1,5 @@
 /** Starts the feature `processHost`. */
+import { statfs } from "node:fs/promises"
 import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -13,6 +14,7 @@ import { enginesOf } from "../../config/sections/backendSchema.ts"
 import { hostOf } from "../../core/hostOf.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { warnOfRoot } from "../../runtime/ownership.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
@@ -26,7 +28,6 @@ import { type Clone, hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
-import { warnOfMachine } from "./directory/warnOfMachine.ts"
 import { watchSpace } from "./directory/watchSpace.ts"
 import { makeExpiryClock } from "./expiryClock.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
@@ -262,3 +263,21 @@ const processOf = Effect.fnUntraced(function* ({ engine }: HostParts, home: Repl
     isBusy: yield* engine.isDefragmenting?.(home.pathOf("data")) ?? Effect.succeed(false)
   }
 })
+
+/** The magic numbers of tmpfs and ramfs. */
+const inMemory = new Set([0x01_02_19_94, 0x85_84_58_f6])
+
+/** Warns of a setup that works now, but would fail at the next start or boot. */
+const warnOfMachine = Effect.fnUntraced(
+  function* ({ disk, keys }: HostParts, stateDirectory: string) {
+    // A disk that hangs must not hold up the start.
+    if (!(yield* Effect.isSuccess(disk.requireOpen))) return
+    yield* warnOfRoot(keys.directory)
+    for (const directory of [keys.directory, stateDirectory])
+      if (inMemory.has((yield* Effect.tryPromise(() => statfs(directory))).type))
+        yield* Effect.logWarning(`${directory} is in memory, so a reboot deletes it; choose a directory on a disk`, {
+          event: "replicas.memory_disk"
+        })
+  },
+  (warn) => Effect.ignore(warn)
+)

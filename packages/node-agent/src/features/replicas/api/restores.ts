@@ -15,7 +15,7 @@ import type { RestoreRequest } from "../model/coordinatorCalls.ts"
 import { refuse } from "../model/errors.ts"
 import type { Backup } from "../node/bootstrap.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { backupLogin } from "./backupLogin.ts"
+import { loginHeader } from "./routes.ts"
 
 type Wanted = Omit<RestoreRequest, "from" | "node">
 
@@ -77,4 +77,13 @@ export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinato
     }
   })
   return { create, fromFile, fromListed }
+})
+
+/** The credentials of an account in a backup travel in a header, because the audit log records the query. */
+const backupLogin = Effect.fnUntraced(function* ({ headers }: HttpServerRequest) {
+  const value = headers[loginHeader]
+  if (value === undefined) return undefined
+  const [, username, password] = /^([^:]+):(.*)$/s.exec(Buffer.from(value, "base64").toString()) ?? []
+  if (username !== undefined && password !== undefined) return { username, password }
+  return yield* refuse(`the header ${loginHeader} must be USER:PASSWORD in base64`)
 })

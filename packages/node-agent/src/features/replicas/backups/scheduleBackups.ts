@@ -22,7 +22,7 @@
  *   (`core/backupState.ts`).
  *
  * `takeBackup.ts` waits for the replica to catch up, `approveBackup.ts` decides whether the file is kept, and
- * `pruneBackups.ts` has old ones deleted.
+ * `serveBackups.ts` has old ones deleted.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"

@@ -1,10 +1,14 @@
-/** Starts a node's part in backups. */
-import { Effect } from "effect"
+/** Starts a node's part in backups: it takes them on request and on schedule, and has the host delete old ones. */
+import { Clock, Effect } from "effect"
 
+import { warnOf } from "../../../runtime/replicaFailure.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
+import { union } from "../model/core/groupIds.ts"
+import type { CheckedHost } from "../node/checkedHost.ts"
+import { latestById, localBackupsOf } from "../node/listBackups.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
-import { pruneBackups } from "./pruneBackups.ts"
 import { scheduleBackups } from "./scheduleBackups.ts"
 import { serveBackupTaker } from "./takeBackup.ts"
 
@@ -17,4 +21,43 @@ export const serveBackups = Effect.fnUntraced(function* (node: InspectingNode, c
     yield* pruneBackups(node, backups, calls)
   }
   return taker
+})
+
+/** The last backup of an id may stay for good, so only every sixth poll asks the other nodes for a newer one. */
+const pollsPerRequest = 6
+
+/** Clocks are rounded and adjusted, so two backups within this time count as equally old. */
+const marginMillis = 1000
+
+/** Tells the host what it must know before it deletes its last backup of an id. Runs until the scope closes. */
+const pruneBackups = Effect.fnUntraced(function* (
+  node: LocalNode,
+  backups: NonNullable<CheckedHost["backups"]>,
+  { afterEachPoll, askForEnds, backupsOf, ends }: NodeCalls
+) {
+  const prune = Effect.fnUntraced(function* (mayAsk: boolean) {
+    const files = yield* localBackupsOf(node)
+    // This node reads its clock before the others measure their backups' ages. So two nodes can never each take the
+    // other's backup for the newer one.
+    const now = yield* Clock.currentTimeMillis
+    const latest = [...latestById(files, now).values()]
+    const doubtful = files.filter(({ isMisdated, isSuspect }) => isMisdated === true || isSuspect === true)
+    const expired = [...latest, ...doubtful].filter(({ expiresAt }) => mayAsk && expiresAt < now)
+    const all = expired.length === 0 ? [] : (yield* Effect.andThen(askForEnds, backupsOf(undefined))).backups
+    const byId = Map.groupBy(all, ({ id }) => id)
+    yield* backups.prune({
+      suspect: files.flatMap(({ isSuspect, name }) => (isSuspect === true ? name : [])),
+      endedIds: union(files.map(({ id }) => id)).filter((id) => (ends.get(id) ?? "abandoned") !== "abandoned"),
+      superseded: expired.flatMap(({ id, name, takenAt }) =>
+        byId.get(id)?.some((other) => other.name !== name && other.ageMs < now - takenAt - marginMillis) === true
+          ? name
+          : []
+      )
+    })
+  })
+  let polls = 0
+  yield* Effect.suspend(() => prune(polls++ % pollsPerRequest === 0)).pipe(
+    Effect.catch(warnOf("cannot delete expired backups")),
+    afterEachPoll
+  )
 })

@@ -1,6 +1,10 @@
 /**
- * A node starts a group's first replica: empty, from a backup, or as a copy of a survivor. A copy appears in no report
- * and voids nothing until the node has stored that the registry has committed it.
+ * A node starts a group's first replica. For a new group, that replica is empty or comes from a backup (`createFirst`).
+ *
+ * For a recovery or restore, it is a copy of a survivor or a backup (`buildCopy`), and old replicas are stopped
+ * meanwhile. The copy is pending until a coordinator says whether the registry has committed its id. Until then it
+ * appears in no report, and voids no id. `commit` makes it the group's first replica. `abort` deletes it, and the old
+ * replicas run again. `operations/copies.ts` has the coordinator's side.
  */
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
@@ -8,15 +12,15 @@ import { Effect, Fiber, Semaphore } from "effect"
 import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import { recordedIn } from "../model/core/groupSettings.ts"
-import { asRecoverySource, encodeEndedIds } from "../model/core/lifecycle/codec.ts"
+import { asRecoverySource, decodeLocalStates, encodeEndedIds } from "../model/core/lifecycle/codec.ts"
 import { type DeletionProof, proofByFailedFounding, proofByUncommittedCopy } from "../model/core/lifecycle/mayDelete.ts"
-import { isSame, without } from "../model/core/Named.ts"
+import { mayResume } from "../model/core/lifecycle/mustStop.ts"
+import { isSame, type Named, without } from "../model/core/Named.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
 import { configureNew } from "../tenants/applyTenancy.ts"
 import { forgetOldest } from "./core/forgetOldest.ts"
 import { deleteReplica } from "./deletions.ts"
-import { holdReplica, releaseReplicas, resumeReplica } from "./heldReplicas.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 export type Backup = Extract<FoundingSource, { readonly _tag: "backup" }>
@@ -26,7 +30,7 @@ type Building = Fiber.Fiber<ReadonlyArray<string>, ReplicaFailure>
 export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const scope = yield* Effect.scope
   const lock = yield* Semaphore.make(1)
-  /** By the replica's name. It outlasts the work, so that a doubled command cannot found the group twice. */
+  /** By the replica's name. An entry outlasts its work, so that a repeated command cannot found the group twice. */
   const commands = new Map<string, { readonly group: string; readonly fiber: Building }>()
   const copies = () => node.store.records().copies ?? []
   const end = (id: string, how: typeof commit) =>
@@ -39,7 +43,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
         )
       )
     )
-  // No coordinator commits a copy that was never finished, so the survivor need not wait for one.
+  // No coordinator commits an unfinished copy. So after a restart, the node aborts such a copy by itself.
   for (const { id, isBuilt } of copies()) if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
   const recover = (command: BootstrapCommand, backup: Backup | undefined) =>
     buildCopy(command, backup, node, local).pipe(
@@ -47,7 +51,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       Effect.tapError(() => Effect.ignore(end(command.spec.id, abort)))
     )
   return {
-    /** Returns the host's warnings, and goes on when its caller gives up. A failure leaves no replica behind. */
+    /** Returns the host's warnings. The work continues if its caller is interrupted. A failure leaves no replica behind. */
     found: Effect.fnUntraced(function* (command: BootstrapCommand, backup?: Backup) {
       const { group, name, survivor, voids } = command
       const work =
@@ -65,7 +69,7 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       // This check needs no write, so the survivor also runs again if the copy has filled the disk.
       if (node.store.isDeposed(token)) return yield* new Refused({ message: "a later coordinator has been here" })
       const release = lock.withPermit(releaseReplicas(outcome, node, local))
-      // The old voter also runs again if the copy's end cannot be stored.
+      // The held replicas are released even if the outcome of the copy cannot be stored.
       const ending = Effect.tapError(end(id, isCommitted ? commit : abort), () => Effect.ignore(release))
       yield* Fiber.join(yield* Effect.forkIn(Effect.andThen(ending, release), scope))
     }),
@@ -145,11 +149,61 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
   yield* local.report({ refresh: group })
 })
 
-/** The survivor may need the room that the copy takes. A copy that cannot be removed stays as a quarantined replica. */
+/**
+ * The copy is deleted first, because the survivor may need its disk space. If that fails, the copy stays as a
+ * quarantined replica.
+ */
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
   const { group, id, survivor } = copy
   const replica = (yield* local.list).find(isSame(copy))
   if (replica !== undefined) yield* tryToDelete(proofByUncommittedCopy(replica, node.store.records()), node, local)
   if (survivor !== undefined) yield* resumeReplica({ group, name: survivor }, id, node, local)
   yield* node.store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
+})
+
+/**
+ * A restore stops a group's old replicas before its commit. The node records the hold before it stops the replica, so
+ * that any coordinator can let the replica run again.
+ */
+const holdReplica = Effect.fnUntraced(function* (
+  { token, ...hold }: HoldRequest,
+  { host, store }: LocalNode,
+  local: LocalReplicas
+) {
+  const replica = (yield* local.list).find(isSame(hold))
+  if (replica === undefined) return yield* new Failed({ message: `list() omits ${hold.name} of group ${hold.group}` })
+  yield* store.admit(token, ({ held = [] }) => ({ held: [...held, hold] }))
+  yield* host.stop(replica)
+})
+
+/** Ends the holds of a restore. After a commit, the replicas stay stopped, because their id is voided. */
+const releaseReplicas = Effect.fnUntraced(function* (
+  { id, isCommitted }: RecoveryOutcome,
+  node: LocalNode,
+  local: LocalReplicas
+) {
+  const { held = [] } = node.store.records()
+  const own = held.filter((one) => one.id === id)
+  const others = held.filter((one) => one.id !== id)
+  if (own.length === 0) return
+  if (!isCommitted) for (const replica of own) yield* resumeReplica(replica, id, node, local)
+  yield* node.store.update(() => ({ held: others }))
+})
+
+/**
+ * Starts a replica that the recovery or restore with this id has stopped, unless it must stay stopped for another
+ * reason.
+ */
+const resumeReplica = Effect.fnUntraced(function* (
+  named: Named,
+  id: string,
+  { ended, host, store }: LocalNode,
+  local: LocalReplicas
+) {
+  const replica = (yield* local.list).find(isSame(named))
+  if (replica === undefined) return
+  const records = store.records()
+  const isHeld = records.held?.some((one) => one.id !== id && isSame(one)(named)) === true
+  const state = decodeLocalStates(records)(replica)
+  if (mayResume(replica, { ends: ended.ends, isHeld, state })) yield* host.resume(replica)
 })

@@ -2,6 +2,7 @@
 import type { PeerCall } from "@coterie/membership"
 import { Clock, Duration, Effect, Struct } from "effect"
 
+import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import { awaitsVote } from "../../../runtime/agents/keepList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
@@ -34,7 +35,6 @@ import { followPermissions } from "./followPermissions.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
 import { serveBackupList } from "./listBackups.ts"
 import { type LocalNode, type LocalReplicas, watchLocalReplicas } from "./localReplicas.ts"
-import { reportPorts } from "./reportPorts.ts"
 import { makeRestoreSources } from "./restoreSources.ts"
 import { watchStorage } from "./watchStorage.ts"
 
@@ -110,6 +110,27 @@ const delegateWork = <Request, Reply>(
   work: (request: Request) => Effect.Effect<Reply, ReplicaFailure | string>,
   limits?: () => { readonly timeout: Duration.Duration }
 ) => delegate(call, (request) => toSentence(work(request)), limits)
+
+/** Tells the host which ports the groups have, and reports the ports that it serves. */
+const reportPorts = Effect.fnUntraced(
+  function* (
+    { host: { forwarder }, store }: LocalNode,
+    { ports: reserved, token = 0 }: ReportRequest,
+    { api, peer }: RuntimeConfig
+  ) {
+    if (forwarder === undefined) return {}
+    if (reserved !== undefined && !store.isDeposed(token))
+      yield* Effect.ignore(Effect.timeout(forwarder.reserve(reserved), "1 second"))
+    const { ports, ...place } = yield* Effect.timeout(forwarder.status, "1 second")
+    const open = ports.filter(({ isOpen }) => isOpen).map(({ port }) => port)
+    const problems = ports.flatMap(({ group, port, problem }) =>
+      problem === undefined ? [] : { group, port, problem }
+    )
+    const agentPorts = [api.ops, api.probes, peer.listen].flatMap((one) => one?.port ?? [])
+    return { forwarder: { ...place, agentPorts, open, problems } }
+  },
+  Effect.orElseSucceed((): Pick<ReportReply, "forwarder"> => ({}))
+)
 
 const profilesOf = ({ host }: LocalNode) =>
   Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)

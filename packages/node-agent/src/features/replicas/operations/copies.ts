@@ -22,8 +22,7 @@
  * When n1 and n2 return after a commit, `node/fenceEnded.ts` keeps their replicas stopped, and their data stays until
  * an operator discards it.
  *
- * `node/bootstrap.ts` and `node/heldReplicas.ts` are the nodes' side. A group from a host's `wanted()` is recovered by
- * hand (`acceptRecovery.ts`).
+ * `node/bootstrap.ts` is the nodes' side. A group from a host's `wanted()` is recovered by hand (`acceptRecovery.ts`).
  */
 import { Effect } from "effect"
 

@@ -17,12 +17,11 @@ import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import { type CoordinatedGroup, damagedVoters, type GroupSnapshot } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
-import { closeHungPorts } from "./closeHungPorts.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
 import { guarded } from "./core/guards.ts"
 import { type GroupTools, refreshNodes, snapshotOf } from "./GroupTools.ts"
+import { closeHungPorts, restartHung } from "./hungVoters.ts"
 import { recordStep } from "./recordStep.ts"
-import { restartHung } from "./restartHung.ts"
 
 interface StepTools extends GroupTools {
   readonly onHostFailure: (node: string, problem: string) => Effect.Effect<void>

@@ -4,6 +4,7 @@ import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
 import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
 import { isWithdrawn } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
+import { versionMismatch } from "../../scheduler/core/versions.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { discardLine, keptReplicas, movedVoter, remedyFor, restartAdvice, stoppedVoter } from "./remedies.ts"
@@ -132,5 +133,54 @@ export const outdated: Rule<Round> = rule({
     seen: "The node's host lists the replica as outdated.",
     remedy:
       "Give every node the new profile, and run `coterie reload` for each. Then `coterie restart` without a command restarts these replicas, one node at a time."
+  }
+})
+
+export const wrongVersion: Rule<Round> = rule({
+  code: "replicas.wrongVersion",
+  level: "problem",
+  detect: ({ cluster: { groups, nodes } }: Round) => {
+    const byProblem = new Map<string, { readonly nodes: Set<string>; readonly groups: Set<string> }>()
+    for (const group of groups.values())
+      for (const node of nodes.values()) {
+        const own = group.replicas.find((one) => one.node === node.id)
+        const problem = own === undefined ? versionMismatch(node, group) : own.versionProblem
+        if (problem === undefined) continue
+        const same = byProblem.get(problem) ?? { nodes: new Set(), groups: new Set() }
+        byProblem.set(problem, { nodes: same.nodes.add(node.id), groups: same.groups.add(group.group) })
+      }
+    return Array.from(byProblem, ([problem, same]) => ({
+      members: [],
+      subject: fewOf([...same.nodes].toSorted()),
+      names: [...same.groups].toSorted(),
+      problem
+    }))
+  },
+  summary: ({ names, problem, subject }) => `the program on ${subject} cannot run ${fewOf(names)}: ${problem}`,
+  page: {
+    meaning:
+      "A node gets no new replica of these groups. A replica that it has keeps running, but would stay down after an exit or a reboot.",
+    seen: "The version of the profile's program does not fit that of the group's oldest member, or of the program that last ran the replica.",
+    remedy: "Install the version that the finding names. `skipVersionCheck` in the profile overrides the rule."
+  }
+})
+
+export const cannotDefragment = rule({
+  code: "replicas.cannotDefragment",
+  level: "problem",
+  atStop: "tolerated",
+  detect: ({ cluster }: Round) =>
+    [...cluster.nodes.values()].flatMap(({ id, storage = [] }) =>
+      storage.flatMap(({ group, problem }) =>
+        problem === undefined ? [] : { members: [id], subject: `group ${group}`, problem }
+      )
+    ),
+  summary: ({ members: [node], problem, subject }) => `${node} cannot reclaim the free space of ${subject}: ${problem}`,
+  page: {
+    meaning:
+      "A replica's database stays larger than its data, so the group may reach its quota, or go on refusing writes.",
+    seen: "The profile has `defragment: true`, but the disk lacks room for a copy of the data, or etcd has refused the request.",
+    remedy:
+      "Free disk space, or fix the quoted error. A failed attempt is repeated after five minutes, or after 30 s during the alarm NOSPACE."
   }
 })

@@ -14,11 +14,9 @@ import { obstacleOf } from "./overview.ts"
 import { portRules } from "./portRules.ts"
 import { registryRules } from "./registryRules.ts"
 import { rebuildAdvice } from "./remedies.ts"
-import { cannotRun, identityRules, outdated } from "./replicaRules.ts"
+import { cannotDefragment, cannotRun, identityRules, outdated, wrongVersion } from "./replicaRules.ts"
 import { settingsRules } from "./settingsRules.ts"
-import { cannotDefragment } from "./storageRule.ts"
 import { tenantRules } from "./tenantRules.ts"
-import { wrongVersion } from "./versionRule.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
 const stuckMillis = 60_000
