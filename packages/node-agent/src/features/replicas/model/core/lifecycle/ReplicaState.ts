@@ -15,8 +15,8 @@
  *
  * Say n3 dies, and n4 replaces it. n4 is `Joining`, and then a `Member`. When n3 returns, its own node still takes it
  * for a `Member`, but the coordinator finds it `Removed`. The coordinator orders the node to stop it, which makes it
- * `Retired` there. Only when both views agree, `Removed` and `Retired`, is the data deleted. If anything is in doubt,
- * the replica is `Quarantined` or `Orphaned` instead. It is then barred from clients, and keeps its data.
+ * `Retired` there. The data is deleted only when both views say that the replica has left. If anything is in doubt, the
+ * replica is `Quarantined` or `Orphaned` instead. It is then barred from clients, and keeps its data.
  *
  * The other files of this directory each answer one question:
  *

@@ -13,6 +13,8 @@
  *   has seen no later term than the members. In the example, n3's term is later than that of the new cluster.
  * - If it was cancelled before it ever joined, no group lists its address.
  *
+ * If the stray's node has lost its records, its term and its last link are unknown, so the recorded removal suffices.
+ *
  * Once the group has an identity, any other stray is `Quarantined` or `Orphaned`, and stays on its disk. Until then, no
  * replica is `Removed`. A discard overrides every other state. The coordinator accepts a discard only while the other
  * voters are a sound majority (`operations/discard.ts`).

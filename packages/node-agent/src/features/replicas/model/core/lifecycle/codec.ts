@@ -49,8 +49,8 @@ const withdraw =
   })
 
 /**
- * How `nextReplicaStep` of the rebalancer learns that a replica needs no `Retire` order. A cancelled stray still needs
- * one, because a replica that keeps crashing only looks stopped.
+ * Tells `nextReplicaStep` of the rebalancer that a replica needs no `Retire` order. A cancelled replica that the group
+ * does not list must still get that order. It may look stopped only because it keeps crashing.
  */
 export const encodeForStep = (state: LocalState | undefined, isStray: boolean) => ({
   isRetired: state?._tag === "Retired" || (state?._tag === "Cancelled" && !isStray)

@@ -96,9 +96,9 @@ export const proofByTombstone = (
   hasTombstone({ ...replica, record }, tombstones) ? new DeletionProof(replica, { _tag: "tombstone" }) : undefined
 
 /**
- * Way 3. No other node may know of a replica that is still joining, so the tombstone may end without waiting for its
- * node. Such a replica has not been recorded as a voter, so any agent's word that the id is deleted is enough. For
- * every other replica, that word only stops it.
+ * Way 3. A replica that is still joining may be known only to its own node, so the registry can drop the tombstone
+ * before that node has seen it. Such a replica has not been recorded as a voter, so any agent's word that the id is
+ * deleted is enough. For every other replica, that word only stops it.
  */
 export const proofByDeletedGroup = (
   replica: Replica & StoredReplica,
