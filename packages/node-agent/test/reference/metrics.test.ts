@@ -13,7 +13,10 @@ import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.
 const page = referencePage("metrics.md")
 
 const packages = join(import.meta.dirname, "../../..")
-const sources = globSync("*/src/**/*.ts", { cwd: packages }).map((path) => readFileSync(join(packages, path), "utf8"))
+const sources = globSync("*/src/**/*.ts", { cwd: packages })
+  .map((path) => readFileSync(join(packages, path), "utf8"))
+  // A command prints these gauges under a prefix of its own, and its page lists them. No agent serves them.
+  .filter((source) => !source.includes('gauges("coterie_'))
 
 const matches = (pattern: RegExp) => sources.flatMap((source) => Array.from(source.matchAll(pattern)))
 

@@ -3,6 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
+import { ProfilesApi } from "../../src/api/profiles.ts"
 import { DisksApi } from "../../src/features/processHost/api.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../../src/features/replicas/api/routes.ts"
 import { AgentApi } from "../../src/index.ts"
@@ -16,7 +17,9 @@ interface BodySchema {
   readonly anyOf?: ReadonlyArray<BodySchema>
 }
 
-const { components, paths, tags } = OpenApi.fromApi(AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, DisksApi))
+const { components, paths, tags } = OpenApi.fromApi(
+  AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, ProfilesApi, DisksApi)
+)
 
 const fieldsOf = ({ $ref, anyOf = [], properties = {} }: BodySchema = {}): Array<string> =>
   $ref === undefined
