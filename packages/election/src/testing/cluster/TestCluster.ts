@@ -24,7 +24,10 @@ export interface TestClusterOptions<A, E, R> {
   readonly stopped?: ReadonlyArray<NodeId> | undefined
   /** `SwimMembership` or `HeartbeatMembership`. Default `swim`. */
   readonly membership?: "swim" | "heartbeats" | undefined
-  /** Decides each node's `Random`, and the delays between the first starts. The same seed repeats a run. Default 1. */
+  /**
+   * Decides each node's `Random`, and the delays between the first starts. The same seed repeats a run, except that a
+   * loaded machine may order calls to shards differently. Default 1.
+   */
   readonly seed?: number | undefined
   /** The virtual time after which a wait gives up, with a defect. Default 2 minutes. */
   readonly timeout?: TimeInput | undefined
