@@ -13,7 +13,7 @@ const inOneWave = (plan) => ({ ...plan, moves: plan.moves.map((move) => Object.a
 
 describe("the planner", () => {
   // 1.6 misses all but the first three.
-  it.each([1, 2, 3, 21, 43, 50, 53, 63, 81, 94, 107, 138, 139, 220, 283, 20197, 20268])(
+  it.each([1, 2, 3, 21, 43, 50, 53, 63, 81, 94, 107, 138, 139, 220, 283, 20100, 20138, 20149, 20197, 20268])(
     "keeps the manual's word, and is not beaten by the solver, with seed %i",
     (seed) => {
       const { findings, judged, miss } = judge(planner, seed)

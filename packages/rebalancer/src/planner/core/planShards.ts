@@ -22,16 +22,15 @@
  *
  * Every plan must be an improvement by itself. If the cut leaves half of an exchange, the next plan would undo it, and
  * the two would alternate forever. So `schedule/draft.ts` checks what is left after the cut, and otherwise falls back
- * to moves that each help.
+ * to moves that each help, or to a sequence that fits into one plan (`repair/repack.ts`).
  */
 import { balance } from "./balance/balance.ts"
 import { evenCounts, isCounted } from "./balance/evenCounts.ts"
-import { imbalanceIn } from "./balance/progress.ts"
-import { relieveByChains } from "./balance/relieve.ts"
+import { imbalanceIn, rounding } from "./balance/progress.ts"
 import { isOutOfBalance } from "./balance/trigger.ts"
 import { describePlan, describeRest } from "./explain/describePlan.ts"
 import { type Bounds, lowerBounds } from "./model/bounds.ts"
-import { firstStanding, fullestIn, isEmptying, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
+import { firstStanding, isEmptying, type Layout, makeLayout, restore, standingOf } from "./model/layout.ts"
 import { indexPenalty, type PenaltyOf } from "./model/penalty.ts"
 import type { ExplainedPlan } from "./model/plan.ts"
 import { type Search, startSearch } from "./model/search.ts"
@@ -41,11 +40,11 @@ import type { ClusterSnapshot } from "./model/snapshot.ts"
 import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
-import { type Mended, repair } from "./repair/repair.ts"
+import { mayRepack, repair, repairTogether } from "./repair/repair.ts"
 import { spreadRepairs } from "./repair/spreadRepairs.ts"
 import { gatherRuns, mendedByRuns } from "./runs/gatherRuns.ts"
 import { growByRuns } from "./runs/growByRuns.ts"
-import { draftPlan } from "./schedule/draft.ts"
+import { draftPlan, type SearchOutcome } from "./schedule/draft.ts"
 
 /** The settings of `planShards`. */
 export interface PlanShardsSettings extends Partial<PlannerSettings> {
@@ -106,20 +105,21 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
     settings,
     () => mayBalance && !isStuck && isCertainlyHot(layout)
   )
-  if (search.effort <= 0) prepared.onExhausted?.()
   const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
   const task = { snapshot, layout, before, settings, unsettled: findUnsettled(snapshot, before, drops) }
-  if (!outcome.hasRuns) spreadRepairs(task)
+  if (outcome.hasRuns !== true && outcome.sequence === undefined) spreadRepairs(task)
   const mayRedraft = !hasCounts && outcome.wasHot
   const decided = draftPlan(
     {
       ...task,
       imbalance: imbalanceIn(layout, settings, hasCounts),
       balanceSingly: (again) => (hasCounts ? evenCounts(again) : mayRedraft && balance(again, settings, true)),
-      balanceByChain: (again) => mayRedraft && relieveByChains(again, 1 + settings.start, 1)
+      mayBalanceTogether: mayRedraft && snapshot.prefersRuns !== true,
+      search
     },
     outcome
   )
+  if (search.effort <= 0) prepared.onExhausted?.()
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }
   const isEmpty = decided.scheduled.order.length + (drops?.length ?? 0) === 0
   const plan = isEmpty ? describeRest({ ...found, layout: before }, decided) : describePlan(found, decided, drops)
@@ -128,10 +128,8 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
 }
 
 /** What a search did. `wasHot`: whether the cluster was out of balance beyond doubt once it was fixed. */
-interface Outcome {
-  readonly mended: Mended
+interface Outcome extends SearchOutcome {
   readonly wasHot: boolean
-  readonly hasRuns: boolean
 }
 
 const searchFor = ({ prefersRuns }: ClusterSnapshot, hasCounts: boolean): typeof searchSingles => {
@@ -142,40 +140,27 @@ const searchFor = ({ prefersRuns }: ClusterSnapshot, hasCounts: boolean): typeof
 const searchCounts = (search: Search): Outcome => {
   const mended = repair(search)
   evenCounts(search)
-  return { mended, wasHot: true, hasRuns: false }
+  return { mended, wasHot: true }
 }
 
-/** Only where a node holds few copies can the order of the repairs decide whether all of them fit. */
-const retriedCopiesMax = 1000
-const retriesMax = 6
-
-/** If the repairs run out of room or leave a node hot, a small cluster is searched again in other orders. */
+/** If the repairs run out of room in a small cluster, it is searched again for all of them together. */
 const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {
   const { layout } = search
-  const searchOnce = (one: Search): Outcome => {
-    const mended = repair(one)
-    const wasHot = isHot()
-    if (wasHot) balance(one, settings)
-    return { mended, wasHot, hasRuns: false }
-  }
-  const { limits, onlyEmpties = false } = layout.rules
-  if (limits === undefined || onlyEmpties || layout.home.length > retriedCopiesMax) return searchOnce(search)
-  const rate = (outcome: Outcome) => ({
-    outcome,
-    standing: standingOf(layout),
-    cost: 1000 * amountUnmet(layout) + (isHot() ? fullestIn(layout) : 0)
-  })
-  const initial = standingOf(layout)
-  const retries = amountUnmet(layout) > 0 ? retriesMax : 0
-  let best = rate(searchOnce(search))
-  const retry = { ...search, isRetry: true }
-  for (let count = 0; count < retries && best.cost > 0; count++) {
+  const initial = mayRepack(layout) ? standingOf(layout) : undefined
+  const mended = repair(search)
+  const unmet = initial ? amountUnmet(layout) : 0
+  if (initial && unmet > 0) {
+    const found = standingOf(layout)
     restore(layout, initial)
-    const next = rate(searchOnce(retry))
-    if (next.cost < best.cost - 0.01) best = next
+    const { mended: together, sequence } = repairTogether(search)
+    const all = new Map([...together, ...repair(search)])
+    // Balancing waits for a later plan. It would redirect these moves, and their order would no longer be possible.
+    if (sequence.length > 0 && amountUnmet(layout) < unmet - rounding) return { mended: all, sequence, wasHot: isHot() }
+    restore(layout, found)
   }
-  restore(layout, best.standing)
-  return best.outcome
+  const wasHot = isHot()
+  if (wasHot) balance(search, settings)
+  return { mended, wasHot }
 }
 
 /** New nodes are filled first. Balance goes on from there only if a node is still hot. */

@@ -128,6 +128,16 @@ describe("a node over its limit", () => {
     assert.deepStrictEqual(loadsIn(cluster), [10, 30])
   })
 
+  it("finds the only node with room among 200, behind many shards that fit nowhere", () => {
+    // n1 is above its fair share, so samples of the roomy nodes never hold it.
+    const start = clusterWith([[...ones(400), 2], [500], ...ones(198).map(() => [1])], (index) => ({
+      limit: [[401, 502][index] ?? 1],
+      attributes: index === 1 ? [] : ["ssd"]
+    }))
+    const tenants = [{ shards: [...ones(400).keys()], requires: ["ssd"] }]
+    assert.strictEqual(loadsIn(followPlans({ ...start, tenants }).cluster)[0], 400)
+  })
+
   it("is named beside a shard that is too large for any node", () => {
     const { rest } = followPlans(
       clusterWith([[300], [20], [20]], (index) => ({ limit: [index === 0 ? 300 : 10] }))

@@ -6,7 +6,7 @@ import { fillEmpty } from "./fill.ts"
 import { spreadGiants } from "./giants.ts"
 import { handOverLeads } from "./leads.ts"
 import { prune } from "./prune.ts"
-import { relieve, relieveByChains } from "./relieve.ts"
+import { relieve } from "./relieve.ts"
 import { shed } from "./shed.ts"
 import { deviations } from "./trigger.ts"
 
@@ -21,12 +21,10 @@ export const balance = (search: Search, settings: PlannerSettings, isSingly = fa
   const { layout } = search
   const initial = standingOf(layout)
   const before = deviations(layout, settings)
-  const hotFrom = 1 + settings.start
   handOverLeads(search)
   if (!isSingly) shed(search)
   relieve(search, !isSingly)
-  if (!isSingly && relieveByChains(search, hotFrom) > 0) relieve(search)
-  if (!isSingly && fullestIn(layout) > hotFrom) spreadGiants(search)
+  if (!isSingly && fullestIn(layout) > 1 + settings.start) spreadGiants(search)
   fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
   prune(search, 1 - settings.start)
   // The nodes are compared by rank, so that a move between two hot nodes counts too.

@@ -1,6 +1,6 @@
 /**
  * The last resort for giants: shards so large that one of them fills much of a node. A giant may find every node too
- * full, and need more small shards to give way than a chain may move. So the giants are spread as if no other shards
+ * full, and need more small shards to give way than an exchange moves. So the giants are spread as if no other shards
  * existed, and the small shards then fill the gaps.
  */
 import { fullestIn, type Layout, place, restore, standingOf } from "../model/layout.ts"

@@ -3,10 +3,21 @@
  * the fuller of the two nodes. Each step improves a pair, so the search terminates. If a node has no such step, the
  * search tries the next node.
  */
-import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "../model/layout.ts"
-import { mayBalance } from "../model/rules.ts"
+import {
+  copiesAt,
+  firstLoadOf,
+  fullestIn,
+  fullness,
+  fullnessWith,
+  type Layout,
+  loadsOf,
+  place,
+  restore,
+  standingOf
+} from "../model/layout.ts"
+import { copyOn, mayBalance } from "../model/rules.ts"
 import { candidates, findRoomy, randomBelow, type Search } from "../model/search.ts"
-import { makeChains } from "../repair/chains.ts"
+import { repack } from "../repair/repack.ts"
 import { gainNeeded, isWorthCopying } from "./copyCost.ts"
 
 /** A step must lower the fullness by this much of a fair share: less is not worth a move. */
@@ -40,23 +51,28 @@ export const relieve = (search: Search, mayExchange = true): void => {
   }
 }
 
-/** A chain takes several moves, so it must lower the fullest node by this part. */
-const chainGainMin = 0.02
+/** A sequence takes several moves, so it must lower the fullest of its nodes by this part. */
+const sequenceGainMin = 0.02
 
-/** Goes on with up to `most` chains of steps while a node stays above `hotFrom`. Returns how many it found. */
-export const relieveByChains = (search: Search, hotFrom: number, most = Infinity): number => {
-  const { layout } = search
-  const chains = makeChains(layout)
-  const stuck = new Uint8Array(layout.nodes)
-  let found = 0
-  while (found < most && search.effort > 0 && chains.hasTriesLeft()) {
-    const node = fullestNode(search, stuck)
-    const ratio = node < 0 ? 0 : fullness(layout, node)
-    if (ratio <= hotFrom) break
-    if (chains.lower(node, ratio * (1 - chainGainMin), (row, from) => gainNeeded(layout, row, from))) found++
-    else stuck[node] = 1
-  }
-  return found
+/** The parts by which `relieveTogether` should try to lower the fullest node, in this order. */
+export const sequenceGains = [0.1, 0.05, sequenceGainMin]
+
+/**
+ * Tries to lower the fullest node by the part `gain`, with up to `most` steps that need each other. Returns their
+ * shards in order, or none if the steps are not worth making.
+ */
+export const relieveTogether = (search: Search, gain: number, most: number): ReadonlyArray<number> => {
+  const { goal, layout } = search
+  const before = { ...layout, ...standingOf(layout) }
+  const steps = repack(search, { ceiling: Math.max(goal, fullestIn(layout) * (1 - gain)), most })
+  const peakIn = (loads: Layout): number =>
+    Math.max(0, ...steps.flatMap(({ from, to }) => [fullness(loads, from), fullness(loads, to)]))
+  const copied = steps.filter(({ row, to }) => copyOn(before, row, to) < 0)
+  const needed = copied.reduce((sum, { row }) => sum + gainNeeded(before, row), 0)
+  if (peakIn(before) - peakIn(layout) >= Math.max(needed, peakIn(before) * sequenceGainMin))
+    return steps.map(({ shard }) => shard)
+  restore(layout, before)
+  return []
 }
 
 const fullestNode = (search: Search, stuck: Uint8Array): number => {

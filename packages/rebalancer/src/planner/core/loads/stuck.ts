@@ -11,7 +11,7 @@ export interface Stuck {
   /** By node. They are compared with a tolerance, because a limit may come from a reading. */
   readonly limits: ReadonlyArray<ReadonlyArray<number>>
   /** What all nodes together carried beyond their goal, in fair shares. */
-  readonly unease: number
+  readonly deviation: number
 }
 
 /**
@@ -22,7 +22,7 @@ const tolerance = 0.03
 
 export const stuckIn = (
   { backoff, nodes, pins = [], resting = [], tenants = [] }: ClusterSnapshot,
-  unease: number
+  deviation: number
 ): Stuck => ({
   constraints: JSON.stringify([
     nodes.map(({ attributes, capacity, condition, domains, id }) => [id, condition, attributes, capacity, domains]),
@@ -32,7 +32,7 @@ export const stuckIn = (
     tenants.map(({ shards, ...needs }) => [needs, shards.length])
   ]),
   limits: nodes.map(({ limit = [] }) => [...limit]),
-  unease
+  deviation
 })
 
 /** Whether everything that may have stood in the way is still there. */
@@ -42,4 +42,4 @@ export const hasSameObstacles = (before: Stuck, now: Stuck): boolean =>
     limits.every((limit, d) => (now.limits[node]![d] ?? Infinity) <= limit * (1 + tolerance))
   )
 
-export const isMuchWorse = (before: Stuck, now: Stuck): boolean => now.unease >= before.unease + tolerance
+export const isMuchWorse = (before: Stuck, now: Stuck): boolean => now.deviation >= before.deviation + tolerance

@@ -10,8 +10,6 @@ export interface Search {
   readonly goal: number
   /** Loads that may still be compared; below 0 every phase ends. */
   effort: number
-  /** Whether an earlier search has run out of room. Large copies then go first, and room is made for them at once. */
-  readonly isRetry?: boolean
   /** State of the random numbers. */
   seed: number
   /** Open nodes below their fair share, as of the last look; where homes are looked for in a large cluster. */

@@ -3,14 +3,12 @@
  * them may need room in turn.
  *
  * Suppose that all limits are 117. n7 holds 65 and 74, n8 holds 41 and many tiny shards, and the other nodes have room
- * only for tiny ones. Then tiny shards leave n8 until the 65 fit there. Balancing uses the same search, with a ceiling
- * that every node of the chain must end below.
+ * only for tiny ones. Then tiny shards leave n8 until the 65 fit there.
  *
- * Each step is allowed at its turn, and no shard takes two. A limit holds at every moment, so the room is made before
- * the copy arrives. A ceiling holds only in the end, so copies may also go back to the node that the large one has
- * left.
+ * Each step is allowed at its turn, and no shard takes two. The search has no random choices, so if a plan holds only a
+ * part of a chain, the next plan finds the rest.
  */
-import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, takeStep } from "../model/layout.ts"
+import { copiesAt, firstLoadOf, fullnessWith, type Layout, loadsOf, takeStep } from "../model/layout.ts"
 import { copyOn, mayStep, repairPenalty } from "../model/rules.ts"
 
 /** How many nodes in a row may make room for each other. */
@@ -18,9 +16,6 @@ export const depthMax = 3
 
 /** A cluster that is really full repeats this search in every plan, so the search has a small budget of its own. */
 const triesFor = ({ home }: Layout): number => 30_000 + 2 * home.length
-
-/** A chain for balance is of use only as a whole, so it must fit into the plan of a small cluster. */
-const balancingStepsMax = 10
 
 /** Each search either succeeds, or leaves the layout as it was. */
 export const makeChains = (layout: Layout) => {
@@ -36,11 +31,10 @@ export const makeChains = (layout: Layout) => {
     }
   }
   /** `listed` has the numbers of guests of both nodes before the step. */
-  const steps: Array<{ row: number; from: number; to: number; isCopy: boolean; listed: readonly [number, number] }> = []
+  const steps: Array<{ row: number; from: number; to: number; listed: readonly [number, number] }> = []
   /** The shards that are waiting for their room. */
   const waiting = new Set<number>()
   let tries = triesFor(layout)
-  let ceiling = Infinity
 
   const shardOf = (row: number): number => Math.floor(row / copies)
   const tenantOf = (row: number): number => tenants?.ofShard[shardOf(row)] ?? -1
@@ -52,19 +46,18 @@ export const makeChains = (layout: Layout) => {
   }
 
   /**
-   * What must leave the node, in fair shares, so that it has room for `row` or, with -1, is below the ceiling. A copy
-   * too many of the row's tenant counts as 1. With `gone`, it is what would be left without that copy.
+   * What must leave the node, in fair shares, so that it has room for `row`. A copy too many of the row's tenant counts
+   * as 1. With `gone`, it is what would be left without that copy.
    */
   const lackAt = (node: number, row: number, gone = -1): number => {
-    const isCopy = row >= 0 && copyOn(layout, row, node) < 0
+    const isCopy = copyOn(layout, row, node) < 0
     const tenant = isCopy ? tenantOf(row) : -1
     const seats = tenant < 0 ? 1 : tenants!.perNodeMax[tenant]! - tenantCopies[tenant * nodes + node]!
     let lack = Math.max(0, 1 - seats - (gone >= 0 && tenantOf(gone) === tenant ? 1 : 0))
     for (let d = 0, index = node * dimensions; d < dimensions; d++, index++) {
-      const added = row < 0 ? 0 : shifted(row, d, isCopy)
+      const added = shifted(row, d, isCopy)
       const left = load[index]! + added - (gone < 0 ? 0 : shifted(gone, d, true))
-      if (row < 0) lack += Math.max(0, left * perShare[index]! - ceiling)
-      else if (limits && added > 0) lack += Math.max(0, left - limits[index]!) * perShare[index]!
+      if (limits && added > 0) lack += Math.max(0, left - limits[index]!) * perShare[index]!
     }
     return lack
   }
@@ -103,14 +96,18 @@ export const makeChains = (layout: Layout) => {
    * `helps`.
    */
   const settle = (row: number, depth: number, accepts?: (node: number) => boolean, helps?: () => boolean): boolean => {
-    if ((tries -= nodes) <= 0 || (ceiling < Infinity && steps.length + waiting.size >= balancingStepsMax)) return false
+    if ((tries -= nodes) <= 0) return false
     const isRepair = accepts !== undefined
     const targets = []
     for (let node = 0; node < nodes; node++) {
-      const after = fullnessAfter(row, node)
-      const lack = lackAt(node, row) + Math.max(0, after - ceiling)
+      const lack = lackAt(node, row)
       if ((lack > 0 && depth === 0) || accepts?.(node) === false || !mayStep(roomy, row, node, isRepair)) continue
-      targets.push({ node, lack, after, penalty: isRepair ? repairPenalty(layout, row, node) : 0 })
+      targets.push({
+        node,
+        lack,
+        after: fullnessAfter(row, node),
+        penalty: isRepair ? repairPenalty(layout, row, node) : 0
+      })
     }
     if (targets.length === 0) return false
     const count = steps.length
@@ -121,16 +118,15 @@ export const makeChains = (layout: Layout) => {
         if (!clear(node, row, depth - 1)) return false
         if (!mayStep(layout, row, node, isRepair)) return undoTo(count)
         const from = home[row]!
-        const isCopy = copyOn(layout, row, node) < 0
-        steps.push({ row, from, to: node, isCopy, listed: [guests[from]?.length ?? 0, guests[node]!.length] })
+        steps.push({ row, from, to: node, listed: [guests[from]?.length ?? 0, guests[node]!.length] })
         takeStep(layout, row, node)
-        return (helps?.() !== false && clear(node, -1, depth - 1)) || undoTo(count)
+        return helps?.() !== false || undoTo(count)
       })
     waiting.delete(shardOf(row))
     return hasSettled
   }
 
-  /** Makes room for `row` on the node or, with -1, brings the node below the ceiling. Short chains come first. */
+  /** Makes room for `row` on the node. Short chains come first. */
   const clear = (node: number, row: number, depth: number): boolean => {
     for (let reach = 0; reach <= depth; reach++) if (sendAway(node, row, reach)) return true
     return lackAt(node, row) === 0
@@ -192,17 +188,6 @@ export const makeChains = (layout: Layout) => {
       const hasSettled = fitsInAll(row) && settle(row, depth, accepts)
       tries += kept
       return hasSettled
-    },
-    /** Brings the node down to `ratio`, if that gains at least what `priceOf` asks for the moved copies together. */
-    lower: (node: number, ratio: number, priceOf: (row: number, from: number) => number): boolean => {
-      const before = fullness(layout, node)
-      steps.length = 0
-      ceiling = ratio
-      if (!clear(node, -1, depthMax - 1)) return false
-      const gain = before - Math.max(...steps.flatMap(({ from, to }) => [fullness(layout, from), fullness(layout, to)]))
-      return (
-        gain >= steps.reduce((sum, { from, isCopy, row }) => sum + (isCopy ? priceOf(row, from) : 0), 0) || undoTo(0)
-      )
     }
   }
 }

@@ -15,9 +15,10 @@ import {
   takeStep
 } from "../model/layout.ts"
 import { copyOn, isAtPin, isCrowded, keepsDomains, mayHold, mayLead, mayStep, repairPenalty } from "../model/rules.ts"
-import { bestHome, findRoomy, randomBelow, type Search } from "../model/search.ts"
+import { bestHome, findRoomy, type Search } from "../model/search.ts"
 import { tenantAllows } from "../model/tenants.ts"
 import { depthMax, makeChains } from "./chains.ts"
+import { isSmall, type Need, repack } from "./repack.ts"
 
 /** Homes tried for each copy in a large cluster. */
 const repairSamples = 48
@@ -54,17 +55,19 @@ export const urgentRepairs = repairs.filter(({ isUrgent }) => isUrgent === true)
  * room is made.
  */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
-  const { isRetry = false, layout } = search
+  const { layout } = search
   const causes = new Map<number, "tenant" | "domain" | "limit">()
   const chains = makeChains(layout)
   /** Runs one kind of repair, with chains up to this depth. Returns whether a copy found no home. */
   const isBlocked = ({ cause, run }: Repair, depth: number): boolean => {
+    const fitsSomewhere = makeRoomCheck(layout)
     let hasFailed = false
     run(search, (row, accepts) => {
       const shard = Math.floor(row / layout.copies)
-      if (depth > 0 && !isRetry && !chains.hasTriesLeft()) return false
-      const hasMoved =
-        findHome(search, row, accepts, cause !== "limit") || (depth > 0 && chains.repair(row, depth, accepts))
+      if (depth > 0 && !chains.hasTriesLeft()) return false
+      // In a full cluster, trying every node for every copy would use up the effort of each plan.
+      const isThorough = cause !== "limit" || fitsSomewhere(row)
+      const hasMoved = findHome(search, row, accepts, isThorough) || (depth > 0 && chains.repair(row, depth, accepts))
       if (hasMoved && cause !== undefined && !causes.has(shard)) causes.set(shard, cause)
       hasFailed ||= !hasMoved
       return hasMoved
@@ -77,13 +80,59 @@ export const repair = (search: Search, isDrainAlone = false, kinds = repairs): M
     (kind) =>
       (kind.isUrgent === true || !onlyEmpties) &&
       !(kind.cause === "limit" && isDrainAlone && isEmptying(layout)) &&
-      isBlocked(kind, isRetry ? 1 : 0)
+      isBlocked(kind, 0)
   )
   if (isDrainAlone || onlyEmpties || (layout.rules.limits ?? layout.rules.tenants) === undefined) return causes
   // The shortest chains come first. A plan may hold only a part of a chain, and the next plan must continue it.
   for (let depth = 1; depth <= depthMax && chains.hasTriesLeft(); depth++)
     blocked = blocked.filter((kind) => isBlocked(kind, depth))
   return causes
+}
+
+/** Returns whether a copy, or only its leadership, fits into the largest room that any node has now. */
+const makeRoomCheck = (layout: Layout) => {
+  const { copies, dimensions, follow, load, open, rules } = layout
+  const rooms = Array.from({ length: dimensions }, () => 0)
+  for (const [index, limit] of rules.limits?.entries() ?? []) {
+    const d = index % dimensions
+    if (open[(index - d) / dimensions] === 1) rooms[d] = Math.max(rooms[d]!, limit - load[index]!)
+  }
+  return (row: number): boolean => {
+    const loads = loadsOf(layout, row)
+    const first = firstLoadOf(layout, row)
+    const fits = (kept: number): boolean =>
+      rooms.every((room, d) => loads[first + d]! - kept * follow[first + d]! <= room)
+    return fits(0) || (copies > 1 && loads !== follow && fits(1))
+  }
+}
+
+/** Whether `repairTogether` may find what `repair` does not. */
+export const mayRepack = (layout: Layout): boolean =>
+  layout.rules.limits !== undefined && layout.rules.onlyEmpties !== true && isSmall(layout)
+
+/** The repairs that need each other's room. */
+export interface Repacked {
+  readonly mended: Mended
+  /** The shards that move, in an order in which each finds its room. */
+  readonly sequence: ReadonlyArray<number>
+}
+
+/** Looks for all repairs at once, in up to `most` steps. One by one, an early repair may take the room of a later one. */
+export const repairTogether = (search: Search, most = Infinity): Repacked => {
+  const { layout } = search
+  const needs = new Map<number, Need & { readonly cause: Repair["cause"] }>()
+  for (const { cause, run } of repairs) {
+    run(search, (row, accepts = (node) => copyOn(layout, row, node) < 0) => {
+      if (!needs.has(row)) needs.set(row, { accepts, mustMove: cause !== "limit", cause })
+      return false
+    })
+  }
+  const steps = repack(search, { needs, most })
+  const causes = steps.flatMap(({ row, shard }) => {
+    const cause = needs.get(row)?.cause
+    return cause === undefined ? [] : [[shard, cause] as const]
+  })
+  return { mended: new Map(causes), sequence: steps.map(({ shard }) => shard) }
 }
 
 /**
@@ -231,7 +280,7 @@ const spreadOverDomains = (search: Search, move: Move): void => {
  * much. A leader may hand over instead, if following costs less.
  */
 const respectLimits = (search: Search, move: Move): void => {
-  const { isRetry = false, layout } = search
+  const { layout } = search
   const { dimensions, follow, home, load, rules, shareOfAll } = layout
   const { limits } = rules
   if (limits === undefined) return
@@ -249,7 +298,7 @@ const respectLimits = (search: Search, move: Move): void => {
     Array.from(copiesAt(layout, node), (row) => ({
       row,
       node,
-      rank: excessBy(row, node) * (isRetry ? -(1000 + randomBelow(search, 1000)) : 1)
+      rank: excessBy(row, node)
     }))
   )
   for (const { node, row } of ranked.toSorted((a, b) => a.rank - b.rank || a.row - b.row)) {

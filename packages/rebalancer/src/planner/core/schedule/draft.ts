@@ -3,14 +3,16 @@
  * steps that do.
  */
 import { type Imbalance, rounding } from "../balance/progress.ts"
-import { type Layout, restore, standingOf } from "../model/layout.ts"
+import { relieveTogether, sequenceGains } from "../balance/relieve.ts"
+import { fullestIn, type Layout, restore, standingOf } from "../model/layout.ts"
 import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import type { ClusterSnapshot } from "../model/snapshot.ts"
 import { amountUnmet, countMisplaced, excessOf, findStranded } from "../model/unmet.ts"
 import type { Unsettled } from "../model/unsettled.ts"
-import { type Mended, repair, repairs, urgentRepairs } from "../repair/repair.ts"
+import { isSmall } from "../repair/repack.ts"
+import { mayRepack, type Mended, repair, repairs, repairTogether, urgentRepairs } from "../repair/repair.ts"
 import { netMoves } from "./netMoves.ts"
 import { type Allowance, loadAfter, type Schedule, schedule } from "./schedule.ts"
 
@@ -24,14 +26,15 @@ export interface Task {
   readonly imbalance: Imbalance
   /** Balances with steps that need no other step. */
   readonly balanceSingly: (search: Search) => void
-  /** Finds one chain of steps that lowers the fullest node. */
-  readonly balanceByChain: (search: Search) => void
+  /** Whether a hot node may be relieved by steps that need each other. */
+  readonly mayBalanceTogether: boolean
+  /** The search that has led to `layout`. What is left of its effort is for such steps. */
+  readonly search: Search
 }
 
 /** Why the search moved the copies, and whether it gathered them into runs. */
-interface SearchOutcome {
+export interface SearchOutcome extends Pick<Allowance, "hasRuns" | "sequence"> {
   readonly mended: Mended
-  readonly hasRuns?: boolean
 }
 
 /** The moves of one plan. */
@@ -66,7 +69,8 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
   // Balancing would take back the room that an earlier plan has made for a repair, so such a repair goes on first.
   const repairing = found && draftRepair(task)
   if (found && repairing === undefined) restore(layout, found)
-  const draft = repairing ?? (isGood ? whole : draftBalance(task))
+  const first = repairing ?? (isGood ? whole : draftBalance(task))
+  const draft = first.scheduled.order.length > 0 ? first : (draftSequence(task) ?? first)
   const made = draft.scheduled.order.length
   // Only a move that is made, or is in progress, can make the other moves possible.
   const isStuck = count > 0 && made + unsettled.shards.size === 0
@@ -75,24 +79,29 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
     : { ...draft, remaining: Math.max(0, count - made), stranded }
 }
 
-type Drafted = Omit<Task, "balanceByChain" | "balanceSingly" | "imbalance">
+/** How many moves one plan may hold. */
+const maxMovesOf = ({ shards }: Layout, { maxMoves }: PlannerSettings): number =>
+  maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(shards / 10)))
+
+type Drafted = Omit<Task, "balanceSingly" | "imbalance" | "mayBalanceTogether" | "search">
 
 /** The moves towards `layout` that are possible and that one plan may hold. */
 export const draftOf = (
   task: Drafted,
-  { hasRuns = false, mended }: SearchOutcome,
+  { hasRuns = false, mended, sequence }: SearchOutcome,
   isWorthIt?: Allowance["isWorthIt"]
 ): Draft => {
   const { before, layout, settings, unsettled } = task
   const causeOf = causesIn(task, mended)
   const scheduled = schedule(layout, before.load, netMoves(layout), {
     before,
-    maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
+    maxMoves: maxMovesOf(layout, settings),
     movesPerNode: settings.movesPerNode,
     firstWaveMax: settings.maxMoves,
     failed: task.snapshot.failed,
     unsettled,
     hasRuns,
+    sequence,
     isWorthIt,
     isRepair: (shard, from) => causeOf(shard, from) !== "balance"
   })
@@ -124,9 +133,8 @@ const isProgress = (before: Layout, { load, moves, order }: Schedule, imbalance:
 }
 
 /** A whole plan that puts copies where they belong is useful, whatever it does to the balance. */
-const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
-  isProgress(before, scheduled, imbalance) ||
-  (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
+const isUseful = ({ before, imbalance, layout }: Task, draft: Draft): boolean =>
+  isProgress(before, draft.scheduled, imbalance) || (isWhole(draft) && countMisplaced(layout) < countMisplaced(before))
 
 /**
  * Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room
@@ -153,41 +161,66 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
   return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
-const onlyBalancesBesideUnmet = ({ before }: Task, { causeOf, scheduled: { moves, order } }: Draft): boolean =>
-  order.length > 0 &&
+const hasRepair = ({ causeOf, scheduled: { moves, order } }: Draft): boolean =>
+  order.some((index) => causeOf(moves.shard[index]!, moves.from[index]!) !== "balance")
+
+const onlyBalancesBesideUnmet = ({ before }: Task, draft: Draft): boolean =>
+  draft.scheduled.order.length > 0 &&
   (before.rules.limits ?? before.rules.tenants) !== undefined &&
-  order.every((index) => causeOf(moves.shard[index]!, moves.from[index]!) === "balance") &&
+  !hasRepair(draft) &&
   amountUnmet(before) > 0
 
-/** The first kind of repair that has moves by itself. */
+/** The first kind of repair that has moves by itself, or else a sequence of repairs that fits into one plan. */
 const draftRepair = (task: Task): Draft | undefined => {
   const { before, layout, settings, snapshot } = task
+  const uncut = { ...task, settings: { ...settings, maxMoves: Infinity } }
   for (const kind of repairs) {
-    restore(layout, before)
-    const draft = draftOf(task, { mended: repair(startSearch(layout, settings), snapshot.prefersRuns, [kind]) })
-    if (draft.scheduled.order.length > 0) return draft
+    // A chain may redirect a repair that was possible by itself, and make it wait for moves that wait for it.
+    for (const isWithoutChains of [snapshot.prefersRuns, true]) {
+      restore(layout, before)
+      const mended = repair(startSearch(layout, settings), isWithoutChains, [kind])
+      const draft = draftOf(task, { mended })
+      // Room for a repair that never follows would be taken back by the next plan.
+      if (hasRepair(draft) || (draft.scheduled.order.length > 0 && hasRepair(draftOf(uncut, { mended })))) return draft
+      if (draft.scheduled.moves.count === 0) break
+    }
   }
-  return undefined
+  const unmet = mayRepack(before) && snapshot.prefersRuns !== true ? amountUnmet(before) : 0
+  if (unmet === 0) return undefined
+  restore(layout, before)
+  const draft = draftOf(task, repairTogether(task.search, maxMovesOf(layout, settings)))
+  return isWhole(draft) && amountUnmet(layout) < unmet - rounding && startsWell(task, draft) ? draft : undefined
 }
 
-/** Moves that each improve the balance, or else one chain that does. */
+const isWhole = ({ scheduled }: Draft): boolean => scheduled.order.length === scheduled.moves.count
+
+/** Moves that each improve the balance. */
 const draftBalance = (task: Task): Draft => {
   const { balanceSingly, before, imbalance, layout, settings } = task
   restore(layout, before)
   const search = startSearch(layout, settings)
-  // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its third will go to the
-  // empty node d, balancing must not fill d meanwhile.
+  // The further repairs of a moving shard must wait, but they count. If shard 7 is getting its second copy and its
+  // third will go to the empty node d, balancing must not fill d meanwhile.
   if (task.unsettled.shards.size > 0) repair(search, false, urgentRepairs)
-  const repaired = standingOf(layout)
   balanceSingly(search)
-  const singles = draftOf(
+  return draftOf(
     task,
     { mended: new Map() },
     (from, to, nodes) => nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
   )
-  if (singles.scheduled.order.length > 0) return singles
-  restore(layout, repaired)
-  task.balanceByChain(search)
-  const chain = draftOf(task, { mended: new Map() })
-  return isProgress(before, chain.scheduled, imbalance) && startsWell(task, chain) ? chain : singles
+}
+
+/** The last resort for a hot node of a small cluster in which nothing moves: steps that help only together. */
+const draftSequence = (task: Task): Draft | undefined => {
+  const { before, imbalance, layout, mayBalanceTogether, search, settings, unsettled } = task
+  if (!mayBalanceTogether || !isSmall(layout) || unsettled.shards.size > 0 || fullestIn(before) <= 1 + settings.start)
+    return undefined
+  for (const gain of sequenceGains) {
+    restore(layout, before)
+    const sequence = relieveTogether(search, gain, maxMovesOf(layout, settings))
+    const draft = draftOf(task, { mended: new Map(), sequence })
+    if (isWhole(draft) && isProgress(before, draft.scheduled, imbalance) && startsWell(task, draft)) return draft
+  }
+  restore(layout, before)
+  return undefined
 }

@@ -41,6 +41,8 @@ export interface Allowance {
   readonly isWorthIt?: ((before: Loads, after: Loads, nodes: ReadonlyArray<number>) => boolean) | undefined
   /** Whether each source gives its shards in ascending order, so that a part of the plan still moves runs. */
   readonly hasRuns?: boolean
+  /** Shards that move first, in this order, because each may need the room that the earlier ones make. */
+  readonly sequence?: ReadonlyArray<number> | undefined
   /** Whether a shard moves off this node for another reason than balance: such moves come first. */
   readonly isRepair: (shard: number, from: number) => boolean
 }
@@ -168,7 +170,7 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
 const inOrder = (
   progress: Loads,
   moves: NetMoves,
-  { before, failed = [], hasRuns, isRepair }: Allowance
+  { before, failed = [], hasRuns, isRepair, sequence }: Allowance
 ): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
@@ -190,6 +192,11 @@ const inOrder = (
   const ordered = new Uint32Array(moves.count)
   let count = 0
   const ranks = largestFirst(urgencies)
+  if (sequence !== undefined) {
+    const turns = new Map(sequence.map((shard, turn) => [shard, turn]))
+    const turnOf = (rank: number): number => turns.get(moves.shard[firsts[rank]!]!) ?? sequence.length
+    ranks.sort((a, b) => turnOf(a) - turnOf(b))
+  }
   // Otherwise a few moves that always fail would fill every plan.
   if (failed.length > 0 && hasRuns !== true) {
     const turns = new Map(failed.map((shard, index) => [shard, index + 1]))
