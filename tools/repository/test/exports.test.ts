@@ -15,8 +15,12 @@ const paths = packages.flatMap((name) => Array.from(entryPoints(`packages/${name
 const libraries = packages.filter((name) => name !== "node-agent")
 const shown = files.filter((path) => /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path))
 
-/** The manual, with each path of a family such as `engine/{rqlite,etcd,nats}` written out. */
+/**
+ * The manual without the API reference, which is derived from `internalExports`, and with each path of a family such as
+ * `engine/{rqlite,etcd,nats}` written out.
+ */
 const manual = shown
+  .filter((path) => !path.startsWith("docs/api/"))
   .map(read)
   .join("\n")
   .replace(/(@coterie\/[\w/-]+)\{([\w,]+)\}/g, (_, start, ends) => start + ends.replaceAll(",", ` ${start}`))
@@ -84,6 +88,22 @@ describe("what users can import", () => {
         !new RegExp(`@coterie/${name}${path.slice(1)}(?![\\w/])`).test(manual)
     )
     assert.sameMembers(internalExports, unnamed)
+  })
+
+  it.each(packages)("from %s is in the API reference with a summary, apart from old and internal paths", (name) => {
+    const { exports, internalExports = [] } = JSON.parse(read(`packages/${name}/package.json`))
+    const expected = publicExports(`packages/${name}`).filter((line) => {
+      const subpath = line.split(" ")[0].replace(`@coterie/${name}`, ".")
+      return subpath in exports && !internalExports.includes(subpath)
+    })
+    const rows = Array.from(read(`docs/api/${name}.md`).matchAll(/^\| \[`(\w+)`\].*? \| .+? \| (.+?) \|(.*)\|$/gm))
+    const listed = rows.flatMap(([, exported, from]) => from.match(/@[\w/-]+/g).map((path) => `${path} ${exported}`))
+    assert.isNotEmpty(expected)
+    assert.deepStrictEqual(listed.toSorted(), expected)
+    assert.deepStrictEqual(
+      rows.flatMap(([row, , , summary]) => (/\S \S.*\. $/.test(summary) ? [] : row)),
+      []
+    )
   })
 
   it("needs no such path in the manual, the READMEs and the examples", () => {

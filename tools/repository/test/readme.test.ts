@@ -57,6 +57,7 @@ describe("the pages' links", () => {
     const missing = files
       .flatMap((path) => /^docs\/(.+\.md)$/.exec(path)?.[1] ?? [])
       .filter((path) => path !== "README.md" && path !== history && !index.includes(`(${path})`))
+      .filter((path) => !read("docs/api/README.md").includes(`(${path.replace(/^api\//, "")})`))
     assert.deepStrictEqual(missing, [])
   })
 

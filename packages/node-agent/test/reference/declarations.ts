@@ -143,3 +143,52 @@ const partsOf = ({ node, source }: Syntax): ReadonlyArray<Node> | undefined => {
   if (node.type !== "CallExpression") return undefined
   return textOf({ source, node: node.callee }) === "Schema.Struct" ? node.arguments : [node.callee]
 }
+
+/** A name that a file exports. A value and a type may share it, so it can have several declarations. */
+export interface Exported {
+  readonly name: string
+  /** The comments on the re-exports that lead to it, such as a deprecation. */
+  readonly notes: ReadonlyArray<string>
+  readonly declarations: ReadonlyArray<Declared>
+}
+
+const declarationsIn = (source: Source, statement: Source["statements"][number]): ReadonlyArray<Declared> => {
+  const whole = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement
+  const nodes = whole?.type === "VariableDeclaration" ? whole.declarations : [whole]
+  return nodes.flatMap((node) =>
+    node?.id?.type === "Identifier"
+      ? { source, node, name: node.id.name, comment: commentAbove(source, statement) }
+      : []
+  )
+}
+
+const exportsIn = (source: Source, wanted?: string): ReadonlyArray<Exported> => {
+  const statements = source.statements.filter(({ type }) => type === "ExportNamedDeclaration")
+  const isWanted = (name: string) => name === (wanted ?? name)
+  const declared = statements.flatMap((one) => declarationsIn(source, one)).filter(({ name }) => isWanted(name))
+  const passedOn = statements.flatMap((statement) =>
+    statement.specifiers
+      .filter(({ exported }) => isWanted(exported.name))
+      .map((specifier) => {
+        const { declarations, notes } = originOf(source, statement, specifier.local.name)
+        const own = [specifier, statement].map((node) => commentAbove(source, node))
+        return { name: specifier.exported.name, notes: [...own, ...notes], declarations }
+      })
+  )
+  const byName = Map.groupBy(declared, ({ name }) => name)
+  return [...Array.from(byName, ([name, declarations]) => ({ name, notes: [], declarations })), ...passedOn]
+}
+
+/** Follows a name in an `export { }` to the file that declares it. */
+const originOf = (source: Source, statement: Source["statements"][number], name: string): Omit<Exported, "name"> => {
+  if (statement.source !== null) return exportsIn(imported(source, statement.source.value), name)[0]
+  for (const other of source.statements.filter(({ type }) => type === "ImportDeclaration")) {
+    const specifier = other.specifiers.find(({ local }) => local.name === name)
+    if (specifier !== undefined) return originOf(source, other, specifier.imported.name)
+  }
+  const declared = source.statements.flatMap((one) => declarationsIn(source, one))
+  return { notes: [], declarations: declared.filter((one) => one.name === name) }
+}
+
+/** All that a file below `packages/` exports. */
+export const exportsOf = (path: string): ReadonlyArray<Exported> => exportsIn(sourceAt(new URL(path, packages)))

@@ -1,4 +1,4 @@
-/** The generated parts of docs/reference. `npm run docs` rewrites them. */
+/** The generated parts of docs/reference and docs/api. `npm run docs` rewrites them. */
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 
