@@ -134,6 +134,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   }
   const status = (node: string, name: string) => {
     state.statuses += 1
+    if (replicas.some((one) => one.node === node && one.group === name && one.isRunning && one.timesOut))
+      return Effect.never
     const { group, leader, self } = seenFrom(node, name) ?? {}
     if (group === undefined)
       return Effect.fail(new ConsensusError({ group: name, operation: "status", reason: noLeader }))
@@ -157,7 +159,11 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         impairs: "copy"
       }
       return {
-        members: members.map(({ name, node: host }) => ({ name, host })),
+        members: members.map(({ name, node: host, timesOut }) => ({
+          name,
+          host,
+          ...(timesOut && { silence: { cause: "timedOut", detail: "no response" } })
+        })),
         groups: read.map((name) => {
           const { leader, learners, voters } = groups.get(name)
           const group = groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), {

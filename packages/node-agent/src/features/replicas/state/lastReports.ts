@@ -41,6 +41,11 @@ interface Entry {
 /** `reportOf` gives a node's report. `wanted` sees the last one, and says how old that may be. */
 export const makeLastReports = (nodes: NodeCalls) => {
   const entries = new Map<string, Entry>()
+  const ask = (node: string, refresh: string | undefined) =>
+    nodes.report(node, { known: entries.get(node)?.version, refresh }).pipe(
+      Effect.timeout("1 second"),
+      Effect.orElseSucceed(() => undefined)
+    )
   const reportOf = (node: string, wanted: (last: LastReport) => ReportWanted): Effect.Effect<LastReport> => {
     const entry: Entry = entries.get(node) ?? {
       lock: Semaphore.makeUnsafe(1),
@@ -52,10 +57,7 @@ export const makeLastReports = (nodes: NodeCalls) => {
     const get = Effect.gen(function* () {
       const { maxAgeMillis, refresh } = wanted(entry.last)
       if ((yield* monotonicMillis) - entry.atMillis < maxAgeMillis) return entry.last
-      const reply = yield* nodes.report(node, { known: entry.version, refresh }).pipe(
-        Effect.timeout("1 second"),
-        Effect.orElseSucceed(() => undefined)
-      )
+      const reply = yield* ask(node, refresh)
       const groupReports = reply?.report === undefined ? entry.last.groupReports : groupReportsOf(node, reply.report)
       const isFailing = reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
       entry.atMillis = yield* monotonicMillis
@@ -70,8 +72,14 @@ export const makeLastReports = (nodes: NodeCalls) => {
     })
     return entry.lock.withPermit(get)
   }
+  /**
+   * The node's report after it has listed its replicas again, and has tried to read one that is silent. If that replica
+   * hangs, the request times out although the node is well. So it takes no lock, and a second request gets the report.
+   */
+  const reportAfterSilence = (node: string, group: string) =>
+    Effect.flatMap(ask(node, group), () => reportOf(node, () => ({ maxAgeMillis: 0 })))
   /** The group's replicas in all reports that this agent has, however old they are. */
   const replicasOf = (group: string) =>
     [...entries.values()].flatMap(({ last }) => last.groupReports.get(group)?.replicas ?? [])
-  return { reportOf, replicasOf, lastOf: (node: string) => entries.get(node)?.last }
+  return { reportAfterSilence, reportOf, replicasOf, lastOf: (node: string) => entries.get(node)?.last }
 }

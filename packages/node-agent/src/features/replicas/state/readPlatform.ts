@@ -55,7 +55,7 @@ interface ReadingHooks {
  */
 export const readPlatform = Effect.fnUntraced(function* (
   engine: OpenEngine,
-  { reportOf }: LastReports,
+  { reportAfterSilence, reportOf }: LastReports,
   health: ReadingHooks
 ) {
   if (engine.session().inspect === undefined) return
@@ -107,8 +107,8 @@ export const readPlatform = Effect.fnUntraced(function* (
         [...groupReports.values()].flatMap((one) => one.replicas.filter(({ name }) => name === member.name))
       const known = yield* reportOf(node, (last) => ({ maxAgeMillis: last.responds ? 1000 : 10_000 }))
       // A report in which the replica still responds is older than its stop, so the node must look again.
-      const refresh = known.responds ? replicasIn(known).find(({ view }) => view !== undefined)?.group : undefined
-      const report = refresh === undefined ? known : yield* reportOf(node, () => ({ maxAgeMillis: 0, refresh }))
+      const group = known.responds ? replicasIn(known).find(({ view }) => view !== undefined)?.group : undefined
+      const report = group === undefined ? known : yield* reportAfterSilence(node, group)
       const hold = report.responds ? holdOfReplicas(replicasIn(report)) : undefined
       return hold === undefined ? member : { ...member, hold }
     })

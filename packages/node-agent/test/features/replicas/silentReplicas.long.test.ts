@@ -1,0 +1,23 @@
+/** What the agents say in the time between a replica's silence and its node's next poll. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { makeFleet, quickly, three } from "./fleet.ts"
+import { urls } from "./listedFleet.ts"
+
+it.effect("a replica that hangs does not take its node's other replicas off the endpoints", () =>
+  Effect.gen(function* () {
+    const { create, replicas, run, says, start, state } = yield* makeFleet("learner")
+    state.damaged = []
+    for (const group of ["t1", "t2"]) create(group, three)
+    yield* start(...three)
+    yield* says("status", /2 groups on 3 nodes; nothing is moving/)
+    const hung = replicas.find(({ group, node }) => group === "t1" && node === "n3")
+    Object.assign(hung, { hangs: true, timesOut: true })
+    yield* Effect.forkChild(run("status"))
+    for (let look = 0; look < 10; look++) {
+      assert.lengthOf(urls(yield* run("group endpoints t2")), 3)
+      yield* Effect.sleep("300 millis")
+    }
+  }).pipe(quickly)
+)
