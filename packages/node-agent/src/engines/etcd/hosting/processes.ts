@@ -151,7 +151,6 @@ const restore = Effect.fnUntraced(function* (
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
   // The checksum does not reveal damage on the member's disk. A check that cannot run does not stop the restore.
-  // goes on.
   const damage = hasChecksum ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined) : undefined
   if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []

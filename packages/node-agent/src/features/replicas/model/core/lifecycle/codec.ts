@@ -1,7 +1,7 @@
 /**
  * Translates between the lifecycle and the flags of stored records and messages. Agents of different releases share
- * those, so the flags keep their names and values. Only this file and the schemas may name a flag; a test in
- * `tools/repository` checks that.
+ * those, so the flags keep their names and values. In this feature, only this file and the schemas may name a flag; a
+ * test in `tools/repository` checks that. The host stores `isRebuilt` with the data, and clears it.
  */
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import type { ReplicaIntent } from "@coterie/rebalancer/replicas"

@@ -8,8 +8,9 @@
  * - A recovery or restore needs it stopped while the new first replica is built. If that fails, it runs again
  *   (`mayResume`).
  *
- * Any other quarantined or orphaned replica keeps running, barred from clients. The stops for a restart, a full disk or
- * a tenant's size limit change no state, and are not decided here.
+ * Any other quarantined or orphaned replica keeps running, barred from clients. A move may also stop its learner, to
+ * start it again as a voter (`StopLearner` in `orders.ts`). The stops for a restart, a full disk or a tenant's size
+ * limit change no state, and are not decided here.
  */
 import type { GroupIdentity, MembershipRecord } from "../../records.ts"
 import { beganWithRecovery, isBarredByCoordinator } from "./codec.ts"
