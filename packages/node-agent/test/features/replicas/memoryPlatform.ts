@@ -162,7 +162,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         members: members.map(({ name, node: host, timesOut }) => ({
           name,
           host,
-          ...(timesOut && { silence: { cause: "timedOut", detail: "no response" } })
+          silence: timesOut ? { cause: "timedOut", detail: "no response" } : undefined
         })),
         groups: read.map((name) => {
           const { leader, learners, voters } = groups.get(name)
