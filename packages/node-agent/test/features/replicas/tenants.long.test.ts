@@ -62,7 +62,7 @@ it.effect("the CA and the limit follow a group to a new node, and through a lost
 
 it.effect("a key, a client's certificate, an open profile and a limit below the data are refused", () =>
   Effect.gen(function* () {
-    const { folder, replicas, request, run } = yield* platform()
+    const { folder, replicas, request, run, says } = yield* platform()
     const create = (flags) => run(`group create acme ${flags}`)
     assert.include(yield* create(`--client-ca ${folder}/ca.key`), "holds a key")
     assert.include(yield* create(`--client-ca ${folder}/app.pem`), "is no CA")
@@ -77,7 +77,7 @@ it.effect("a key, a client's certificate, an open profile and a limit below the 
     yield* create("--max-size 16MiB")
     for (const replica of replicas) replica.databaseBytes = 14 * 2 ** 20
     assert.include(yield* run("group set acme --max-size 8MiB"), "choose a higher limit")
-    assert.match(yield* run("group list"), /14 MiB of 16 MiB/)
+    yield* says("group list", /14 MiB of 16 MiB/)
   }).pipe(quickly)
 )
 
