@@ -3,9 +3,9 @@ import { assert, it } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
 
-it("the checker finds nothing in 300 clusters, and the solver beats the planner in at most 2 % of them", () => {
+it("the checker finds nothing in 300 clusters, and the solver beats the planner in at most 1 % of them", () => {
   const verdicts = Array.from({ length: 300 }, (_, index) => judge(planner, 1 + index))
   assert.isEmpty(verdicts.filter(({ findings }) => findings.length > 0))
   const missed = verdicts.filter(({ miss }) => miss !== undefined).map(({ seed }) => seed)
-  assert.isAtMost(missed.length, 6, `seeds ${missed.join(", ")}`)
+  assert.isAtMost(missed.length, 3, `seeds ${missed.join(", ")}`)
 })

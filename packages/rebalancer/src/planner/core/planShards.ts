@@ -114,7 +114,7 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
       ...task,
       imbalance: imbalanceIn(layout, settings, hasCounts),
       balanceSingly: (again) => (hasCounts ? evenCounts(again) : mayRedraft && balance(again, settings, true)),
-      mayBalanceTogether: mayRedraft && snapshot.prefersRuns !== true,
+      fullestMin: mayRedraft && snapshot.prefersRuns !== true ? Math.max(...bounds.fullest) : Infinity,
       search
     },
     outcome

@@ -130,12 +130,14 @@ describe("a node over its limit", () => {
 
   it("finds the only node with room among 200, behind many shards that fit nowhere", () => {
     // n1 is above its fair share, so samples of the roomy nodes never hold it.
-    const start = clusterWith([[...ones(400), 2], [500], ...ones(198).map(() => [1])], (index) => ({
-      limit: [[401, 502][index] ?? 1],
+    const start = clusterWith([[...ones(900), 2], [500], ...ones(198).map(() => [1])], (index) => ({
+      limit: [[901, 502][index] ?? 1],
       attributes: index === 1 ? [] : ["ssd"]
     }))
-    const tenants = [{ shards: [...ones(400).keys()], requires: ["ssd"] }]
-    assert.strictEqual(loadsIn(followPlans({ ...start, tenants }).cluster)[0], 400)
+    const tenants = [
+      { shards: [...start.shards.keys()].filter((shard) => start.shards[shard].load[0] === 1), requires: ["ssd"] }
+    ]
+    assert.strictEqual(loadsIn(followPlans({ ...start, tenants }).cluster)[0], 900)
   })
 
   it("is named beside a shard that is too large for any node", () => {

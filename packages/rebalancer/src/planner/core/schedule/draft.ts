@@ -26,8 +26,8 @@ export interface Task {
   readonly imbalance: Imbalance
   /** Balances with steps that need no other step. */
   readonly balanceSingly: (search: Search) => void
-  /** Whether a hot node may be relieved by steps that need each other. */
-  readonly mayBalanceTogether: boolean
+  /** Steps that need each other cannot bring the fullest node below this ratio. Infinity if they may not be tried. */
+  readonly fullestMin: number
   /** The search that has led to `layout`. What is left of its effort is for such steps. */
   readonly search: Search
 }
@@ -83,7 +83,7 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
 const maxMovesOf = ({ shards }: Layout, { maxMoves }: PlannerSettings): number =>
   maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(shards / 10)))
 
-type Drafted = Omit<Task, "balanceSingly" | "imbalance" | "mayBalanceTogether" | "search">
+type Drafted = Omit<Task, "balanceSingly" | "fullestMin" | "imbalance" | "search">
 
 /** The moves towards `layout` that are possible and that one plan may hold. */
 export const draftOf = (
@@ -212,10 +212,11 @@ const draftBalance = (task: Task): Draft => {
 
 /** The last resort for a hot node of a small cluster in which nothing moves: steps that help only together. */
 const draftSequence = (task: Task): Draft | undefined => {
-  const { before, imbalance, layout, mayBalanceTogether, search, settings, unsettled } = task
-  if (!mayBalanceTogether || !isSmall(layout) || unsettled.shards.size > 0 || fullestIn(before) <= 1 + settings.start)
+  const { before, fullestMin, imbalance, layout, search, settings, unsettled } = task
+  const fullest = fullestIn(before)
+  if (fullest <= Math.max(fullestMin, 1 + settings.start) || !isSmall(layout) || unsettled.shards.size > 0)
     return undefined
-  for (const gain of sequenceGains) {
+  for (const gain of sequenceGains.filter((one) => fullest * (1 - one) >= fullestMin)) {
     restore(layout, before)
     const sequence = relieveTogether(search, gain, maxMovesOf(layout, settings))
     const draft = draftOf(task, { mended: new Map(), sequence })
