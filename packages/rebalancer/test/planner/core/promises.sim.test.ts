@@ -98,6 +98,21 @@ describe("plans that are carried out until one is empty", () => {
     assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)
   })
 
+  it("don't hand leadership back and forth for a repair that needs two moves", () => {
+    const limits = { a: [250, 27], d: [122, 204] }
+    const nodes = "abcde".split("").map((id) => ({ id, domains: [id < "d" ? "east" : "west"], limit: limits[id] }))
+    const shards = [
+      { replicas: ["b"], load: [10, 23], followerLoad: [7, 23] },
+      { replicas: ["c", "a", "b"], load: [55, 2], followerLoad: [15, 2] },
+      { replicas: ["b", "c", "e", "a"], load: [41, 34] },
+      { replicas: ["e", "a", "d", "c"], load: [31, 4], followerLoad: [11, 1] },
+      { replicas: ["d"], load: [15, 59] },
+      { replicas: ["a", "d"], load: [34, 39], followerLoad: [27, 7] }
+    ]
+    const settings = { maxMoves: 1, start: 0.02, settle: 0.01 }
+    assert.isDefined(followPlans({ dimensions: ["bytes", "cpu"], nodes, shards }, settings).plan.rest)
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

@@ -180,6 +180,7 @@ const draftRepair = (task: Task): Draft | undefined => {
       restore(layout, before)
       const mended = repair(startSearch(layout, settings), isWithoutChains, [kind])
       const draft = draftOf(task, { mended })
+      if (isWithoutChains !== true && stopsAfterHandover(task, draft)) continue
       // Room for a repair that never follows would be taken back by the next plan.
       if (hasRepair(draft) || (draft.scheduled.order.length > 0 && hasRepair(draftOf(uncut, { mended })))) return draft
       if (draft.scheduled.moves.count === 0) break
@@ -191,6 +192,16 @@ const draftRepair = (task: Task): Draft | undefined => {
   const draft = draftOf(task, repairTogether(task.search, maxMovesOf(layout, settings)))
   return isWhole(draft) && amountUnmet(layout) < unmet - rounding && startsWell(task, draft) ? draft : undefined
 }
+
+/** Whether a shard hands over only for a move that the plan leaves out. The next plan might hand it back. */
+const stopsAfterHandover = ({ before }: Task, { scheduled: { moves, order, wave } }: Draft): boolean =>
+  order.some(
+    (index) =>
+      moves.isHandOver[index] === 1 &&
+      before.closing[moves.from[index]!] === 0 &&
+      moves.shard[index + 1] === moves.shard[index] &&
+      wave[index + 1] === -1
+  )
 
 const isWhole = ({ scheduled }: Draft): boolean => scheduled.order.length === scheduled.moves.count
 
