@@ -84,8 +84,8 @@ describe("a drain", () => {
 })
 
 /**
- * Drains node a, which leads 10 of 50 shards and follows 20. Only steps of the kind `ends` end. Counts those that
- * leave a.
+ * Drains node a, which leads 10 of 50 shards and follows 20. Only steps of the kind `ends` end. Counts those that leave
+ * a.
  */
 const sweepsOf = ({ ends, options = {}, settings = {}, sweeps }) =>
   Effect.gen(function* () {

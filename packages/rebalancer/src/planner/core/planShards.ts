@@ -40,6 +40,7 @@ import type { ClusterSnapshot } from "./model/snapshot.ts"
 import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
+import { withGatherings } from "./repair/gatherTenants.ts"
 import { mayRepack, repair, repairTogether } from "./repair/repair.ts"
 import { spreadRepairs } from "./repair/spreadRepairs.ts"
 import { gatherRuns, mendedByRuns } from "./runs/gatherRuns.ts"
@@ -97,7 +98,8 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
     })
   }
   const initial = firstStanding(prepared.layout)
-  const { drops, layout } = dropSurplus(snapshot, prepared.layout)
+  const { drops, layout: trimmed } = dropSurplus(snapshot, prepared.layout)
+  const layout = withGatherings(trimmed)
   const before = { ...layout, ...firstStanding(layout) }
   const search = startSearch(layout, settings)
   const outcome = searchFor(snapshot, hasCounts)(

@@ -97,6 +97,8 @@ export interface Tenants {
   readonly suits: Uint8Array
   /** T x N: 1 where one of the tenant's shards is pinned to a node that can take it. */
   readonly isPinned?: Uint8Array
+  /** T: the one node on which a scattered tenant gathers, or -1 (`repair/gatherTenants.ts`). */
+  readonly gathersAt?: Int32Array
   /** T */
   readonly perNodeMax: Float64Array
   readonly nodesMax: Float64Array

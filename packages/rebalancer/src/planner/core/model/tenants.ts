@@ -34,12 +34,13 @@ export const tenantAllows = (layout: Layout, row: number, node: number): boolean
   const tenant = tenants?.ofShard[Math.floor(row / copies)] ?? -1
   if (tenants === undefined || tenant < 0) return true
   const others = tenantCopies[tenant * nodes + node]! - (home[row] === node ? 1 : 0)
-  return (
-    tenants.suits[tenant * nodes + node] === 1 &&
-    others < tenants.perNodeMax[tenant]! &&
-    (tenants.nodesMax[tenant] === Infinity ||
-      nodesAhead(layout, tenant, { row, node, others }) < tenants.nodesMax[tenant]!)
-  )
+  if (tenants.suits[tenant * nodes + node] !== 1 || others >= tenants.perNodeMax[tenant]!) return false
+  if (tenants.nodesMax[tenant] === Infinity) return true
+  const target = tenants.gathersAt?.[tenant] ?? -1
+  if (target < 0) return nodesAhead(layout, tenant, { row, node, others }) < tenants.nodesMax[tenant]!
+  const from = home[row]!
+  const vacatesNode = tenantCopies[tenant * nodes + from] === 1 && layout.closing[from] === 0
+  return node === target && (others > 0 || from === node || (from >= 0 && vacatesNode))
 }
 
 /**
