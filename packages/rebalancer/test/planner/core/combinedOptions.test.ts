@@ -14,6 +14,8 @@ const clusterWith = (loads, node = (_index) => ({})) => ({
 const loadsIn = ({ nodes, shards }) =>
   nodes.map(({ id }) => shards.reduce((sum, { load, replicas }) => sum + (replicas[0] === id ? load[0] : 0), 0))
 
+const firstThreeNodes = ({ cluster }) => cluster.shards.slice(0, 3).map(({ replicas }) => replicas[0])
+
 const limit = () => ({ limit: [100] })
 
 const ones = (count) => Array.from({ length: count }, () => 1)
@@ -115,21 +117,20 @@ describe("a pin", () => {
 
 describe("a scattered tenant that stays on one node", () => {
   const tenants = [{ shards: [0, 1, 2], nodesMax: 1 }]
-  const nodesOf = ({ cluster }) => cluster.shards.slice(0, 3).map(({ replicas }) => replicas[0])
 
   it.each([
     ["limit", (index) => ({ limit: [index === 2 ? 200 : 100] })],
     ["fair share", (index) => ({ capacity: [index === 2 ? 10 : 1] })]
   ])("gathers on the node whose %s holds all of it, without spreading further on the way", (_, node) => {
     const cluster = clusterWith([[40, 40], [40], [40]], node)
-    assert.deepStrictEqual(nodesOf(followPlans({ ...cluster, tenants }, { maxMoves: 1 })), ["n2", "n2", "n2"])
+    assert.deepStrictEqual(firstThreeNodes(followPlans({ ...cluster, tenants }, { maxMoves: 1 })), ["n2", "n2", "n2"])
     assert.strictEqual(planShards(makeSnapshot({ ...cluster, tenants })).moves[0].shard, 2)
   })
 
   it("avoids a node that a penalty forbids for one of its shards", () => {
-    const penaltyOf = ({ to }) => (to === "n0" ? Infinity : 0)
+    const settings = { penaltyOf: ({ to }) => (to === "n0" ? Infinity : 0) }
     const cluster = { ...clusterWith([[1, 1], [1]]), tenants }
-    assert.deepStrictEqual(nodesOf(followPlans(cluster, { penaltyOf })), ["n1", "n1", "n1"])
+    assert.deepStrictEqual(firstThreeNodes(followPlans(cluster, settings)), ["n1", "n1", "n1"])
   })
 })
 
