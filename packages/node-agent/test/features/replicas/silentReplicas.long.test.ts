@@ -22,15 +22,16 @@ it.effect("a replica that hangs does not take its node's other replicas off the 
   }).pipe(quickly)
 )
 
-it.effect("the status says at once that a silent replica was stopped for its limit", () =>
+it.effect("the first status that shows a replica's silence says that it was stopped for its limit", () =>
   Effect.gen(function* () {
-    const { create, replicas, run, says, start, state } = yield* makeFleet("learner", { interval: "10s" })
+    const { create, replicas, says, start, state } = yield* makeFleet("learner", { interval: "10s" })
     state.damaged = []
     create("t1", three)
     yield* start(...three)
     yield* says("status", /1 group on 3 nodes; nothing is moving/)
     Object.assign(replicas[2], { isRunning: false, timesOut: true, isOverLimit: true, tenancy: { maxBytes: 2 ** 24 } })
     state.findings.t1 = { code: "member.silent", level: "problem", summary: "n3 is silent", members: ["n3"] }
-    assert.include(yield* run("status"), "--max-size SIZE")
+    // A status may reuse the reading of the last second.
+    assert.include(yield* says("status", /member\.silent/), "--max-size SIZE")
   }).pipe(quickly)
 )
