@@ -5,13 +5,15 @@ import { Duration, Effect, Schedule } from "effect"
 import { cpuMillisOf } from "../../failover/processCost.ts"
 import { overReplicaShare } from "../../harness/targets.ts"
 import type { Axis, AxisRun, Phase } from "../Axis.ts"
-import { type Agent, createStreams, metricOf, startAgents, until } from "./natsFleet.ts"
+import { type Agent, createStreams, metricOf, startAgents, stepDownSeconds, until } from "./natsFleet.ts"
 
 const requestsPerSecondMax = 10
-/** 30 s for 100 leaders. */
-const drainSecondsMax = (leaders: number): number => Math.max(30, 0.3 * leaders)
 
-const spreadSecondsMax = 300
+/** A drain may take 2.5 times as long as NATS alone needs for its handovers, or the default `evacuationInterval`. */
+const drainSecondsMax = (handoversSeconds: number): number => Math.max(30, 2.5 * handoversSeconds)
+
+/** Five times the default `persistence`. */
+const spreadSecondsMax = 5 * 60
 
 /** After its first pass, an agent still measures its links, and evaluates the groups that it leads again. */
 const settleTime = "20 seconds"
@@ -79,19 +81,19 @@ const awaitLeaders = Effect.fnUntraced(function* (
   }
 })
 
-const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent) {
+const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent, directSeconds: number) {
   const leaders = holds(
     yield* Effect.retry(
       Effect.tryPromise(() => first.post(path)),
       whileElecting
     )
   )
-  const secondsMax = drainSecondsMax(leaders)
+  const secondsMax = drainSecondsMax(leaders * directSeconds)
   const left = yield* awaitLeaders(first, (count) => count === 0, 2 * secondsMax)
   const phase = yield* costOf("drain", agents)
   return {
     ...phase,
-    note: `${leaders - left} of ${leaders} leaders`,
+    note: `${leaders - left} of ${leaders} leaders; NATS alone moves one in ${directSeconds.toFixed(2)} s`,
     missed: phase.seconds > secondsMax ? [`the target is ${secondsMax.toFixed(0)} s`] : []
   }
 })
@@ -112,6 +114,7 @@ const spread = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first:
 const start = Effect.fnUntraced(function* (size: number, locality: object) {
   const cluster = yield* startNatsCluster()
   yield* createStreams(cluster, size)
+  const directSeconds = yield* stepDownSeconds(cluster)
   const agents = yield* startAgents(cluster, locality)
   const first = yield* Effect.fromNullishOr(agents[0])
   // Loading the sources costs the same at every size.
@@ -119,7 +122,7 @@ const start = Effect.fnUntraced(function* (size: number, locality: object) {
   for (const agent of agents)
     yield* until(async () => ((await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"))
   yield* Effect.sleep(settleTime)
-  return { cluster, agents, first, phase: yield* costOf("start", agents) }
+  return { cluster, agents, first, directSeconds, phase: yield* costOf("start", agents) }
 })
 
 const runsOn =
@@ -130,8 +133,8 @@ export const natsSpread: Axis = {
   sizes: [300],
   runsOn,
   run: Effect.fnUntraced(function* ({ size }) {
-    const { agents, first } = yield* start(size, { mode: "act", maxDetour: "50ms" })
-    return [yield* drain(agents, first), yield* spread(agents, first, size)]
+    const { agents, directSeconds, first } = yield* start(size, { mode: "act", maxDetour: "50ms" })
+    return [yield* drain(agents, first, directSeconds), yield* spread(agents, first, size)]
   })
 }
 
@@ -140,12 +143,12 @@ export const nats: Axis = {
   sizes: [30, 300, 1000],
   runsOn,
   run: Effect.fnUntraced(function* (run) {
-    const { agents, cluster, first, phase } = yield* start(run.size, { mode: "act" })
+    const { agents, cluster, directSeconds, first, phase } = yield* start(run.size, { mode: "act" })
     const phases = [phase, yield* rest(agents, cluster, run)]
     yield* Effect.tryPromise(() => first.get("/v1/status"))
     phases.push(yield* costOf("status", agents))
     yield* Effect.tryPromise(() => first.get("/v1/groups"))
-    phases.push(yield* costOf("groups", agents), yield* drain(agents, first))
+    phases.push(yield* costOf("groups", agents), yield* drain(agents, first, directSeconds))
     agents[2]?.kill()
     yield* cluster.nodes[2]?.kill ?? Effect.void
     yield* until(async () => ((await metricOf(first, "store_groups_at_risk")) > run.size ? undefined : "not noticed"))

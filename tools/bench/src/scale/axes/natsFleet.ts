@@ -8,6 +8,7 @@ import { join } from "node:path"
 import { freePorts, httpAnswer, type NatsCluster, natsRequest, pollUntil } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
+import { median } from "../../harness/median.ts"
 import type { Cost } from "../costMeter.ts"
 
 /** Polls until the check returns undefined. */
@@ -29,6 +30,29 @@ export const createStreams = ({ nodes }: NatsCluster, count: number) =>
       }),
     { concurrency: 16, discard: true }
   )
+
+interface StreamInfo {
+  readonly cluster?: { readonly leader?: string }
+}
+
+/** How long NATS takes to give a stream another leader when it is asked directly: the median of nine. */
+export const stepDownSeconds = ({ nodes }: NatsCluster) =>
+  Effect.tryPromise(async () => {
+    const url = nodes[0]?.url ?? ""
+    const leader = async (timeoutMillis: number) =>
+      (await natsRequest<StreamInfo>(url, "$JS.API.STREAM.INFO.S0", { timeoutMillis })).cluster?.leader
+    const times: Array<number> = []
+    while (times.length < 9) {
+      const before = await leader(10_000)
+      const startMillis = performance.now()
+      await natsRequest(url, "$JS.API.STREAM.LEADER.STEPDOWN.S0")
+      // A request during the election gets no response, so a long timeout would be measured instead.
+      const check = async () => ([before, undefined].includes(await leader(25)) ? "no new leader" : undefined)
+      await pollUntil(check, { timeoutMillis: 30_000, intervalMillis: 5 })
+      times.push((performance.now() - startMillis) / 1000)
+    }
+    return median(times)
+  })
 
 /** Starts the agents, and waits until each one answers. They end with the scope. */
 export const startAgents = Effect.fnUntraced(function* (cluster: NatsCluster, locality: object) {
