@@ -4,6 +4,7 @@
  * - It is `Removed` or `Discarded`. The coordinator sends `Retire`, the first of the two orders that delete it
  *   (`mayDelete.ts`).
  * - Its id is deleted or voided. Its own node stops it without an order, as soon as any agent tells it so (`isFenced`).
+ *   That needs a host that can found groups, and an agent that accepts orders.
  * - A recovery has left it behind. The coordinator sends `Stop` (`isLeftBehind`).
  * - A recovery or restore needs it stopped while the new first replica is built. If that fails, it runs again
  *   (`mayResume`).
