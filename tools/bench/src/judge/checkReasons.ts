@@ -55,7 +55,9 @@ const checkRest = (cluster: Cluster, { hot, rest }: ExplainedPlan, demand: Deman
   }
   for (const [shard, { replicas }] of cluster.shards.entries()) {
     const faults = faultsOf(cluster, shard)
-    if (faults.includes("pin")) {
+    // A tenant cannot follow pins to more nodes than it may be on.
+    const pinsFit = new Set(tenantPins(cluster, shard)).size <= (tenantOf(cluster, shard)?.nodesMax ?? Infinity)
+    if (faults.includes("pin") && pinsFit) {
       const isPossible = repairsOff(cluster, shard, replicas[0]).some(({ to }) => to === pinOf(cluster, shard))
       demand(!isPossible, "a pin is not followed, although its node can take the shard")
     }

@@ -21,6 +21,17 @@ describe("the planner", () => {
       assert.notStrictEqual(judged, "nothing")
     }
   )
+
+  it.each([30977, 41101, 900173, 900562, 900631])(
+    "repairs around a tenant that cannot gather, with seed %i",
+    (seed) => {
+      assert.isEmpty(judge(planner, seed).findings)
+    }
+  )
+
+  it.each([1128, 1769, 4507, 4591])("lets a tenant enter a node only after it has left one, with seed %i", (seed) => {
+    assert.isEmpty(judge(planner, seed).findings)
+  })
 })
 
 describe("the judge", () => {

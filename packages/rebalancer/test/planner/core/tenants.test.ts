@@ -50,6 +50,16 @@ describe("a tenant", () => {
     assert.deepStrictEqual([home !== "a", others], [true, []])
   })
 
+  it("that cannot gather still leaves a node that is over its limit", () => {
+    const tenant = { shards: [0, 1, 2, 3], nodesMax: 1 }
+    const limited = { limit: [50] }
+    const { after } = planned({
+      ...clusterOf({ a: [20, 20, 20], b: [20] }, { a: limited, b: limited }),
+      tenants: [tenant]
+    })
+    assert.deepStrictEqual(loadsOf(after), [40, 40])
+  })
+
   it("that no node suits stays where it is, and is reported", () => {
     const tenant = { shards: [0], requires: ["gpu"] }
     const { plan } = planned({ ...clusterOf({ a: [10], b: [10] }), tenants: [tenant] })

@@ -165,16 +165,16 @@ export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =
  * a domain that spreads no worse.
  */
 export const mayHold = (layout: Layout, row: number, node: number): boolean =>
-  obeysRules(layout, row, node) && repairPenalty(layout, row, node) < Infinity
+  obeysRules(layout, row, node, true) && repairPenalty(layout, row, node) < Infinity
 
 const isAvoided = ({ copies, rules }: Layout, row: number, node: number): boolean =>
   rules.avoids !== undefined && rules.avoids(Math.floor(row / copies), node)
 
-const obeysRules = (layout: Layout, row: number, node: number): boolean => {
+const obeysRules = (layout: Layout, row: number, node: number, isRepair = false): boolean => {
   if (layout.open[node] === 0 || layout.home[row] === node || isAvoided(layout, row, node)) return false
   const { levels, limits } = layout.rules
   if (limits !== undefined && exceeds(layout, limits, row, node)) return false
-  if (!tenantAllows(layout, row, node)) return false
+  if (!tenantAllows(layout, row, node, isRepair)) return false
   if (layout.copies === 1) return true
   if (copyOn(layout, row, node) >= 0) return false
   for (const level of levels) if (!spreadsNoWorse(layout, level, row, node)) return false

@@ -27,20 +27,25 @@ export const makeTenants = ({ nodes, pins = [], shards, tenants = [] }: ClusterS
 const suits = ({ forbids = [], requires = [] }: Tenant, { attributes = [] }: SnapshotNode): boolean =>
   requires.every((name) => attributes.includes(name)) && !forbids.some((name) => attributes.includes(name))
 
-/** Whether the copy's tenant lets it be on the node, with all other copies where they are. */
-export const tenantAllows = (layout: Layout, row: number, node: number): boolean => {
+/**
+ * Whether the copy's tenant lets it be on the node, with all other copies where they are. A tenant on too many nodes
+ * allows only those where it gathers. Those may be full, so a repair may use any node that spreads it no further.
+ */
+export const tenantAllows = (layout: Layout, row: number, node: number, isRepair = false): boolean => {
   const { copies, home, nodes, rules, tenantCopies } = layout
   const { tenants } = rules
   const tenant = tenants?.ofShard[Math.floor(row / copies)] ?? -1
   if (tenants === undefined || tenant < 0) return true
-  const others = tenantCopies[tenant * nodes + node]! - (home[row] === node ? 1 : 0)
+  const from = home[row]!
+  const others = tenantCopies[tenant * nodes + node]! - (from === node ? 1 : 0)
   if (tenants.suits[tenant * nodes + node] !== 1 || others >= tenants.perNodeMax[tenant]!) return false
   if (tenants.nodesMax[tenant] === Infinity) return true
+  const vacatesNode = from >= 0 && tenantCopies[tenant * nodes + from] === 1 && layout.closing[from] === 0
+  const addsNoNode = others > 0 || from === node || vacatesNode
+  if (isRepair && addsNoNode) return true
   const target = tenants.gathersAt?.[tenant] ?? -1
   if (target < 0) return nodesAhead(layout, tenant, { row, node, others }) < tenants.nodesMax[tenant]!
-  const from = home[row]!
-  const vacatesNode = tenantCopies[tenant * nodes + from] === 1 && layout.closing[from] === 0
-  return node === target && (others > 0 || from === node || (from >= 0 && vacatesNode))
+  return node === target && addsNoNode
 }
 
 /**

@@ -259,7 +259,10 @@ const obeyTenants = (search: Search, move: Move): void => {
   const { home, rules } = layout
   if (rules.tenants === undefined) return
   search.effort -= home.length
-  for (let row = 0; row < home.length; row++) if (home[row]! >= 0 && !tenantAllows(layout, row, home[row]!)) move(row)
+  for (let row = 0; row < home.length; row++) {
+    if (home[row]! < 0 || tenantAllows(layout, row, home[row]!)) continue
+    move(row, (node) => copyOn(layout, row, node) < 0 && tenantAllows(layout, row, node))
+  }
 }
 
 /** Moves copies out of domains that hold more of a shard than they should. */

@@ -9,7 +9,9 @@ import type { NetMoves } from "./netMoves.ts"
 export interface Rehearsal {
   /** Whether the move is allowed after those that were made. */
   readonly allows: (index: number, isRepair: boolean) => boolean
-  readonly make: (index: number) => void
+  /** The first wave in which the move may run, for its tenant's `nodesMax`. */
+  readonly firstWave: (index: number) => number
+  readonly make: (index: number, wave: number) => void
 }
 
 /** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
@@ -25,8 +27,39 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
     rules: { ...rules, limits: undefined }
   }
   const rowOf = (index: number): number => layout.home.indexOf(moves.from[index]!, moves.shard[index]! * copies)
+  const entries = makeEntries(layout, moves)
   return {
     allows: (index, isRepair) => mayStep(layout, rowOf(index), moves.to[index]!, isRepair),
-    make: (index) => takeStep(layout, rowOf(index), moves.to[index]!)
+    firstWave: entries.firstWave,
+    make: (index, wave) => {
+      entries.take(index, wave)
+      takeStep(layout, rowOf(index), moves.to[index]!)
+    }
+  }
+}
+
+/** A tenant with a `nodesMax` enters another node only after its earlier moves, which may have vacated one for it. */
+const makeEntries = ({ closing, nodes, rules: { tenants }, tenantCopies }: Layout, moves: NetMoves) => {
+  /** By tenant: the wave after the last one in which a copy leaves a node that counts. */
+  const left = new Map<number, number>()
+  /** By tenant and node: the wave in which the first copy arrives. */
+  const entered = new Map<number, number>()
+  const tenantOf = (index: number): number => {
+    const tenant = tenants?.ofShard[moves.shard[index]!] ?? -1
+    return tenant >= 0 && tenants!.nodesMax[tenant]! < Infinity && moves.isHandOver[index] === 0 ? tenant : -1
+  }
+  return {
+    firstWave: (index: number): number => {
+      const tenant = tenantOf(index)
+      const key = tenant * nodes + moves.to[index]!
+      return tenant < 0 ? 0 : ((tenantCopies[key] === 0 ? left.get(tenant) : entered.get(key)) ?? 0)
+    },
+    take: (index: number, wave: number): void => {
+      const tenant = tenantOf(index)
+      const key = tenant * nodes + moves.to[index]!
+      if (tenant < 0) return
+      if (tenantCopies[key] === 0) entered.set(key, wave)
+      if (closing[moves.from[index]!] === 0) left.set(tenant, Math.max(wave + 1, left.get(tenant) ?? 0))
+    }
   }
 }

@@ -138,10 +138,11 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
       refused.add(index)
       return false
     }
-    if (helps(index)) wave[index] = waveOf(index, refused.has(index) ? Math.max(earliest, lastWave + 1) : earliest)
+    const allowedFrom = refused.has(index) ? lastWave + 1 : (rehearsal?.firstWave(index) ?? 0)
+    if (helps(index)) wave[index] = waveOf(index, Math.max(earliest, allowedFrom))
     if (wave[index]! < 0) return false
     lastWave = Math.max(lastWave, wave[index]!)
-    rehearsal?.make(index)
+    rehearsal?.make(index, wave[index]!)
     filled[index * 4] = fullnessAt(made, from)
     filled[index * 4 + 2] = fullness(made, to)
     carryOut(made, moves, index)
