@@ -7,10 +7,16 @@ import { copiesOf, handsOver } from "./pending.ts"
 import type { ShardDrop } from "./plan.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 
+interface RunningMove extends Readonly<Record<"from" | "shard" | "to", number>> {
+  readonly isHandOver: boolean
+  /** With a surplus copy, a leader's handover looks like its move after the new copy has appeared. */
+  readonly mayBeHandOver: boolean
+}
+
 export interface Unsettled {
   readonly shards: ReadonlySet<number>
   /** The pending moves, with nodes by index; -1 for none. */
-  readonly running: ReadonlyArray<Readonly<{ shard: number; from: number; to: number; isHandOver: boolean }>>
+  readonly running: ReadonlyArray<RunningMove>
   /** N: 1 for a node that is dead or removed. It sends no data, so its moves do not wait for each other. */
   readonly gone: Uint8Array
   /** N x D: the limits, less the room that is kept. Undefined without limits. */
@@ -30,12 +36,12 @@ export const findUnsettled = (
   const { limits } = layout.rules
   const indexes = new Map<string | undefined, number>(nodes.map(({ id }, index) => [id, index]))
   return {
-    running: pending.map(({ from, shard, to }) => ({
-      shard,
-      from: indexes.get(from) ?? -1,
-      to: indexes.get(to) ?? -1,
-      isHandOver: handsOver(shards, shard, [indexes.get(from) ?? -1, indexes.get(to) ?? -1])
-    })),
+    running: pending.map(({ shard, ...ends }) => {
+      const [from, to] = [indexes.get(ends.from) ?? -1, indexes.get(ends.to) ?? -1]
+      const copies = copiesOf(shards, shards.replicas, shard)
+      const isHandOver = handsOver(shards, shard, [from, to])
+      return { shard, from, to, isHandOver, mayBeHandOver: to >= 0 && copies[0] === from && copies.includes(to) }
+    }),
     gone: Uint8Array.from(nodes, ({ condition }) => Number(condition === "dead" || condition === "removed")),
     shards: new Set([...pending.map(({ shard }) => shard), ...leaderless]),
     limits: limits && withRoomKept(limits.slice(), snapshot, layout, leaderless)

@@ -35,10 +35,12 @@ export const makeWaves = (
   const room = limits && makeRoom(layout, moves, limits)
   const seats = makeSeats(layout, moves, running)
   const sends = (node: number): boolean => node >= 0 && gone?.[node] !== 1
-  for (const { from, isHandOver, to } of running) {
-    const { arrivals, departures } = isHandOver ? ofHandovers : ofCopies
-    if (sends(from)) departures.take(from, 0)
-    if (to >= 0) arrivals.take(to, 0)
+  for (const { from, isHandOver, mayBeHandOver, to } of running) {
+    const kinds = isHandOver ? [ofHandovers] : mayBeHandOver ? [ofHandovers, ofCopies] : [ofCopies]
+    for (const { arrivals, departures } of kinds) {
+      if (sends(from)) departures.take(from, 0)
+      if (to >= 0) arrivals.take(to, 0)
+    }
   }
   let inFirstWave = running.length
 
