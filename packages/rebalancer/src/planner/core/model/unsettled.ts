@@ -37,7 +37,8 @@ export const findUnsettled = (
   const indexes = new Map<string | undefined, number>(nodes.map(({ id }, index) => [id, index]))
   return {
     running: pending.map(({ shard, ...ends }) => {
-      const [from, to] = [indexes.get(ends.from) ?? -1, indexes.get(ends.to) ?? -1]
+      const from = indexes.get(ends.from) ?? -1
+      const to = indexes.get(ends.to) ?? -1
       const copies = copiesOf(shards, shards.replicas, shard)
       const isHandOver = handsOver(shards, shard, [from, to])
       return { shard, from, to, isHandOver, mayBeHandOver: to >= 0 && copies[0] === from && copies.includes(to) }
