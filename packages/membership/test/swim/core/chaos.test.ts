@@ -73,7 +73,8 @@ const act = (world: SwimWorld, random: () => number, generations: Map<string, nu
 }
 
 describe("a story of faults", () => {
-  it.each(Array.from({ length: 8 }, () => Math.floor(Math.random() * 2 ** 32)))(
+  // In the first story, a node leaves without telling the last member.
+  it.each([2267404400, ...Array.from({ length: 8 }, () => Math.floor(Math.random() * 2 ** 32))])(
     "ends in agreement (seed %i)",
     (seed) => {
       const random = randomFrom(seed ^ 0x5bd1e995)

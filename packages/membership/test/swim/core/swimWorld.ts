@@ -320,7 +320,8 @@ export class SwimWorld {
   ): void {
     this.#later(this.#delay() * 3, () => {
       const to = this.#reaches(from, address)
-      if (to === undefined) {
+      // As in `inboundStreams.ts`, a node that is gone answers no ping.
+      if (to === undefined || ["left", "superseded"].includes(this.state(to).phase)) {
         this.#later(timeoutMillis, () => this.tell(from, { _tag: "StreamPinged", seq, answer: "silence" }))
       } else {
         const answer = isMe(this.state(to), target) ? "ack" : "not_me"
