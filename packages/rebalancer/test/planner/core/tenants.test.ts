@@ -60,6 +60,29 @@ describe("a tenant", () => {
     assert.deepStrictEqual(loadsOf(after), [40, 40])
   })
 
+  it("that cannot gather still leaves a node that drains", () => {
+    const tenant = { shards: [0, 1, 2, 3], nodesMax: 1 }
+    const limited = { limit: [50] }
+    const { after } = planned({
+      ...clusterOf({ a: [20, 20], b: [20], c: [20] }, { a: { condition: "draining" }, b: limited, c: limited }),
+      tenants: [tenant]
+    })
+    assert.deepStrictEqual(loadsOf(after), [0, 40, 40])
+  })
+
+  it("enters another node only after a move in progress has vacated one", () => {
+    const { moves } = planUnlimited({
+      ...clusterOf({ a: [10], b: [10], c: [] }, { a: { attributes: ["slow"] } }),
+      tenants: [{ shards: [0, 1], nodesMax: 2, forbids: ["slow"] }],
+      pending: [{ shard: 0, from: "a", to: "b" }],
+      pins: [{ shard: 1, node: "c" }]
+    })
+    assert.deepStrictEqual(
+      moves.map(({ shard, to, wave }) => ({ shard, to, wave })),
+      [{ shard: 1, to: "c", wave: 1 }]
+    )
+  })
+
   it("that no node suits stays where it is, and is reported", () => {
     const tenant = { shards: [0], requires: ["gpu"] }
     const { plan } = planned({ ...clusterOf({ a: [10], b: [10] }), tenants: [tenant] })

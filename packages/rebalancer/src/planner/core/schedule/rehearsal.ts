@@ -4,6 +4,7 @@
  */
 import { type Layout, standingOf, takeStep } from "../model/layout.ts"
 import { mayStep } from "../model/rules.ts"
+import type { Unsettled } from "../model/unsettled.ts"
 import type { NetMoves } from "./netMoves.ts"
 
 export interface Rehearsal {
@@ -15,7 +16,11 @@ export interface Rehearsal {
 }
 
 /** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
-export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | undefined => {
+export const makeRehearsal = (
+  before: Layout,
+  moves: NetMoves,
+  running: Unsettled["running"]
+): Rehearsal | undefined => {
   const { copies, guests, rules } = before
   if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined) return undefined
   const layout: Layout = {
@@ -27,7 +32,7 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
     rules: { ...rules, limits: undefined }
   }
   const rowOf = (index: number): number => layout.home.indexOf(moves.from[index]!, moves.shard[index]! * copies)
-  const entries = makeEntries(layout, moves)
+  const entries = makeEntries(layout, moves, running)
   return {
     allows: (index, isRepair) => mayStep(layout, rowOf(index), moves.to[index]!, isRepair),
     firstWave: entries.firstWave,
@@ -39,11 +44,19 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
 }
 
 /** A tenant with a `nodesMax` enters another node only after its earlier moves, which may have vacated one for it. */
-const makeEntries = ({ closing, nodes, rules: { tenants }, tenantCopies }: Layout, moves: NetMoves) => {
+const makeEntries = (
+  { closing, nodes, rules: { tenants }, tenantCopies }: Layout,
+  moves: NetMoves,
+  running: Unsettled["running"]
+) => {
   /** By tenant: the wave after the last one in which a copy leaves a node that counts. */
   const left = new Map<number, number>()
   /** By tenant and node: the wave in which the first copy arrives. */
   const entered = new Map<number, number>()
+  for (const { from, shard } of running) {
+    const tenant = tenants?.ofShard[shard] ?? -1
+    if (tenant >= 0 && closing[from] === 0 && tenantCopies[tenant * nodes + from] === 0) left.set(tenant, 1)
+  }
   const tenantOf = (index: number): number => {
     const tenant = tenants?.ofShard[moves.shard[index]!] ?? -1
     return tenant >= 0 && tenants!.nodesMax[tenant]! < Infinity && moves.isHandOver[index] === 0 ? tenant : -1

@@ -112,14 +112,15 @@ export const schedule = (
 const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowance: Allowance) => {
   const { firstWaveMax = Infinity, isRepair, isWorthIt, movesPerNode, unsettled } = allowance
   const { fullness: filled, moves, wave } = made
+  const running = unsettled?.running ?? []
   const waveOf = makeWaves(before, moves, {
     movesPerNode,
     firstWaveMax,
-    running: unsettled?.running ?? [],
+    running,
     gone: unsettled?.gone,
     limits: unsettled?.limits ?? before.rules.limits
   })
-  const rehearsal = allowance.before && makeRehearsal(allowance.before, moves)
+  const rehearsal = allowance.before && makeRehearsal(allowance.before, moves, running)
   /** A move that a rule has refused must wait for the moves that have made it possible. */
   const refused = new Set<number>()
   let lastWave = -1
