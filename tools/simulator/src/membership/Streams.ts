@@ -52,6 +52,9 @@ export class Streams {
       open: (to) => {
         const { state } = to.member
         if (state === undefined) return
+        // As in `inboundStreams.ts`, a node that is gone answers no ping.
+        if (state.phase === "left" || state.phase === "superseded")
+          return this.#travel(to, from, () => answer("silence"))
         const isTarget = isMe(state, target)
         this.#travel(to, from, () => answer(isTarget ? "ack" : "not_me"))
       },
