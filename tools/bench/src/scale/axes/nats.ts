@@ -1,4 +1,5 @@
 /** Agents beside NATS servers with many idle streams. */
+import { LocalityOptions } from "@coterie/locality"
 import { type NatsCluster, startNatsCluster } from "@coterie/tools-engines"
 import { Duration, Effect, Schedule } from "effect"
 
@@ -9,11 +10,14 @@ import { type Agent, createStreams, metricOf, startAgents, stepDownSeconds, unti
 
 const requestsPerSecondMax = 10
 
-/** A drain may take 2.5 times as long as NATS alone needs for its handovers, or the default `evacuationInterval`. */
-const drainSecondsMax = (handoversSeconds: number): number => Math.max(30, 2.5 * handoversSeconds)
+/** The agents run with these defaults. */
+const { evacuationInterval, persistence } = LocalityOptions.make({})
 
-/** Five times the default `persistence`. */
-const spreadSecondsMax = 5 * 60
+/** A drain may take 2.5 times as long as NATS alone needs for its handovers, or one `evacuationInterval`. */
+const drainSecondsMax = (handoversSeconds: number): number =>
+  Math.max(Duration.toSeconds(evacuationInterval), 2.5 * handoversSeconds)
+
+const spreadSecondsMax = 5 * Duration.toSeconds(persistence)
 
 /** After its first pass, an agent still measures its links, and evaluates the groups that it leads again. */
 const settleTime = "20 seconds"
