@@ -84,10 +84,16 @@ export const suits = (cluster: Cluster, shard: number, { attributes = [] }: Snap
   return requires.every((one) => attributes.includes(one)) && !forbids.some((one) => attributes.includes(one))
 }
 
-/** By how many replicas and nodes the shard's tenant exceeds `perNodeMax` and `nodesMax`. */
-export const tenantExcess = (cluster: Cluster, shard: number): number => {
+/** By how many replicas and nodes the shard's tenant exceeds `perNodeMax` and `nodesMax`, on the nodes that count. */
+export const tenantExcess = (
+  cluster: Cluster,
+  shard: number,
+  isCounted: (node: SnapshotNode) => boolean = () => true
+): number => {
   const { nodesMax = Infinity, perNodeMax = Infinity, shards = [] } = tenantOf(cluster, shard) ?? {}
-  const ids = shards.flatMap((one) => at(cluster.shards, one).replicas).filter((id) => !isLeaving(nodeOf(cluster, id)))
+  const ids = shards
+    .flatMap((one) => at(cluster.shards, one).replicas)
+    .filter((id) => !isLeaving(nodeOf(cluster, id)) && isCounted(nodeOf(cluster, id)))
   const counts = Array.from(Map.groupBy(ids, (id) => id).values(), ({ length }) => length)
   return Math.max(0, counts.length - nodesMax) + sum(counts.map((count) => Math.max(0, count - perNodeMax)))
 }
@@ -146,6 +152,16 @@ export const brokenRules = (cluster: Cluster): ReadonlyArray<string> => [
   ...(cluster.nodes.some(({ id }) => isOverLimit(cluster, id)) ? ["limit"] : [])
 ]
 
+/** A tenant may be on more nodes while it follows a pin, or leaves a node that does not suit it. */
+export const exceedsTenantLimit = (cluster: Cluster, step: Step & { readonly to: string }): boolean => {
+  const { shard, to } = step
+  const allowed = tenantPins(cluster, shard).includes(to) ? 1 : 0
+  return [undefined, (node: SnapshotNode) => suits(cluster, shard, node)].every(
+    (isCounted) =>
+      tenantExcess(after(cluster, step), shard, isCounted) > tenantExcess(cluster, shard, isCounted) + allowed
+  )
+}
+
 /** Why the manual forbids this move, handover or addition. Undefined if it does not. */
 export const objectionTo = (cluster: Cluster, step: Step & { readonly to: string }, isForBalance: boolean) => {
   const { shard, to } = step
@@ -153,7 +169,6 @@ export const objectionTo = (cluster: Cluster, step: Step & { readonly to: string
   const isCopy = !at(cluster.shards, shard).replicas.includes(to)
   const pin = pinOf(cluster, shard)
   const isAtPin = pin !== undefined && pin === at(cluster.shards, shard).replicas[0]
-  const followsPin = tenantPins(cluster, shard).includes(to)
   const domainsIn = ({ shards }: Cluster, level: Level) => spreadOf(level, at(shards, shard)).filter(Boolean).length
   const objections = {
     "its target is not active": nodeOf(cluster, to).condition !== "active",
@@ -161,7 +176,7 @@ export const objectionTo = (cluster: Cluster, step: Step & { readonly to: string
       limit.some((most, d) => loadOn(next, id, d) > Math.max(most, loadOn(cluster, id, d)))
     ),
     "its target does not suit the tenant": isCopy && !suits(cluster, shard, nodeOf(cluster, to)),
-    "it exceeds a limit of the tenant": tenantExcess(next, shard) > tenantExcess(cluster, shard) + (followsPin ? 1 : 0),
+    "it exceeds a limit of the tenant": exceedsTenantLimit(cluster, step),
     "it crowds a failure domain": crowdingOf(next, shard).some(
       (count, level) => count > at(crowdingOf(cluster, shard), level)
     ),

@@ -9,6 +9,7 @@ import {
   type Cluster,
   costOn,
   crowdingOf,
+  exceedsTenantLimit,
   fairShare,
   faultsOf,
   fullness,
@@ -46,7 +47,8 @@ export const checkSteps = (start: Cluster, plan: ExplainedPlan, limits: Limits, 
     for (const move of wave) {
       checkMove(cluster, move, demand)
       // Which replica takes over from a dropped leader is left open, so the plan may have counted on other loads.
-      if (drops.length === 0) demand(isTrueCause(trimmed, cluster, move), `a move has the false cause ${move.cause}`)
+      if (drops.length === 0)
+        demand(isTrueCause(trimmed, cluster, move, moves), `a move has the false cause ${move.cause}`)
       cluster = after(cluster, move)
     }
   }
@@ -68,6 +70,10 @@ const checkDrop = (cluster: Cluster, { node, shard }: ShardDrop, demand: Demand)
 
 const checkWave = (cluster: Cluster, moves: ReadonlyArray<PlannedShardMove>, limits: Limits, demand: Demand): void => {
   demand(new Set(moves.map(({ shard }) => shard)).size === moves.length, "a shard moves twice in a wave")
+  demand(
+    !moves.some((move) => exceedsTenantLimit(cluster, move)),
+    "a tenant exceeds a limit if only one move of a wave succeeds"
+  )
   const done = moves.reduce(after, cluster)
   for (const { condition, id, limit = [] } of cluster.nodes) {
     // Handovers have turns of their own, and a node that is gone sends nothing.
@@ -98,10 +104,16 @@ const checkMove = (cluster: Cluster, move: PlannedShardMove, demand: Demand): vo
 }
 
 /** The cause must have held before the plan, or hold at the move's turn. */
-const isTrueCause = (start: Cluster, now: Cluster, { cause, from, shard }: PlannedShardMove): boolean =>
+const isTrueCause = (
+  start: Cluster,
+  now: Cluster,
+  { cause, from, shard }: PlannedShardMove,
+  all: ReadonlyArray<PlannedShardMove>
+): boolean =>
   [start, now].some((cluster) => {
     if (from === undefined) return cause === "orphaned"
-    if (cause === "pinned") return pinOf(cluster, shard) !== undefined
+    // The pin may need another move of the shard too.
+    if (cause === "pinned") return all.some((move) => move.shard === shard && move.to === pinOf(cluster, shard))
     if (cause === "tenant") return faultsOf(cluster, shard).includes("tenant") || tenantPins(cluster, shard).length > 0
     if (cause === "domain") return sum(crowdingOf(cluster, shard)) > 0
     if (cause === "limit") return isOverLimit(cluster, from)

@@ -83,6 +83,42 @@ describe("a tenant", () => {
     )
   })
 
+  it("follows its first shard to a new node only after that one has vacated the old node", () => {
+    const { moves } = planUnlimited({
+      ...clusterOf({ a: [30], b: [10], c: [] }, { a: { limit: [20] }, b: { condition: "draining" } }),
+      tenants: [{ shards: [0, 1], nodesMax: 1 }]
+    })
+    assert.deepStrictEqual(
+      moves.map(({ from, to, wave }) => ({ from, to, wave })),
+      [
+        { from: "a", to: "c", wave: 0 },
+        { from: "b", to: "c", wave: 1 }
+      ]
+    )
+  })
+
+  it("that must stay together leaves a node that it forbids", () => {
+    const tenant = { shards: [0, 1, 2], nodesMax: 1, forbids: ["us"] }
+    const { after } = planned({
+      ...clusterOf({ a: times(3, 10), b: [], c: [] }, { a: { attributes: ["us"] } }),
+      tenants: [tenant]
+    })
+    const [home, ...others] = new Set(homesOf(after, tenant))
+    assert.deepStrictEqual([home !== "a", others], [true, []])
+  })
+
+  it("that takes a shard from its pin is the cause of that move", () => {
+    const { moves } = planUnlimited({
+      ...clusterOf({ a: [10], b: [] }, { a: { attributes: ["us"] } }),
+      tenants: [{ shards: [0], forbids: ["us"] }],
+      pins: [{ shard: 0, node: "a" }]
+    })
+    assert.deepStrictEqual(
+      moves.map(({ cause, to }) => ({ cause, to })),
+      [{ cause: "tenant", to: "b" }]
+    )
+  })
+
   it("that no node suits stays where it is, and is reported", () => {
     const tenant = { shards: [0], requires: ["gpu"] }
     const { plan } = planned({ ...clusterOf({ a: [10], b: [10] }), tenants: [tenant] })

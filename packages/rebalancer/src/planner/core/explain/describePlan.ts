@@ -59,7 +59,7 @@ const writeMoves = (
       kind: isHandOver[index] === 1 ? "leader" : "replica",
       from: nodes[from[index]!]?.id,
       to: nodes[to[index]!]!.id,
-      cause: causeOf(shard[index]!, from[index]!),
+      cause: causeOf(shard[index]!, from[index]!, to[index]),
       wave: wave[index]!,
       source: from[index]! < 0 ? undefined : source,
       target: { before: fullness[index * 4 + 2]!, after: fullness[index * 4 + 3]! }

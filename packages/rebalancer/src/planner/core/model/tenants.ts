@@ -50,7 +50,7 @@ export const tenantAllows = (layout: Layout, row: number, node: number, isRepair
 
 /**
  * Nodes that hold more of the tenant's other copies than this one. A tenant on too many nodes gathers at its pins, and
- * then where most of it is.
+ * then where most of it is. A node that it must leave does not count.
  */
 const nodesAhead = (
   { closing, home, nodes, rules, tenantCopies }: Layout,
@@ -60,7 +60,7 @@ const nodesAhead = (
   const pinned = (one: number): number => rules.tenants!.isPinned?.[tenant * nodes + one] ?? 0
   let ahead = 0
   for (let rival = 0; rival < nodes; rival++) {
-    if (rival === node || closing[rival] === 1) continue
+    if (rival === node || closing[rival] === 1 || rules.tenants!.suits[tenant * nodes + rival] === 0) continue
     const there = tenantCopies[tenant * nodes + rival]! - (home[row] === rival ? 1 : 0)
     const hasMore = there > others || (there === others && there > 0 && rival < node)
     if (pinned(rival) === pinned(node) ? hasMore : pinned(rival) === 1) ahead++

@@ -40,7 +40,7 @@ export interface SearchOutcome extends Pick<Allowance, "hasRuns" | "sequence"> {
 /** The moves of one plan. */
 interface Draft {
   readonly scheduled: Schedule
-  readonly causeOf: (shard: number, from: number) => MoveCause
+  readonly causeOf: (shard: number, from: number, to?: number) => MoveCause
 }
 
 /** What a plan does, and what it leaves. */
@@ -111,15 +111,15 @@ export const draftOf = (
 /** Returns why a shard moves off a node. */
 const causesIn =
   ({ before: { dimensions, load, rules }, snapshot }: Drafted, mended: Mended) =>
-  (shard: number, from: number): MoveCause => {
+  (shard: number, from: number, to?: number): MoveCause => {
     if (from < 0) return "orphaned"
     const { condition, limit } = snapshot.nodes[from]!
     if (condition === "dead" || condition === "removed" || condition === "draining") return condition
     const cause = mended.get(shard)
     // Another copy of the same shard may move for balance, or for its pin.
     if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true) return cause
-    if (rules.pins.has(shard)) return "pinned"
-    return cause === undefined || cause === "limit" ? "balance" : cause
+    if (cause === undefined || cause === "limit") return rules.pins.has(shard) ? "pinned" : "balance"
+    return to !== undefined && rules.pins.get(shard) === to ? "pinned" : cause
   }
 
 /** Whether the moves give a copy a home that it needs, take load from above a limit, or improve the balance. */

@@ -51,11 +51,13 @@ const makeEntries = (
 ) => {
   /** By tenant: the wave after the last one in which a copy leaves a node that counts. */
   const left = new Map<number, number>()
-  /** By tenant and node: the wave in which the first copy arrives. */
+  /** By tenant and node: the wave in which the first copy arrives, or the next one if that copy vacates a node for it. */
   const entered = new Map<number, number>()
-  for (const { from, shard } of running) {
+  for (const { from, shard, to } of running) {
     const tenant = tenants?.ofShard[shard] ?? -1
-    if (tenant >= 0 && closing[from] === 0 && tenantCopies[tenant * nodes + from] === 0) left.set(tenant, 1)
+    if (tenant < 0 || to < 0 || closing[from] !== 0 || tenantCopies[tenant * nodes + from] !== 0) continue
+    left.set(tenant, 1)
+    entered.set(tenant * nodes + to, 1)
   }
   const tenantOf = (index: number): number => {
     const tenant = tenants?.ofShard[moves.shard[index]!] ?? -1
@@ -71,8 +73,10 @@ const makeEntries = (
       const tenant = tenantOf(index)
       const key = tenant * nodes + moves.to[index]!
       if (tenant < 0) return
-      if (tenantCopies[key] === 0) entered.set(key, wave)
-      if (closing[moves.from[index]!] === 0) left.set(tenant, Math.max(wave + 1, left.get(tenant) ?? 0))
+      const from = moves.from[index]!
+      const vacates = closing[from] === 0 && tenantCopies[tenant * nodes + from] === 1
+      if (tenantCopies[key] === 0) entered.set(key, vacates ? wave + 1 : wave)
+      if (closing[from] === 0) left.set(tenant, Math.max(wave + 1, left.get(tenant) ?? 0))
     }
   }
 }
