@@ -26,8 +26,8 @@ export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 
 /**
- * Runs `work` while this process leads. When `work` returns, leadership is handed over and the promise resolves with
- * its result.
+ * Runs `work` while this process leads, and again after each lost leadership. When `work` returns, leadership is handed
+ * over and the promise resolves with its result.
  *
  * - If leadership is lost, `signal` is aborted and the result of `work` is ignored. Once `work` has ended, this process
  *   campaigns again, and `work` restarts with a new token. Until then, other processes lead.

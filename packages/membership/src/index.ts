@@ -70,6 +70,7 @@ export {
   type SwimHeartbeatsOptionsInput
 } from "./heartbeat/SwimHeartbeats.ts"
 export { SwimMembership } from "./SwimMembership.ts"
+/** Timing and limits of one SWIM node, with all durations in milliseconds. */
 export type { SwimOptions as SwimSettings } from "./swim/core/options.ts"
 export { SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./swim/SwimOptions.ts"
 export {

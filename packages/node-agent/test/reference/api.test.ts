@@ -119,6 +119,20 @@ it.each(folders)("the API reference of %s says what the doc comments say", async
   ).toMatchFileSnapshot(page)
 })
 
+it.each(folders)(
+  "each path of %s exports at run time what the reference lists, except for types",
+  async (folder) => {
+    const entries = apiEntries(folder)
+    for (const path of new Set(entries.flatMap(({ paths }) => paths))) {
+      const listed = entries
+        .filter(({ kind, paths }) => kind !== "type" && paths.includes(path))
+        .map(({ name }) => name)
+      expect({ path, names: Object.keys(await import(path)).toSorted() }).toEqual({ path, names: listed.toSorted() })
+    }
+  },
+  120_000
+)
+
 it("the index names the tested version of Effect, and the parts in use that are not stable", async () => {
   const items = folders.map((folder) => {
     const byStability = Map.groupBy(unstableUsesOf(folder), ({ stability }) => stability)

@@ -47,8 +47,10 @@ const kindOf = (declared: Declared): string => {
   if (node.id.typeAnnotation && textOf({ ...declared, node: node.id.typeAnnotation }).startsWith(": Layer."))
     return "layer"
   if (node.type === "VariableDeclarator") return kindOfValue({ ...declared, node: node.init }) ?? "constant"
-  if (node.type === "ClassDeclaration")
-    return (node.superClass && kindOfValue({ ...declared, node: node.superClass })) ?? "class"
+  if (node.type === "ClassDeclaration") {
+    const hasLayer = node.body.body.some((member) => member.static === true && member.key?.name === "layer")
+    return (node.superClass && kindOfValue({ ...declared, node: node.superClass })) ?? (hasLayer ? "service" : "class")
+  }
   return node.type.includes("Function") ? "function" : "type"
 }
 
@@ -63,15 +65,18 @@ export const summaryOf = (comment: string): string => {
   return end === undefined ? text : text.slice(0, end.index + 1)
 }
 
-const entryOf = ({ declarations, name, notes }: Exported, path: string): ApiEntry => {
+const entryOf = ({ declarations, isTypeOnly, name, notes }: Exported, path: string): ApiEntry => {
   const main = declarations.find((one) => kindOf(one) !== "type") ?? declarations[0]
   const comments = [main, ...declarations].map(({ comment }) => comment)
   const summary = comments.map(summaryOf).find((text) => text !== "") ?? ""
   return {
     name,
     paths: [path],
-    kind: kindOf(main),
-    summary: main.name === name ? summary : `Another name of \`${main.name}\`. ${summary}`,
+    kind: isTypeOnly === true ? "type" : kindOf(main),
+    summary:
+      main.name === name
+        ? summary
+        : (notes.map(summaryOf).find(Boolean) ?? `Another name of \`${main.name}\`. ${summary}`),
     deprecation: [...notes, main.comment].map((text) => /@deprecated (.*?)(?: @alias)?$/.exec(text)?.[1]).find(Boolean),
     file: main.source.url.href.slice(packages.href.length)
   }
@@ -85,7 +90,9 @@ export const apiEntries = (folder: string): ReadonlyArray<ApiEntry> => {
     .flatMap(([path, target]) =>
       exportsOf(`${folder}/${target["@coterie/source"]}`).map((one) => entryOf(one, packageName + path.slice(1)))
     )
-  return Array.from(Map.groupBy(entries, ({ deprecation, file, name }) => `${name} ${file} ${deprecation}`).values())
+  return Array.from(
+    Map.groupBy(entries, ({ deprecation, file, kind, name }) => `${name} ${kind} ${file} ${deprecation}`).values()
+  )
     .map((same) => Object.assign(same[0], { paths: same.flatMap(({ paths }) => paths) }))
     .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
 }

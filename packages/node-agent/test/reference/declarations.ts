@@ -150,6 +150,8 @@ export interface Exported {
   /** The comments on the re-exports that lead to it, such as a deprecation. */
   readonly notes: ReadonlyArray<string>
   readonly declarations: ReadonlyArray<Declared>
+  /** Whether a re-export on the way passes on only its type. */
+  readonly isTypeOnly?: boolean
 }
 
 const declarationsIn = (source: Source, statement: Source["statements"][number]): ReadonlyArray<Declared> => {
@@ -170,9 +172,16 @@ const exportsIn = (source: Source, wanted?: string): ReadonlyArray<Exported> => 
     statement.specifiers
       .filter(({ exported }) => isWanted(exported.name))
       .map((specifier) => {
-        const { declarations, notes } = originOf(source, statement, specifier.local.name)
+        const origin = originOf(source, statement, specifier.local.name)
         const own = [specifier, statement].map((node) => commentAbove(source, node))
-        return { name: specifier.exported.name, notes: [...own, ...notes], declarations }
+        const isTypeOnly =
+          origin.isTypeOnly === true || [specifier, statement].some((node) => node.exportKind === "type")
+        return {
+          name: specifier.exported.name,
+          notes: [...own, ...origin.notes],
+          declarations: origin.declarations,
+          isTypeOnly
+        }
       })
   )
   const byName = Map.groupBy(declared, ({ name }) => name)

@@ -82,7 +82,7 @@ export const writeReplay = ({ shards, ...snapshot }: ClusterSnapshot): string =>
     }
   })
 
-/** Reads a snapshot back. Fails with `SnapshotInvalid`, which says where the text is wrong. */
+/** Returns an effect that reads a snapshot back, or fails with `SnapshotInvalid`, which says where the text is wrong. */
 export const readReplay = Effect.fn("readReplay")(function* (text: string) {
   const {
     coterieSnapshot: _version,

@@ -111,7 +111,7 @@ export interface ClusterSnapshot {
   readonly nodes: ReadonlyArray<SnapshotNode>
   /** The owners and loads of all shards, as columns. `makeSnapshot` builds them from objects. */
   readonly shards: ShardColumns
-  /** Shards that stay where operators put them. */
+  /** Shards that stay where operators put them. A pin yields to its tenant's rules, and its node needs room. */
   readonly pins?: ReadonlyArray<Pin>
   /**
    * Shards that belong together, and the nodes that may hold them. A shard that no node can take stays, and the plan
@@ -270,7 +270,7 @@ const withShardIds = (
   const ids = new Map(names.map((name, id) => [name, id]))
   const idOf = (shard: number | string): number => {
     const id = typeof shard === "number" ? shard : ids.get(shard)
-    if (id === undefined) throw new RangeError(`no shard is named ${shard}`)
+    if (id === undefined) throw new RangeError(`no shard is named ${shard}; use a name or an index of \`shards\``)
     return id
   }
   return {
