@@ -29,9 +29,16 @@ describe("the planner", () => {
     }
   )
 
-  it.each([1128, 1769, 4507, 4591])("lets a tenant enter a node only after it has left one, with seed %i", (seed) => {
+  it.each([284, 928])("gives the true cause when a pinned shard moves elsewhere, with seed %i", (seed) => {
     assert.isEmpty(judge(planner, seed).findings)
   })
+
+  it.each([614, 1128, 1769, 4507, 4591])(
+    "lets a tenant enter a node only after it has left one, with seed %i",
+    (seed) => {
+      assert.isEmpty(judge(planner, seed).findings)
+    }
+  )
 })
 
 describe("the judge", () => {
