@@ -198,7 +198,7 @@ const planRound = Effect.fnUntraced(function* (term: Term) {
 
 /** Each run takes the latest reports, so a step can see what has changed since its round. */
 const clusterStateOf = Effect.fnUntraced(function* (
-  { memory, nodes: { ends, marks }, reports: { contacts }, settings, stored }: Term,
+  { memory, nodes: { ends, marks }, reports: { contacts }, settings, stored, token }: Term,
   byHost: ClusterState["wanted"],
   decisions: Decisions,
   retired: ReadonlyArray<string>
@@ -221,6 +221,7 @@ const clusterStateOf = Effect.fnUntraced(function* (
     marks: marks.current(),
     progressByGroup,
     identities,
+    token,
     replaceMillis: Duration.toMillis(settings().replaceAfter)
   } satisfies ClusterState
 })

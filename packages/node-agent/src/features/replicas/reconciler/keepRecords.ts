@@ -9,7 +9,7 @@ import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Reports } from "../state/collectReports.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { assignmentsAt, assignmentsOf } from "./core/assignments.ts"
-import { confirm, keepingRivals, type Reading } from "./core/confirm.ts"
+import { confirm, keepingRivals, type Reading, renewingInherited } from "./core/confirm.ts"
 
 interface KeepRecordsOptions {
   readonly identities: Map<string, GroupIdentity>
@@ -49,7 +49,11 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, repor
     for (const status of cluster.groups.values()) {
       if (status.wanted === undefined) continue
       const { group, identity, isSettled } = status
-      if (identity !== undefined) keep(group, keepingRivals(identity, status))
+      if (identity !== undefined) {
+        const kept = keepingRivals(identity, status)
+        keep(group, kept)
+        yield* remember(group, renewingInherited(kept, status, cluster))
+      }
       // All voters have reported the same leader, which is as good as a reading and costs nothing.
       else if (isSettled) yield* Effect.ignore(confirmReading(readingIn(status), { status, cluster }))
     }

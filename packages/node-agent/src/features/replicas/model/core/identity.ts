@@ -17,8 +17,8 @@
  *   as n3's has. It gets no clients and keeps its data, and the group replaces it like a dead member. A replica that
  *   was merely away has an old list but no jump, and is not quarantined.
  * - No replica joins a group's first id before a majority of the voters, or every voter that can, has stored it.
- *   Otherwise the next coordinator could miss the id and make another. An id from a creation, restore or recovery needs
- *   no such wait.
+ *   Otherwise the next coordinator could miss the id and make another. A coordinator that finds such an id unjoined
+ *   first renews it with its own token. An id from a creation, restore or recovery needs no such wait.
  * - Those three begin a new chain, and a node never goes back to an earlier chain or link (`isLater`). For a group in the
  *   registry, the registry says which id is current.
  *

@@ -18,6 +18,7 @@ import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/re
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import { type ClusterState, isGivenUp, type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
+import { isInherited } from "./confirm.ts"
 
 /** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
 export const assignmentsAt = (
@@ -80,6 +81,7 @@ const assignmentOf = (
     areSame(record, settings) &&
     mustBar === isBarredByCoordinator(record) &&
     isSameJoin(identity, record.identity) &&
+    identity?.token === record.identity?.token &&
     isSameJoin(joined, record.joined)
   return isCurrent ? undefined : { group: group.group, name, identity, joined, ...encodeBar(mustBar), ...settings }
 }
@@ -97,10 +99,12 @@ const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["jo
  * No replica joins an id before a majority of the voters has stored it. Otherwise the next coordinator might not find
  * the id and make another, and the replica would belong to an earlier group.
  */
-const isEstablished = (identity: GroupIdentity, { records }: CoordinatedGroup, { nodes }: ClusterState): boolean => {
-  const holders = records.filter((record) => record.identity?.id === identity.id)
+const isEstablished = (identity: GroupIdentity, group: CoordinatedGroup, cluster: ClusterState): boolean => {
+  if (isInherited(identity, group, cluster)) return false
+  const { nodes } = cluster
+  const holders = group.records.filter((record) => record.identity?.id === identity.id)
   if (beganWithRecovery(identity) || holders.some(({ joined }) => joined?.id === identity.id)) return true
-  const names = holders.map(({ name }) => name)
+  const names = holders.flatMap((record) => (record.identity?.token === identity.token ? record.name : []))
   // A member that is not ours stores nothing, and neither does an agent of an earlier release.
   const couldStore = (voter: string) => {
     const id = nodeOfReplica(voter, nodes)

@@ -10,6 +10,7 @@ import {
   theVoters,
   withoutRemovalOf
 } from "../../model/core/identity.ts"
+import { beganWithRecovery } from "../../model/core/lifecycle/codec.ts"
 import { hasOtherId } from "../../model/core/lifecycle/conflicts.ts"
 import { isOutsider } from "../../model/core/lifecycle/endedIds.ts"
 import { describeReason } from "../../model/core/lifecycle/Reason.ts"
@@ -81,6 +82,33 @@ export const keepingRivals = (identity: GroupIdentity, { conflicts, replicas }: 
     rivals.map(({ name }) => name)
   )
 }
+
+/** Whether an earlier coordinator has made this first id, and no replica has joined it yet. */
+export const isInherited = (
+  identity: GroupIdentity,
+  { records, registered }: CoordinatedGroup,
+  { token = 0 }: ClusterState
+): boolean =>
+  identity.token < token &&
+  registered === undefined &&
+  !beganWithRecovery(identity) &&
+  !records.some(({ joined }) => joined?.id === identity.id)
+
+/**
+ * An inherited id gets this coordinator's token before replicas join it.
+ *
+ * Say the coordinator with token 1 stored the id X only on n1, and the one with token 2 stored Y only on n2. The third
+ * hears n1 and n3, and has them join X. Unless X now has token 3, Y supersedes it when n2 returns. An id that binds is
+ * on a majority, so a coordinator that hears a majority renews no other.
+ */
+export const renewingInherited = (
+  identity: GroupIdentity,
+  group: CoordinatedGroup,
+  cluster: ClusterState
+): GroupIdentity =>
+  isInherited(identity, group, cluster) && whyNoIdYet(identity, cluster) === undefined
+    ? { ...identity, token: cluster.token ?? 0, epoch: identity.epoch + 1 }
+    : identity
 
 /** A member's own record also follows the changes that happen while no agent coordinates, one by one. */
 const continues = (

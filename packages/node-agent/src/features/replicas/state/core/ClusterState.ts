@@ -63,6 +63,8 @@ export interface ClusterState {
   readonly progressByGroup: ReadonlyMap<string, GroupProgress>
   /** The latest identities that this coordinator has seen, also on nodes that have died since. */
   readonly identities: ReadonlyMap<string, GroupIdentity>
+  /** This coordinator's fencing token. */
+  readonly token?: number | undefined
   readonly replaceMillis: number
   /** The registry, without the groups that the host wants. `wanted` includes its groups. */
   readonly entries?: ReadonlyMap<string, RegistryEntry> | undefined

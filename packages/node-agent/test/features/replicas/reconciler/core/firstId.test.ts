@@ -1,9 +1,9 @@
 /** Two coordinators in a row may each hear only some of a group's nodes. They must not leave its replicas with two ids. */
 import { assert, it } from "vitest"
 
-import { newIdentity } from "../../../../../src/features/replicas/model/core/identity.ts"
+import { isLater, newIdentity } from "../../../../../src/features/replicas/model/core/identity.ts"
 import { assignmentsOf } from "../../../../../src/features/replicas/reconciler/core/assignments.ts"
-import { confirm } from "../../../../../src/features/replicas/reconciler/core/confirm.ts"
+import { confirm, renewingInherited } from "../../../../../src/features/replicas/reconciler/core/confirm.ts"
 import { factsOf } from "../../../../../src/features/replicas/reconciler/core/facts.ts"
 import { groupReportsOf } from "../../../../../src/features/replicas/state/core/ClusterState.ts"
 import { groupStatusOf } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
@@ -41,6 +41,26 @@ const firstId = (...states) =>
 it("no replica joins an id before a majority of the voters has stored it", () => {
   assert.deepStrictEqual(joiners("stored", "blank", "dead"), [])
   assert.deepStrictEqual(joiners("stored", "stored", "dead"), ["n1", "n2"])
+})
+
+it("replicas join an earlier coordinator's id only once it supersedes the ids of all coordinators in between", () => {
+  const [status, before] = snapshotOf("stored", "stored", "dead")
+  const cluster = { ...before, token: 3 }
+  const joinsUnder = (one) =>
+    assignmentsOf({ ...status, identity: one }, cluster).some(([, [{ joined }]]) => joined !== undefined)
+  assert.isFalse(joinsUnder(identity))
+
+  const renewed = renewingInherited(identity, status, cluster)
+  const unheard = newIdentity(identity, undefined, { token: 2, now: 1, random: 1 })
+  assert.deepStrictEqual([renewed.id, isLater(renewed, identity), isLater(renewed, unheard)], [identity.id, true, true])
+  assert.isFalse(joinsUnder(renewed))
+  for (const record of status.records) record.identity = renewed
+  assert.isTrue(joinsUnder(renewed))
+})
+
+it("an earlier coordinator's id is not renewed while a majority may have stored another", () => {
+  const [status, cluster] = snapshotOf("stored", "dead", "dead")
+  assert.strictEqual(renewingInherited(identity, status, { ...cluster, token: 3 }), identity)
 })
 
 it("agents of an earlier release do not keep the others from joining", () => {
