@@ -76,6 +76,17 @@ describe("a planner that prefers runs", () => {
     assert.deepStrictEqual(plan.stranded, [])
   })
 
+  it("fills a new node with runs, though single slots would bring another node below its limit", () => {
+    const nodes = [{ id: "a", limit: [Infinity, 32_000] }, { id: "b" }, { id: "c" }, { id: "d" }]
+    const snapshot = { ...cluster(even, nodes), amounts: ["keys"] }
+    const { moves } = planShards(snapshot, whole)
+    const keysAtA = (made: ExplainedPlan["moves"]) =>
+      ownersAfter(snapshot, made).reduce((sum, id, slot) => sum + (id === "a" ? even(slot)[1] : 0), 0)
+    assert.isAbove(keysAtA([]), 32_000)
+    assert.isAtMost(keysAtA(moves), 32_000)
+    assert.isAtMost(rangesAfter(snapshot, moves), 20)
+  })
+
   it("moves a few hot slots alone rather than with thousands of idle ones", () => {
     const snapshot = cluster((slot) => [slot < 5400 && slot % 600 === 0 ? 100 : 0, 0])
     assert.lengthOf(planShards(snapshot, whole).moves, 6)

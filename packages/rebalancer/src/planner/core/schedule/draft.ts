@@ -164,7 +164,12 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
 const hasRepair = ({ causeOf, scheduled: { moves, order } }: Draft): boolean =>
   order.some((index) => causeOf(moves.shard[index]!, moves.from[index]!) !== "balance")
 
-const onlyBalancesBesideUnmet = ({ before }: Task, draft: Draft): boolean =>
+/**
+ * A search for runs makes no room for later repairs, so its plans are exempt. They may relieve a node that is over its
+ * limit as they fill a new one, and a repair in their place would scatter thousands of small shards.
+ */
+const onlyBalancesBesideUnmet = ({ before, snapshot }: Task, draft: Draft): boolean =>
+  snapshot.prefersRuns !== true &&
   draft.scheduled.order.length > 0 &&
   (before.rules.limits ?? before.rules.tenants) !== undefined &&
   !hasRepair(draft) &&
