@@ -65,7 +65,8 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
   const second = await node.host.prepare("acme", "b")
   await rqlite.join(node.host, first, second)
   await holds(rqlite, second, ["a"], { user, tls: { certificate, key } })
-  assert.isAbove((await node.host.founder.lastEntry(second)).index, 0)
+  // rqlite serves a snapshot's rows a moment before Raft records the snapshot.
+  await until("its last entry", async () => (await node.host.founder.lastEntry(second)).index > 0)
 })
 
 it.skipIf(!rqlite.available)("changed users or CAs outdate a replica, and must not lock the agent out", async () => {

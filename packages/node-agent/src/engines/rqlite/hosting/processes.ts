@@ -259,15 +259,29 @@ const countSize = Effect.fnUntraced(function* (url: string, access: Access): Eff
 
 const LogStatus = Schema.fromJsonString(
   Schema.Struct({
-    store: Schema.Struct({ raft: Schema.Struct({ last_log_term: Count, last_log_index: Count }) })
+    store: Schema.Struct({
+      raft: Schema.Struct({
+        last_log_term: Count,
+        last_log_index: Count,
+        last_snapshot_term: Count,
+        last_snapshot_index: Count
+      })
+    })
   })
 )
 
+/**
+ * A replica that has caught up by a snapshot shows its old log until the next entry arrives, so the snapshot counts
+ * too.
+ */
 const lastEntry = Effect.fnUntraced(function* (url: string, access: Access) {
   const response = yield* askReplica(access, `${url}/status`)
   const { store } = yield* Effect.mapError(
     Schema.decodeEffect(LogStatus)(response?.body ?? ""),
     () => `${url} does not show its log`
   )
-  return { term: store.raft.last_log_term, index: store.raft.last_log_index }
+  const { raft } = store
+  return raft.last_snapshot_index > raft.last_log_index
+    ? { term: raft.last_snapshot_term, index: raft.last_snapshot_index }
+    : { term: raft.last_log_term, index: raft.last_log_index }
 })
