@@ -20,9 +20,10 @@ const startMillisMax = 15_000
 /** A follower hears from the leader, lacks entries, and gains none. */
 export const storesNothing: Test = ({ first, id, last: { health, leader: followed } }, { leader }) => {
   if (health === undefined || leader === undefined || followed !== leader.id || id === leader.id) return false
+  // An installed snapshot does not raise the log's last index.
   const isStuck =
     health.lastLogIndex === first.health?.lastLogIndex &&
-    health.lastLogIndex < (leader.answers?.first.health?.lastLogIndex ?? 0)
+    Math.max(health.lastLogIndex, health.lastSnapshotIndex) < (leader.answers?.first.health?.lastLogIndex ?? 0)
   return isStuck && (health.committed > 0 || (health.uptimeMillis ?? Infinity) > startMillisMax)
 }
 

@@ -84,6 +84,11 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       ["n3 behind"]
     ],
     [
+      "a follower that has caught up by a snapshot, and got no entry since",
+      { n1: at(50), n2: at(50), n3: all(at(50), withHealth({ lastLogIndex: 40, lastSnapshotIndex: 50 })) },
+      []
+    ],
+    [
       "a follower that has just started",
       { n1: at(50), n2: at(50), n3: all(at(40), withHealth({ uptimeMillis: 900, committed: 0 })) },
       ["n3 behind"]
