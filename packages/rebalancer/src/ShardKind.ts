@@ -9,7 +9,6 @@ import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { Context, type Layer, type Schema, Stream } from "effect"
 
-import { makeClusterShards } from "./shards/clusterShards.ts"
 import type { RunShard, ShardOwn } from "./shards/host/shardWork.ts"
 import { checkKindOptions } from "./shards/kinds/checkKindOptions.ts"
 import { type KindCalls, kindClient, type ShardKindService } from "./shards/kinds/kindClient.ts"
@@ -17,11 +16,12 @@ import { type KindHandlers, kindHandlers, kindState } from "./shards/kinds/kindH
 import { type KindLayer, type KindParts, layerOfKinds, partsOf } from "./shards/kinds/kindLayers.ts"
 import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
-import { makeLocalShards } from "./shards/localShards.ts"
-import type { ShardsOptionsInput } from "./shards/ShardsOptions.ts"
+import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
+import { makeClusterShards } from "./shards/node/clusterShards.ts"
+import type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
+import { makeLocalShards } from "./shards/node/localShards.ts"
 import type { ShardCode } from "./shards/standbys/hostWork.ts"
 import type { RunWithState } from "./shards/standbys/promote.ts"
-import type { ShardState, StateQuestion } from "./shards/standbys/ShardState.ts"
 
 /** In the requirements of an effect: the service of the kind with this name. A layer of that kind provides it. */
 export interface ShardsOf<Name extends string> {

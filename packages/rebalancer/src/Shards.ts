@@ -9,14 +9,14 @@ import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { Context, Deferred, Effect, Layer, Option, type Schema } from "effect"
 
-import { makeClusterShards } from "./shards/clusterShards.ts"
-import { deferredShards, type FullShards } from "./shards/deferredShards.ts"
 import type { WorkNeeds } from "./shards/host/shardWork.ts"
-import { type LocalShardsOptions, makeLocalShards } from "./shards/localShards.ts"
-import type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/ShardsOptions.ts"
-import type { ShardsService } from "./shards/ShardsService.ts"
+import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/model/ShardRead.ts"
+import type { ShardsService } from "./shards/model/ShardsService.ts"
+import { makeClusterShards } from "./shards/node/clusterShards.ts"
+import { deferredShards, type FullShards } from "./shards/node/deferredShards.ts"
+import type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/node/layerOptions.ts"
+import { type LocalShardsOptions, makeLocalShards } from "./shards/node/localShards.ts"
 import type { CodeNeeds, ShardCode } from "./shards/standbys/hostWork.ts"
-import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/standbys/ShardRead.ts"
 
 /**
  * Gives this process's view of the shards of one name. Prefer `ShardKind`: a context holds only one `Shards`, so with

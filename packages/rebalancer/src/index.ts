@@ -73,9 +73,9 @@ export { Rebalancer } from "./Rebalancer.ts"
 export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./sweep/rebalancerMetrics.ts"
 export { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
 export { readReplay, writeReplay } from "./planner/Replay.ts"
-export { ShardCallFailed, type ShardCallFailure } from "./shards/calls/ShardCallFailed.ts"
-export { ShardCalls } from "./shards/calls/ShardCalls.ts"
-export { ShardDirectory } from "./shards/ShardDirectory.ts"
+export { ShardCallFailed, type ShardCallFailure } from "./shards/model/ShardCallFailed.ts"
+export { ShardCalls } from "./shards/kinds/ShardCalls.ts"
+export { ShardDirectory } from "./shards/node/ShardDirectory.ts"
 export {
   DirectoryUnavailable,
   ExplainedShard,
@@ -87,20 +87,21 @@ export {
   ShardSpace,
   ShardsUnknown,
   ShardWanted
-} from "./shards/shardReports.ts"
-export { ShardLease, ShardLost, type ShardQuestion } from "./shards/ShardLease.ts"
-export type { ShardStreamOptions, ShardSubscription } from "./shards/calls/ShardQuestion.ts"
-export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./shards/standbys/ShardRead.ts"
+} from "./shards/model/shardReports.ts"
+export { ShardLease, ShardLost, type ShardQuestion } from "./shards/model/ShardLease.ts"
+export type { ShardStreamOptions, ShardSubscription } from "./shards/model/ShardQuestion.ts"
+export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./shards/model/ShardRead.ts"
 export { type RunOf, ShardKind, type ShardKindState, type ShardsOf } from "./ShardKind.ts"
 export type { ShardKindService } from "./shards/kinds/kindClient.ts"
 export type { KindLayer } from "./shards/kinds/kindLayers.ts"
 export type { ShardKindOptions } from "./shards/kinds/Messages.ts"
 export { Shards } from "./Shards.ts"
-export type { ShardAccount, ShardCallOptions, ShardOwner } from "./shards/ShardsService.ts"
-export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./shards/ShardsOptions.ts"
-export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./shards/standbys/ShardState.ts"
-export { ShardStreams } from "./shards/streams/ShardStreams.ts"
-export { ShardsStopped } from "./shards/ShardsStopped.ts"
+export type { ShardAccount, ShardCallOptions, ShardOwner } from "./shards/model/ShardsService.ts"
+export { ShardsOptions } from "./shards/model/ShardsOptions.ts"
+export type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/node/layerOptions.ts"
+export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./shards/model/ShardState.ts"
+export { ShardStreams } from "./shards/kinds/ShardStreams.ts"
+export { ShardsStopped } from "./shards/model/ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"
 export {
   Decided,

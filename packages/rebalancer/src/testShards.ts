@@ -11,13 +11,13 @@ import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@cot
 import { layerLogger } from "@coterie/membership/programLogger"
 import { type Array as Arr, Effect, Predicate, Scheduler, Schema } from "effect"
 
-import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"
-import type { ShardTypes } from "./shards/calls/QuestionTypes.ts"
 import { makeMemoryCluster } from "./shards/memory/memoryCluster.ts"
 import { type RunEffect, startTestHost, type TestHost } from "./shards/memory/testHost.ts"
-import { ShardsOptions, shardSetOptions } from "./shards/ShardsOptions.ts"
-import { type Owned, asyncAdapter } from "./shards/standbys/asyncAdapter.ts"
-import type { StateOptions } from "./shards/standbys/promiseState.ts"
+import { ShardsOptions, shardSetOptions } from "./shards/model/ShardsOptions.ts"
+import { type Owned, asyncAdapter } from "./shards/promises/asyncAdapter.ts"
+import { checkProgramOptions, type ProgramOptions } from "./shards/promises/programOptions.ts"
+import type { StateOptions } from "./shards/promises/promiseState.ts"
+import type { ShardTypes } from "./shards/promises/QuestionTypes.ts"
 
 export type { TestHost } from "./shards/memory/testHost.ts"
 

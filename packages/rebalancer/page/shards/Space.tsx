@@ -3,7 +3,7 @@ import { useState } from "preact/hooks"
 
 import type { ShardListReport } from "../../src/shards/api/ShardsApi.ts"
 import { foundInPlace } from "../../src/shards/coordinator/core/foundInPlace.ts"
-import type { ShardPlace, ShardSpace } from "../../src/shards/shardReports.ts"
+import type { ShardPlace, ShardSpace } from "../../src/shards/model/shardReports.ts"
 import { type Reading, useReading } from "../data/reading.ts"
 import { Card } from "../parts/Card.tsx"
 import { amount, byName, counted, duration, largest, sentence, whole } from "../parts/format.ts"

@@ -6,7 +6,7 @@ import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
 import { shardOfKey } from "../shards/core/shardOfKey.ts"
-import { ShardDirectory } from "../shards/ShardDirectory.ts"
+import { ShardDirectory } from "../shards/node/ShardDirectory.ts"
 
 /** The contract of `ShardDirectory`. */
 export const shardDirectoryContract: ReadonlyArray<ContractCase<ShardDirectory>> = [

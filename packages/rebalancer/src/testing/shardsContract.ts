@@ -4,7 +4,7 @@ import { Context, Deferred, Duration, Effect, Exit, Fiber, Option, Scope, Stream
 
 import type { Shards } from "../Shards.ts"
 import { shardOfKey } from "../shards/core/shardOfKey.ts"
-import { ShardLease } from "../shards/ShardLease.ts"
+import { ShardLease } from "../shards/model/ShardLease.ts"
 
 /** Where the contract starts a process that runs 8 shards. Nobody else runs any there. */
 export class ShardsWorld extends Context.Service<

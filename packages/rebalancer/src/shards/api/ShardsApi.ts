@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 import { HttpApi, HttpApiEndpoint, HttpApiError, HttpApiGroup, HttpApiMiddleware, OpenApi } from "effect/http-api"
 
-import { ExplainedShard, ShardList, ShardSelection, ShardSpace } from "../shardReports.ts"
+import { ExplainedShard, ShardList, ShardSelection, ShardSpace } from "../model/shardReports.ts"
 
 /** There are no such shards. */
 export class NoSuchShards extends HttpApiError.Problem<NoSuchShards>()("NoSuchShards", {

@@ -3,8 +3,8 @@ import { Effect, Layer } from "effect"
 import { type HttpRouter, HttpServer } from "effect/http"
 import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 
-import { ShardDirectory } from "../ShardDirectory.ts"
-import type { DirectoryUnavailable, ShardsUnknown } from "../shardReports.ts"
+import type { DirectoryUnavailable, ShardsUnknown } from "../model/shardReports.ts"
+import { ShardDirectory } from "../node/ShardDirectory.ts"
 import { CoordinatorUnavailable, NoSuchShards, ShardsApi } from "./ShardsApi.ts"
 
 /** Handles the group `shards` of an API called `coterie`. */

@@ -7,8 +7,8 @@
  */
 import type { NodeId } from "@coterie/membership"
 
+import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { Channel } from "./Channel.ts"
-import type { ShardCallFailed } from "./ShardCallFailed.ts"
 import type { Encoded } from "./values.ts"
 
 /** A call on its way to the process that is thought to own its shard. */

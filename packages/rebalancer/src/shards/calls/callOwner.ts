@@ -22,7 +22,8 @@ import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema } 
 
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { RequestHandler } from "../host/requestHandler.ts"
-import type { ShardCallOptions, ShardsService } from "../ShardsService.ts"
+import { ShardCallFailed } from "../model/ShardCallFailed.ts"
+import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
 import { type NoAnswer, ownerLost, type Reply, type Send, type Withdraw } from "./Attempt.ts"
 import type { Channel } from "./Channel.ts"
 import { HeldKey } from "./HeldKey.ts"
@@ -35,7 +36,6 @@ import {
   type OpenRequests,
   unsendableQuestion
 } from "./openRequests.ts"
-import { ShardCallFailed } from "./ShardCallFailed.ts"
 import { Slab } from "./Slab.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "./values.ts"
 

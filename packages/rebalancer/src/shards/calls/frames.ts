@@ -7,9 +7,9 @@
  */
 import { Schema } from "effect"
 
+import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { Attempt, NoAnswer, Reply } from "./Attempt.ts"
 import type { ChannelKind, ChannelMessage } from "./Channel.ts"
-import { ShardCallFailed } from "./ShardCallFailed.ts"
 import type { Encoded } from "./values.ts"
 
 /** One message. The caller numbers its calls. */

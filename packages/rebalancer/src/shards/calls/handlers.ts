@@ -2,7 +2,7 @@
 import type { NodeId } from "@coterie/membership"
 import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } from "effect"
 
-import type { ShardCall, ShardQuestion } from "../ShardLease.ts"
+import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
 import { HeldKey } from "./HeldKey.ts"

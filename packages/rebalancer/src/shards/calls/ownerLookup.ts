@@ -4,7 +4,7 @@ import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Stream } from "effect"
 
 import { ownerOf, type OwnerTable } from "../core/ownerTable.ts"
-import type { ShardOwner } from "../ShardsService.ts"
+import type { ShardOwner } from "../model/ShardsService.ts"
 
 /**
  * A lookup that follows the table and the members' addresses until the scope closes. An answer is made once and then

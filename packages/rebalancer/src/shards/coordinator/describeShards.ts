@@ -2,7 +2,7 @@
 import { Result, Struct } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { DirectoryAnswer, DirectoryQuestion } from "../directoryMessages.ts"
+import type { DirectoryAnswer, DirectoryQuestion } from "../model/directoryMessages.ts"
 import {
   type ShardArrival,
   type ShardPlace,
@@ -10,14 +10,14 @@ import {
   type ShardSpace,
   ShardsUnknown,
   type ShardWanted
-} from "../shardReports.ts"
-import { copiesAt, describeCopies, describeHostCopies } from "../standbys/core/describeCopies.ts"
-import { isStateful } from "../standbys/core/shardSetCopies.ts"
+} from "../model/shardReports.ts"
 import type { CoordinatorState } from "./core/coordinatorState.ts"
 import { describeSpace, type HostStanding, listShards, type ShardStanding } from "./core/describeSpace.ts"
 import { explainShard, reasonOf } from "./core/explainShard.ts"
 import { isFailing } from "./core/probation.ts"
 import type { Space } from "./core/space.ts"
+import { copiesAt, describeCopies, describeHostCopies } from "./core/standbys/describeCopies.ts"
+import { isStateful } from "./core/standbys/shardSetCopies.ts"
 
 export const describeShards = (
   state: CoordinatorState,

@@ -1,8 +1,20 @@
 /** The durations of shard leases, and the constraints between them. */
-import type { ShardTiming } from "../coordinator/core/coordinatorState.ts"
 
 /** How much the clocks of two machines may differ in speed, as a part of 1. */
 export const clockDrift = 0.025
+
+/** Timing that the coordinator gives out. */
+export interface ShardTiming {
+  /** How often hosts renew. */
+  readonly intervalMillis: number
+  /** How long a lease lasts from the renewal that asked for it. */
+  readonly leaseMillis: number
+  /**
+   * How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out
+   * somewhere.
+   */
+  readonly waitMillis: number
+}
 
 /** What the timing follows from. */
 export interface TimingOptions {

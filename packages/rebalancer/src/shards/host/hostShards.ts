@@ -12,7 +12,7 @@ import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Latch, type Scope, Stream } from "effect"
 
 import type { Answer, RefusalReason, Renewal } from "../core/messages.ts"
-import { countDropped } from "../shardMessages.ts"
+import { countDropped } from "../model/shardMessages.ts"
 import { hostDeadlineMillis, startHost, stepHost } from "./core/host.ts"
 import type { HostEffect, HostEvent, HostOptions, HostState } from "./core/hostState.ts"
 import { leaseLeftMillis } from "./core/leaseShards.ts"

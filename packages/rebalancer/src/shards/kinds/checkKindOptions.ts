@@ -2,7 +2,7 @@
 import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Effect, Predicate, Schema } from "effect"
 
-import { shardSetOptions } from "../ShardsOptions.ts"
+import { shardSetOptions } from "../model/ShardsOptions.ts"
 import type { ShardKindOptions } from "./Messages.ts"
 
 const of = "ShardKind.make"

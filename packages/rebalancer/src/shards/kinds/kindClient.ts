@@ -2,11 +2,11 @@
 import { Effect, Result, type Schema, Stream } from "effect"
 
 import { locateKey } from "../calls/openRequests.ts"
-import { ShardCallFailed } from "../calls/ShardCallFailed.ts"
-import type { ShardStreamOptions } from "../calls/ShardQuestion.ts"
-import type { FullShards } from "../deferredShards.ts"
-import type { ShardCallOptions, ShardsService } from "../ShardsService.ts"
-import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../standbys/ShardRead.ts"
+import { ShardCallFailed } from "../model/ShardCallFailed.ts"
+import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
+import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
+import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
+import type { FullShards } from "../node/deferredShards.ts"
 import { describeMismatch, type MessageCodec, unchanged } from "./messageCodec.ts"
 import type { Codecs, Messages } from "./Messages.ts"
 

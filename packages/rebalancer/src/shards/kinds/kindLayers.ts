@@ -11,7 +11,7 @@
 import { OptionInvalid } from "@coterie/membership/options"
 import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
 
-import { deferredShards, type FullShards } from "../deferredShards.ts"
+import { deferredShards, type FullShards } from "../node/deferredShards.ts"
 
 /** Shards that have been built. */
 interface Started {

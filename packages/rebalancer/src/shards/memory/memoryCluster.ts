@@ -9,11 +9,11 @@ import { OwnCaller } from "../calls/OwnCaller.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
 import type { ShardOwn, ShardWork } from "../host/shardWork.ts"
-import type { ShardOwner } from "../ShardsService.ts"
+import type { ShardOwner } from "../model/ShardsService.ts"
+import { type StartWatch, watchStarts } from "../node/watchStarts.ts"
 import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { makeReader, type ReadRoute } from "../standbys/readCopies.ts"
 import { spreadEvenly } from "./core/spreadEvenly.ts"
-import { type StartWatch, watchStarts } from "./watchStarts.ts"
 
 interface Host {
   readonly self: NodeId

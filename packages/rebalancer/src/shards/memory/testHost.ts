@@ -2,13 +2,13 @@
 import { Effect, type Schema } from "effect"
 
 import type { RunningShards } from "../../runShards.ts"
-import { promiseCalls } from "../calls/promiseApi.ts"
 import { stopTime } from "../host/leaveShards.ts"
 import type { ShardOwn } from "../host/shardWork.ts"
+import { ShardsStopped } from "../model/ShardsStopped.ts"
+import { promiseCalls } from "../promises/promiseApi.ts"
+import { promiseReads } from "../promises/promiseState.ts"
 import { metricsText } from "../run/metricsText.ts"
-import { ShardsStopped } from "../ShardsStopped.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
-import { promiseReads } from "../standbys/promiseState.ts"
 import type { makeMemoryCluster } from "./memoryCluster.ts"
 
 /** One host: what `runShards` gives a process, and `kill`. */

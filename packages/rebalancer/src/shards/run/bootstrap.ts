@@ -11,7 +11,7 @@ import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
 import { Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
-import { ShardsOptions } from "../ShardsOptions.ts"
+import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
 import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
 

@@ -1,8 +1,8 @@
 /** One `ShardDirectory` for several kinds of shards, each of which has a coordinator of its own. */
 import { Effect } from "effect"
 
-import type { ShardDirectory } from "../ShardDirectory.ts"
-import { ShardsUnknown } from "../shardReports.ts"
+import { ShardsUnknown } from "../model/shardReports.ts"
+import type { ShardDirectory } from "../node/ShardDirectory.ts"
 
 /** Answers from the directories that the map holds at the moment of each question, by the name of their shards. */
 export const combineDirectories = (

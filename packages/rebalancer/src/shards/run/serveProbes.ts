@@ -5,7 +5,7 @@ import { formatHostPort } from "@coterie/membership/hostPort"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
 
-import { ClusterShards } from "../clusterShards.ts"
+import { ClusterShards } from "../node/clusterShards.ts"
 import type { RunOptions } from "./bootstrap.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 

@@ -7,7 +7,7 @@ import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer, Option, Schedule } from "effect"
 
-import { ClusterShards } from "../clusterShards.ts"
+import { ClusterShards } from "../node/clusterShards.ts"
 
 const note = "shards"
 

@@ -6,11 +6,11 @@ import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { copyRole, statefulShardsMax } from "../core/copyMessages.ts"
 import { makeShardWork, type RunShard, type ShardOwn, type ShardWork, type WorkNeeds } from "../host/shardWork.ts"
 import { reportingStart } from "../host/workStart.ts"
-import { ShardsOptions } from "../ShardsOptions.ts"
+import { ShardsOptions } from "../model/ShardsOptions.ts"
+import type { ShardState } from "../model/ShardState.ts"
 import { type Copies, keepCopies } from "./keepCopies.ts"
 import { promoteThen, type RunWithState } from "./promote.ts"
 import { type ReadServer, serveReads } from "./serveReads.ts"
-import type { ShardState } from "./ShardState.ts"
 
 /** What the user has written for one shard. */
 export type ShardCode<State, R, R2> =

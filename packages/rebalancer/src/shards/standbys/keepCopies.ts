@@ -18,8 +18,8 @@ import {
   stepCopies,
   type StepResult
 } from "../host/core/hostCopies.ts"
+import { CatchUpFailed, type ShardState } from "../model/ShardState.ts"
 import { makeCopyEvents } from "./reportCopies.ts"
-import { CatchUpFailed, type ShardState } from "./ShardState.ts"
 
 /** A state that `open` has returned. */
 export interface OpenCopy<State = unknown> {

@@ -1,4 +1,4 @@
-import type { ShardState } from "./ShardState.ts"
+import type { ShardState } from "../model/ShardState.ts"
 
 /** A state with some functions replaced. The user's may be an instance of a class, whose methods a spread would lose. */
 export const overrideState = <State, R>(

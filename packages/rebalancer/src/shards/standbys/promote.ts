@@ -10,9 +10,9 @@ import { Duration, Effect } from "effect"
 import { RequestHandler } from "../host/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../host/shardWork.ts"
 import { reportingStart } from "../host/workStart.ts"
-import { ShardLease } from "../ShardLease.ts"
+import { ShardLease } from "../model/ShardLease.ts"
+import type { OwnedState } from "../model/ShardState.ts"
 import type { Copies } from "./keepCopies.ts"
-import type { OwnedState } from "./ShardState.ts"
 
 /** The work of a shard that has state. */
 export type RunWithState<State, R> = (shard: number, owned: OwnedState<State>) => Effect.Effect<unknown, unknown, R>

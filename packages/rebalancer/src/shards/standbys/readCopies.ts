@@ -18,10 +18,10 @@ import {
 import { hasTimeInTurn } from "../calls/turnTimer.ts"
 import { copyValue, decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
-import type { ShardsService } from "../ShardsService.ts"
+import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 import { type ReadRefusal, ReadReply, type ReadRequest, readsOf } from "./readMessages.ts"
 import { type ReadServer, unsendable } from "./serveReads.ts"
-import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./ShardRead.ts"
 
 /** The way to the copies of some shards. */
 export interface ReadRoute {

@@ -4,7 +4,7 @@
  */
 import { Schema } from "effect"
 
-import { ShardReadFailed } from "./ShardRead.ts"
+import { ShardReadFailed } from "../model/ShardRead.ts"
 
 /** The name under which the shards of this name take reads. No shards can be called so. */
 export const readsOf = (name: string): string => `${name}/read`

@@ -8,10 +8,10 @@ import { type Attempt, refuse, type Reply, type Send } from "../calls/Attempt.ts
 import { decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { clockDrift } from "../core/timing.ts"
 import { hasCaughtUp } from "../host/core/hostCopies.ts"
+import type { ShardRead } from "../model/ShardRead.ts"
+import type { StateQuestion } from "../model/ShardState.ts"
 import type { Copies } from "./keepCopies.ts"
 import { type ReadRefusal, ReadRequest } from "./readMessages.ts"
-import type { ShardRead } from "./ShardRead.ts"
-import type { StateQuestion } from "./ShardState.ts"
 
 /** The copies of this process, as reads reach them. */
 export interface ReadServer {

@@ -2,9 +2,9 @@
 import { ownerLost } from "../calls/Attempt.ts"
 import { ChannelEnd } from "../calls/Channel.ts"
 import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
-import type { ShardQuestion, ShardSubscription } from "../calls/ShardQuestion.ts"
 import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
+import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
 
 /** The argument of a generator of `runShards`. When the shard moves, the next owner gets it again. */
 export interface StreamCall<Question, Item> extends ShardSubscription<Question, Item> {

@@ -3,10 +3,10 @@ import { Effect, Result, Stream } from "effect"
 
 import type { Caller, CallResult } from "../calls/callOwner.ts"
 import { ChannelEnd, type Payload, type Peer } from "../calls/Channel.ts"
-import { ShardCallFailed } from "../calls/ShardCallFailed.ts"
-import type { ShardStreamOptions } from "../calls/ShardQuestion.ts"
 import { copyValue, decodeValue, type Encoded } from "../calls/values.ts"
-import type { ShardsService } from "../ShardsService.ts"
+import { ShardCallFailed } from "../model/ShardCallFailed.ts"
+import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 
 /** Options of one stream: the third argument of `subscribe`. */
 export interface SubscribeOptions extends ShardStreamOptions<() => unknown> {

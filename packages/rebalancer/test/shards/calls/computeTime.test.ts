@@ -5,8 +5,8 @@ import { Duration, Effect } from "effect"
 
 import { ShardLease } from "../../../src/index.ts"
 import { OwnCaller } from "../../../src/shards/calls/OwnCaller.ts"
-import { promiseShard } from "../../../src/shards/calls/promiseApi.ts"
 import { makeShardWork } from "../../../src/shards/host/shardWork.ts"
+import { promiseShard } from "../../../src/shards/promises/promiseApi.ts"
 
 const computeMillis = 15
 const awaitMillis = 1000

@@ -11,7 +11,7 @@ import { connect as connectSecurely } from "node:tls"
 import { describe, expect, it, onTestFinished } from "vitest"
 import { WebSocket, WebSocketServer } from "ws"
 
-import type { OwnedShard } from "../../../src/shards/calls/promiseApi.ts"
+import type { OwnedShard } from "../../../src/shards/promises/promiseApi.ts"
 import { testShards } from "../../../src/testShards.ts"
 import { until } from "../../support/hostsHere.ts"
 import { listen } from "./listen.ts"

@@ -5,8 +5,7 @@
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
  * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
  */
-import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
-import { isStateful } from "../../standbys/core/shardSetCopies.ts"
+
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"
 import type {
@@ -26,6 +25,8 @@ import { takePlan } from "./placeShards.ts"
 import { superviseProbation } from "./probation.ts"
 import { expireRollout } from "./rollout.ts"
 import { shardsOf, type Space, type SpaceHost } from "./space.ts"
+import { reconcileCopies } from "./standbys/reconcileCopies.ts"
+import { isStateful } from "./standbys/shardSetCopies.ts"
 import { noteMembers } from "./takeOver.ts"
 import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 

@@ -5,22 +5,11 @@
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import type { ClusterSnapshot } from "../../../planner/core/model/snapshot.ts"
 import type { Answer, Ask, Renewal } from "../../core/messages.ts"
+import type { ShardTiming } from "../../core/timing.ts"
 import type { Space } from "./space.ts"
 
 export type { PlacementCause } from "./space.ts"
-
-/** Timing that the coordinator gives out. */
-export interface ShardTiming {
-  /** How often hosts renew. */
-  readonly intervalMillis: number
-  /** How long a lease lasts from the renewal that asked for it. */
-  readonly leaseMillis: number
-  /**
-   * How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out
-   * somewhere.
-   */
-  readonly waitMillis: number
-}
+export type { ShardTiming }
 
 /** What a coordinator starts with. */
 export interface CoordinatorOptions {

@@ -3,13 +3,13 @@
  * pending moves.
  */
 import type { FailingShard } from "../../core/messages.ts"
-import { awaitsCopies } from "../../standbys/core/reconcileCopies.ts"
-import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import { usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
+import { awaitsCopies } from "./standbys/reconcileCopies.ts"
+import { movesTo } from "./standbys/shardSetCopies.ts"
 import { isAtRest } from "./whenToPlan.ts"
 
 /** One space at this moment. */

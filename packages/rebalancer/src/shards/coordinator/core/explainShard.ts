@@ -1,6 +1,5 @@
 /** Explains where a shard is, why, and what will happen to it, from the coordinator's state. */
-import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"
-import { isStateful } from "../../standbys/core/shardSetCopies.ts"
+
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { foundInPlace } from "./foundInPlace.ts"
@@ -8,6 +7,8 @@ import { isFree } from "./freeShards.ts"
 import { conditionOf } from "./hostCondition.ts"
 import { hotShardsOf, usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
+import { explainCopies, whatMoveAwaits } from "./standbys/describeCopies.ts"
+import { isStateful } from "./standbys/shardSetCopies.ts"
 
 /** One shard at this moment, with the same for people. */
 export interface ShardExplained extends ShardStanding {

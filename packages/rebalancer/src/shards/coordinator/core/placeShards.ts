@@ -1,7 +1,6 @@
 /** Who should own what: the planner decides, from a snapshot of the space. */
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/model/snapshot.ts"
-import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf } from "./hostCondition.ts"
@@ -9,6 +8,7 @@ import { keptForLoad } from "./hotShards.ts"
 import { redirectMoves } from "./rollout.ts"
 import { setTarget, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
+import { movesTo } from "./standbys/shardSetCopies.ts"
 
 /** Whether the host takes part, or only wants to know who does. */
 export const runsShards = ({ capacity }: SpaceHost): boolean => capacity > 0

@@ -7,12 +7,12 @@
  */
 import { copyState } from "../../core/copyMessages.ts"
 import type { Renewal } from "../../core/messages.ts"
-import { isStateful, isWarmAt, stateAt } from "../../standbys/core/shardSetCopies.ts"
-import { setLearner } from "../../standbys/core/warmMoves.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf, mayTake } from "./hostCondition.ts"
 import { stopForMove } from "./moveShards.ts"
 import { ownerOfShard, shardsOf, type Space, type SpaceHost } from "./space.ts"
+import { isStateful, isWarmAt, stateAt } from "./standbys/shardSetCopies.ts"
+import { setLearner } from "./standbys/warmMoves.ts"
 import { isAtRest, noteHosts } from "./whenToPlan.ts"
 
 /** A later failure is not put down to the move. */

@@ -8,11 +8,11 @@
  */
 import type { ShardMove } from "../../../planner/core/model/plan.ts"
 import type { Renewal } from "../../core/messages.ts"
-import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { mayTake } from "./hostCondition.ts"
 import { keptForLoad } from "./hotShards.ts"
 import { ownerOfShard, type Space, type SpaceHost } from "./space.ts"
+import { movesTo } from "./standbys/shardSetCopies.ts"
 
 /** A rollout ends this long after a host last started or stopped. */
 const quietMillis = 120_000

@@ -2,13 +2,13 @@
  * Moves a shard with state: its target loads it as a learner while the owner keeps working. `reconcileCopies.ts` has an
  * example.
  */
-import type { ShardMove } from "../../../planner/core/model/plan.ts"
-import { want } from "../../coordinator/core/askToRenew.ts"
-import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
-import { conditionOf, mayTake } from "../../coordinator/core/hostCondition.ts"
-import { mayBeginMove, stopForMove } from "../../coordinator/core/moveShards.ts"
-import { type Learner, ownerOfShard, type SpaceHost } from "../../coordinator/core/space.ts"
-import { copyState } from "../../core/copyMessages.ts"
+import type { ShardMove } from "../../../../planner/core/model/plan.ts"
+import { copyState } from "../../../core/copyMessages.ts"
+import { want } from "../askToRenew.ts"
+import type { CoordinatorTurn } from "../coordinatorState.ts"
+import { conditionOf, mayTake } from "../hostCondition.ts"
+import { mayBeginMove, stopForMove } from "../moveShards.ts"
+import { type Learner, ownerOfShard, type SpaceHost } from "../space.ts"
 import { copySettings, isLoadedAt, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** Makes a host the learner of a shard, or with undefined nobody. */

@@ -2,9 +2,9 @@
 import { Effect, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import { type OwnCalls, type OwnedShard, promiseShard } from "../calls/promiseApi.ts"
 import type { ShardOwn } from "../host/shardWork.ts"
-import type { ShardCode } from "./hostWork.ts"
+import type { ShardCode } from "../standbys/hostWork.ts"
+import { type OwnCalls, type OwnedShard, promiseShard } from "./promiseApi.ts"
 import { promiseState, type StateOptions } from "./promiseState.ts"
 
 /**

@@ -10,13 +10,13 @@ import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 import { Planner } from "../../Planner.ts"
 import { makeOwnerLookup } from "../calls/ownerLookup.ts"
 import { clockDrift } from "../core/timing.ts"
-import { nodeShards } from "../nodeShards.ts"
-import type { ShardsOptions } from "../ShardsOptions.ts"
+import { hostShards } from "../host/hostShards.ts"
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
-import { timingOf } from "../timingOf.ts"
-import { hostShards } from "./hostShards.ts"
+import { nodeShards } from "./nodeShards.ts"
 import { reportShards } from "./reportShards.ts"
+import { timingOf } from "./timingOf.ts"
 
 /** Joins the shards until the scope closes. Without `run`, this process hosts no shard and only tracks the owners. */
 export const joinShards = Effect.fnUntraced(function* <State, R, R2>(

@@ -1,8 +1,9 @@
 /** The copies of a space for operators: where they are, how old, what loads, and what a move waits for. */
-import type { CoordinatorState } from "../../coordinator/core/coordinatorState.ts"
-import { conditionOf } from "../../coordinator/core/hostCondition.ts"
-import { ownerOfShard, type SpaceHost } from "../../coordinator/core/space.ts"
-import { type copyRole, copyState } from "../../core/copyMessages.ts"
+
+import { type copyRole, copyState } from "../../../core/copyMessages.ts"
+import type { CoordinatorState } from "../coordinatorState.ts"
+import { conditionOf } from "../hostCondition.ts"
+import { ownerOfShard, type SpaceHost } from "../space.ts"
 import { rolesAt } from "./copyRoles.ts"
 import { copySettings, isLoadedAt, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 

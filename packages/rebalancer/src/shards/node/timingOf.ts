@@ -3,8 +3,8 @@ import { Election } from "@coterie/election"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Duration, Effect } from "effect"
 
-import { shardTiming } from "./core/timing.ts"
-import type { ShardsOptions } from "./ShardsOptions.ts"
+import { shardTiming } from "../core/timing.ts"
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
 
 /** How long an election may take that does not say so. */
 const unknownFailOver = Duration.seconds(30)

@@ -3,9 +3,9 @@ import type { Effect, Schema, Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { Shards } from "../../Shards.ts"
-import { type AnswerOptions, ShardLease, type ShardQuestion } from "../ShardLease.ts"
-import type { ShardCallOptions } from "../ShardsService.ts"
-import type { ShardCallFailure } from "./ShardCallFailed.ts"
+import type { ShardCallFailure } from "../model/ShardCallFailed.ts"
+import { type AnswerOptions, ShardLease, type ShardQuestion } from "../model/ShardLease.ts"
+import type { ShardCallOptions } from "../model/ShardsService.ts"
 
 /** Sends and handles the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardCalls<Question, Answer, Failure = never, Asked = Question> {

@@ -2,10 +2,6 @@
 import { duration, Time, timeProblem, withDefault } from "@coterie/membership/options"
 import { Schema } from "effect"
 
-import type { RunShard, ShardOwn } from "./host/shardWork.ts"
-import type { RunWithState } from "./standbys/promote.ts"
-import type { ShardState } from "./standbys/ShardState.ts"
-
 /** What the shards are called, and how many there are. */
 export const shardSetOptions = {
   /**
@@ -90,19 +86,3 @@ export const ShardsOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 /** The options with every default filled in. */
 export type ShardsOptions = typeof ShardsOptions.Type
-
-/** Options of a kind's `layer`, and of `Shards.layer`. A kind has its `name` and `shards` already. */
-export type ShardsOptionsInput<R = ShardOwn> = (typeof ShardsOptions)["~type.make.in"] & {
-  /**
-   * The work of one shard. It is interrupted when the shard leaves, and restarted when it fails. It may end early: its
-   * scope stays open while the shard is owned. Without `run`, this process owns no shards, but can call their owners.
-   */
-  readonly run?: RunShard<R>
-}
-
-/** Options of `Shards.layer` for shards that have state. At most 4,096 shards. */
-export type StatefulShardsOptions<State, R = ShardOwn, R2 = never> = (typeof ShardsOptions)["~type.make.in"] & {
-  readonly state: ShardState<State, R2>
-  /** As without `state`, but it starts only when the state is loaded, fenced and current. */
-  readonly run: RunWithState<State, R>
-}

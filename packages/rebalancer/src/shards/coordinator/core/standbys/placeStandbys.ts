@@ -4,10 +4,11 @@
  *
  * Loading is what costs time, so a host that has a copy keeps it unless another host is clearly emptier.
  */
-import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
-import { conditionOf, mayTake } from "../../coordinator/core/hostCondition.ts"
-import { ownerOfShard, type SpaceHost } from "../../coordinator/core/space.ts"
-import { copyState } from "../../core/copyMessages.ts"
+
+import { copyState } from "../../../core/copyMessages.ts"
+import type { CoordinatorTurn } from "../coordinatorState.ts"
+import { conditionOf, mayTake } from "../hostCondition.ts"
+import { ownerOfShard, type SpaceHost } from "../space.ts"
 import { copySettings, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** A copy moves for balance only if that gains more than this many copies, and more than this part of its host's copies. */

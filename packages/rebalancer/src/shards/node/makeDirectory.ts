@@ -2,10 +2,10 @@
 import { checkLayerOptions, type TimeInput } from "@coterie/membership/options"
 import { Effect, Predicate, Schema } from "effect"
 
-import type { DirectoryAnswer } from "./directoryMessages.ts"
+import type { DirectoryAnswer } from "../model/directoryMessages.ts"
+import { DirectoryUnavailable, type ShardSelection, type ShardWanted } from "../model/shardReports.ts"
+import { ShardsOptions } from "../model/ShardsOptions.ts"
 import { nodeShards } from "./nodeShards.ts"
-import { DirectoryUnavailable, type ShardSelection, type ShardWanted } from "./shardReports.ts"
-import { ShardsOptions } from "./ShardsOptions.ts"
 import { timingOf } from "./timingOf.ts"
 
 const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })

@@ -1,8 +1,8 @@
 /** Work may start, and call shards, before the layer of those shards has been built. */
 import { Deferred, Effect, Stream } from "effect"
 
-import type { ShardsOptions } from "./ShardsOptions.ts"
-import type { ShardsService } from "./ShardsService.ts"
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 
 /** The service as this package's layers make it, with its optional members. */
 export type FullShards = Required<ShardsService>

@@ -2,9 +2,10 @@
  * What the coordinator knows of the copies in a space whose shards have state. It learns all of it from the hosts'
  * renewals.
  */
-import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
-import { ownerOfShard, type Space, type SpaceCopies, type SpaceHost } from "../../coordinator/core/space.ts"
-import { copyRole, copyState, type HostCopies } from "../../core/copyMessages.ts"
+
+import { copyRole, copyState, type HostCopies } from "../../../core/copyMessages.ts"
+import type { CoordinatorTurn } from "../coordinatorState.ts"
+import { ownerOfShard, type Space, type SpaceCopies, type SpaceHost } from "../space.ts"
 
 /** A space whose shards have state. */
 export type StatefulShardSet = Space & { readonly copies: SpaceCopies }

@@ -1,8 +1,9 @@
 /** Which copies a host must keep, and why. A loaded copy is dropped only when the owner and enough standbys are ready. */
-import type { CoordinatorState } from "../../coordinator/core/coordinatorState.ts"
-import { conditionOf } from "../../coordinator/core/hostCondition.ts"
-import type { SpaceHost } from "../../coordinator/core/space.ts"
-import { copyRole, copyState } from "../../core/copyMessages.ts"
+
+import { copyRole, copyState } from "../../../core/copyMessages.ts"
+import type { CoordinatorState } from "../coordinatorState.ts"
+import { conditionOf } from "../hostCondition.ts"
+import type { SpaceHost } from "../space.ts"
 import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 
 /** The role of any host for any shard, as of one moment. */

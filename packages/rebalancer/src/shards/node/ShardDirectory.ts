@@ -9,7 +9,6 @@ import type { Membership, PeerCalls } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import { Context, type Effect, Layer } from "effect"
 
-import { makeDirectory } from "./makeDirectory.ts"
 import type {
   DirectoryUnavailable,
   ExplainedShard,
@@ -18,7 +17,8 @@ import type {
   ShardSpace,
   ShardsUnknown,
   ShardWanted
-} from "./shardReports.ts"
+} from "../model/shardReports.ts"
+import { makeDirectory } from "./makeDirectory.ts"
 
 /** Tells which process owns each shard. */
 export class ShardDirectory extends Context.Service<

@@ -3,9 +3,9 @@ import { Effect, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { Shards } from "../../Shards.ts"
-import type { ShardCallFailure } from "../calls/ShardCallFailed.ts"
-import type { ShardStreamOptions, ShardSubscription } from "../calls/ShardQuestion.ts"
-import { ShardLease } from "../ShardLease.ts"
+import type { ShardCallFailure } from "../model/ShardCallFailed.ts"
+import { ShardLease } from "../model/ShardLease.ts"
+import type { ShardStreamOptions, ShardSubscription } from "../model/ShardQuestion.ts"
 
 /**
  * Opens and serves the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms

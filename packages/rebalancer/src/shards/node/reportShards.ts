@@ -10,14 +10,14 @@ import { Effect, Metric, Option } from "effect"
 
 import { Planner } from "../../Planner.ts"
 import type { HostUsage } from "../core/messages.ts"
-import type { ShardsOptions } from "../ShardsOptions.ts"
+import { type CallSample, recentCalls } from "../host/core/recentCalls.ts"
+import { countCall, emptyMeter, levelAt, readMeter, summarize, withChannels } from "../host/core/usageMeter.ts"
+import type { ShardHost } from "../host/hostShards.ts"
+import type { ShardWork } from "../host/shardWork.ts"
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { HostedWork } from "../standbys/hostWork.ts"
 import { makeCopiesReport } from "../standbys/reportCopies.ts"
-import { type CallSample, recentCalls } from "./core/recentCalls.ts"
-import { countCall, emptyMeter, levelAt, readMeter, summarize, withChannels } from "./core/usageMeter.ts"
-import type { ShardHost } from "./hostShards.ts"
 import { makeMeasureLoads } from "./measureLoads.ts"
-import type { ShardWork } from "./shardWork.ts"
 
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
 const failingGauge = Metric.gauge("shards_failing", {

@@ -2,9 +2,9 @@
 import { untilAborted } from "@coterie/election/untilAborted"
 import { Effect, Predicate, Result, type Schema } from "effect"
 
-import type { Reader } from "./readCopies.ts"
-import type { ShardRead, ShardReadOptions } from "./ShardRead.ts"
-import type { ShardState, StateQuestion } from "./ShardState.ts"
+import type { ShardRead, ShardReadOptions } from "../model/ShardRead.ts"
+import type { ShardState, StateQuestion } from "../model/ShardState.ts"
+import type { Reader } from "../standbys/readCopies.ts"
 
 /** Aborted when the result is no longer wanted. */
 interface Abortable {

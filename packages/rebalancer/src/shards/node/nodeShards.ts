@@ -7,14 +7,14 @@ import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } fr
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Duration, Effect, type Scope } from "effect"
 
-import { handlersOf, makeSharedResource } from "./calls/sharedResource.ts"
-import { coordinateShards, type ShardCoordinator } from "./coordinator/coordinateShards.ts"
-import type { ShardTiming } from "./coordinator/core/coordinatorState.ts"
-import { describeShards } from "./coordinator/describeShards.ts"
-import type { Answer, Ask, Renewal } from "./core/messages.ts"
-import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "./directoryMessages.ts"
-import { askCall, countDropped, renewCall } from "./shardMessages.ts"
-import { DirectoryUnavailable, type ShardsUnknown } from "./shardReports.ts"
+import { handlersOf, makeSharedResource } from "../calls/sharedResource.ts"
+import { coordinateShards, type ShardCoordinator } from "../coordinator/coordinateShards.ts"
+import type { ShardTiming } from "../coordinator/core/coordinatorState.ts"
+import { describeShards } from "../coordinator/describeShards.ts"
+import type { Answer, Ask, Renewal } from "../core/messages.ts"
+import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "../model/directoryMessages.ts"
+import { askCall, countDropped, renewCall } from "../model/shardMessages.ts"
+import { DirectoryUnavailable, type ShardsUnknown } from "../model/shardReports.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalShardSet {

@@ -1,8 +1,8 @@
 /** Calls the user's `load` function for each shard, and tolerates errors and invalid results. */
 import { Effect, Result, Schema } from "effect"
 
-import type { MeasureLoad } from "../ShardsOptions.ts"
-import type { Measured } from "./core/usageMeter.ts"
+import type { Measured } from "../host/core/usageMeter.ts"
+import type { MeasureLoad } from "../model/ShardsOptions.ts"
 
 /** The sum of a million amounts stays finite. */
 const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }))

@@ -7,7 +7,7 @@
 import { Context, type Duration, Effect, Schema, type Scope, type Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import type { ShardQuestion, ShardSubscription } from "./calls/ShardQuestion.ts"
+import type { ShardQuestion, ShardSubscription } from "./ShardQuestion.ts"
 
 export type { ShardQuestion }
 

@@ -2,11 +2,12 @@
  * Sends a shard that must leave its owner, or has none, to the host with its best copy. The planner places only shards
  * that have no copy.
  */
-import { want } from "../../coordinator/core/askToRenew.ts"
-import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
-import { conditionOf, mayTake } from "../../coordinator/core/hostCondition.ts"
-import { type Learner, ownerOfShard, setTarget, type SpaceHost } from "../../coordinator/core/space.ts"
-import { copyState } from "../../core/copyMessages.ts"
+
+import { copyState } from "../../../core/copyMessages.ts"
+import { want } from "../askToRenew.ts"
+import type { CoordinatorTurn } from "../coordinatorState.ts"
+import { conditionOf, mayTake } from "../hostCondition.ts"
+import { type Learner, ownerOfShard, setTarget, type SpaceHost } from "../space.ts"
 import { isLoadedAt, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
 import { setLearner } from "./warmMoves.ts"
 

@@ -3,9 +3,9 @@ import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Effect, Schema, Stream } from "effect"
 
-import type { ShardCallFailed } from "./calls/ShardCallFailed.ts"
-import type { ShardStreamOptions } from "./calls/ShardQuestion.ts"
-import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./standbys/ShardRead.ts"
+import type { ShardCallFailed } from "./ShardCallFailed.ts"
+import type { ShardStreamOptions } from "./ShardQuestion.ts"
+import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./ShardRead.ts"
 
 /** The owner of a key's shard. */
 export interface ShardOwner {

@@ -7,7 +7,7 @@ import { checkLogger, type LoggerOption } from "@coterie/membership/programLogge
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import { isStateOptions } from "../standbys/promiseState.ts"
+import { isStateOptions } from "./promiseState.ts"
 
 /** How questions are checked, and where log lines go. */
 export interface ProgramOptions<Question, Asked> extends LoggerOption {

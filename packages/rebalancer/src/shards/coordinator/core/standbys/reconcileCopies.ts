@@ -20,12 +20,12 @@
  * last writes. So every new owner needs a lease, runs the user's `fence`, and catches up once more before it starts
  * (`promote.ts`).
  */
-import { want } from "../../coordinator/core/askToRenew.ts"
-import { logChange } from "../../coordinator/core/changeLog.ts"
-import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
-import { hasHeardAll } from "../../coordinator/core/hasHeardAll.ts"
-import { conditionOf } from "../../coordinator/core/hostCondition.ts"
-import type { Space, SpaceHost } from "../../coordinator/core/space.ts"
+import { want } from "../askToRenew.ts"
+import { logChange } from "../changeLog.ts"
+import type { CoordinatorTurn } from "../coordinatorState.ts"
+import { hasHeardAll } from "../hasHeardAll.ts"
+import { conditionOf } from "../hostCondition.ts"
+import type { Space, SpaceHost } from "../space.ts"
 import { chooseSuccessors } from "./chooseSuccessors.ts"
 import { placeStandbys } from "./placeStandbys.ts"
 import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulShardSet } from "./shardSetCopies.ts"
