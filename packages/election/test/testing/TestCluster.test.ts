@@ -1,6 +1,6 @@
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Layer, Logger, Random, Stream } from "effect"
+import { Clock, Context, Effect, Fiber, Layer, Logger, Random, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Election } from "../../src/index.ts"
@@ -169,6 +169,83 @@ describe("a test cluster", () => {
       isBroken = false
       yield* cluster.start("a")
       assert.strictEqual(yield* cluster.leader, "a")
+    })
+  )
+
+  const forks = { forkScoped: Effect.forkScoped, forkDetach: Effect.forkDetach }
+  it.effect.each(Object.keys(forks).flatMap((fork) => ["stop", "crash"].map((how) => [fork, how])))(
+    "ends the work that a layer or a run has started, with its node: %s",
+    ([fork, how]) =>
+      quietly(function* () {
+        const seen = { writes: 0, finalized: 0 }
+        const work = Effect.sync(() => seen.writes++).pipe(
+          Effect.delay(100),
+          Effect.forever,
+          Effect.ensuring(
+            Effect.delay(
+              Effect.sync(() => seen.finalized++),
+              50
+            )
+          ),
+          forks[fork]
+        )
+        yield* Effect.gen(function* () {
+          const cluster = yield* TestCluster.make({
+            layer: (self) => (self === "a" ? Layer.effectDiscard(work) : layer())
+          })
+          yield* cluster.run("a", work)
+          yield* cluster.until(Effect.sync(() => seen.writes > 20))
+          yield* cluster[how]("a")
+          seen.writes = 0
+          yield* cluster.advance("1 second")
+          assert.deepStrictEqual(seen, { writes: 0, finalized: how === "stop" ? 2 : 0 })
+        }).pipe(Effect.scoped)
+        assert.deepStrictEqual(seen, { writes: 0, finalized: 2 })
+      })
+  )
+
+  it.effect("ends a run's work when the run is interrupted, or its caller's scope closes", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ layer })
+      let writes = 0
+      const work = Effect.sync(() => writes++).pipe(Effect.delay(100), Effect.forever)
+      yield* Effect.scoped(cluster.run("a", Effect.forkScoped(work)))
+      yield* Effect.timeoutOption(cluster.run("a", work), 250)
+      yield* cluster.advance("1 second")
+      assert.strictEqual(writes, 2)
+    })
+  )
+
+  it.effect("fails a run and a start at once when their node ends", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({
+        layer: (self) => (self === "c" ? Layer.effectDiscard(Effect.never) : layer()),
+        stopped: ["c"]
+      })
+      const waits = [cluster.run("a", Effect.never), cluster.run("b", Effect.never), cluster.start("c")]
+      const failures = yield* Effect.forkChild(Effect.forEach(waits, failureOf, { concurrency: "unbounded" }))
+      yield* cluster.advance("1 second")
+      const before = yield* Clock.currentTimeMillis
+      yield* Effect.all([cluster.stop("a"), cluster.crash("c")])
+      assert.include(yield* failureOf(cluster.run("b", cluster.crash("b"))), "b crashed")
+      const [a, b, c] = yield* Fiber.join(failures)
+      assert.include(a, "a stopped while the test was waiting for an effect on a")
+      assert.include(b, "b crashed while the test was waiting for an effect on b")
+      assert.include(c, "c crashed while the test was waiting for c to start")
+      assert.isBelow((yield* Clock.currentTimeMillis) - before, 5000)
+    })
+  )
+
+  it.effect("advances by the given time, however many methods are waiting", () =>
+    quietly(function* () {
+      const cluster = yield* TestCluster.make({ layer })
+      for (const node of ["a", "b", "c"]) yield* Effect.forkChild(cluster.run(node, Effect.never))
+      yield* Effect.forkChild(cluster.advance("1 minute"))
+      for (const millis of [1003, 1, 0.1, 250]) {
+        const before = yield* Clock.currentTimeMillis
+        yield* cluster.advance(millis)
+        assert.closeTo((yield* Clock.currentTimeMillis) - before, millis, 0.001)
+      }
     })
   )
 

@@ -1,13 +1,13 @@
 /** Runs the nodes of a user's service in one process, with real memberships and elections, on the `TestClock`. */
 import { NodeId } from "@coterie/membership"
 import { checkLayerOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/options"
-import { Clock, Context, Duration, Effect, type Fiber, type Layer, Random, Schema, type Scope } from "effect"
-import { TestClock } from "effect/testing"
+import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
 
 import { Election } from "../../Election.ts"
 import type { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
 import { testNetworks } from "./testNetwork.ts"
 import { startTestProcess, type TestNodeServices, type TestProcess } from "./testProcess.ts"
+import { fail, makeWaits } from "./testWaits.ts"
 
 /** Describes the nodes of a test cluster. */
 export interface TestClusterOptions<A, E, R> {
@@ -35,7 +35,10 @@ export interface TestClusterOptions<A, E, R> {
 
 /** Controls a test cluster. Methods that wait advance the `TestClock`. Naming a node in the wrong state is a defect. */
 export interface TestCluster<A, E = never> {
-  /** Runs an effect on a node, with that node's services, and waits for its result. */
+  /**
+   * Runs an effect on a node, with that node's services, and waits for its result. Whatever the effect starts ends with
+   * the node. If the node stops or crashes first, `run` dies at once.
+   */
   readonly run: <X, F, R>(
     node: NodeId,
     effect: Effect.Effect<X, F, R>
@@ -44,7 +47,7 @@ export interface TestCluster<A, E = never> {
   readonly leader: Effect.Effect<NodeId>
   /** Waits until the condition is true. */
   readonly until: <F, R>(condition: Effect.Effect<boolean, F, R>) => Effect.Effect<void, F, R>
-  /** Lets time pass. Unlike one `TestClock.adjust`, it leaves room for messages to arrive. */
+  /** Lets this much time pass. Unlike one `TestClock.adjust`, it leaves room for messages to arrive. */
   readonly advance: (time: Duration.Input) => Effect.Effect<void>
   /** Starts a node with the votes that it had, and waits until its layer is built. Fails with the layer's error. */
   readonly start: (node: NodeId) => Effect.Effect<void, E>
@@ -78,45 +81,8 @@ const Options = Schema.Struct({
   })
 )
 
-/** Messages travel between two steps of the clock, so a step must be far shorter than any timeout. */
-const stepMillis = 10
-
 /** Real nodes don't start at the same moment, and some faults show only if their heartbeats are out of step. */
 const startDelayMillisMax = 300
-
-const fail = (message: string) => Effect.die(new Error(`TestCluster: ${message}`))
-
-const advance = Effect.fnUntraced(function* (time: Duration.Input) {
-  for (let left = Duration.toMillis(time); left > 0; left -= stepMillis) {
-    yield* TestClock.adjust(Math.min(left, stepMillis))
-  }
-})
-
-/** Ways to wait that give up after `timeout`. */
-const makeWaits = (timeout: Duration.Duration, seed: number) => {
-  const poll = Effect.fnUntraced(function* <X, F, R>(what: string, read: Effect.Effect<X | undefined, F, R>) {
-    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
-    for (;;) {
-      const found = yield* read
-      if (found !== undefined) return found
-      if ((yield* Clock.currentTimeMillis) >= deadline) {
-        return yield* fail(`waited ${Duration.format(timeout)} of virtual time for ${what} (seed ${seed})`)
-      }
-      yield* advance(stepMillis)
-    }
-  })
-  const join = <X, F>(what: string, fiber: Fiber.Fiber<X, F>) =>
-    Effect.flatten(
-      poll(
-        what,
-        Effect.map(Effect.yieldNow, () => fiber.pollUnsafe())
-      )
-    )
-  // Detached, because a finalizer that hangs cannot be interrupted.
-  const finish = <X, F>(what: string, effect: Effect.Effect<X, F>) =>
-    Effect.flatMap(Effect.forkDetach(effect), (fiber) => join(what, fiber))
-  return { poll, join, finish }
-}
 
 /** Stands in for a node's disk. */
 const makeVotes = (): PromiseStore["Service"] => {
@@ -136,7 +102,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   if (!("adjust" in (yield* Clock.Clock))) return yield* fail("needs a TestClock; provide TestClock.layer()")
   const shared = yield* Effect.context<Exclude<R, TestNodeServices>>()
   const network = yield* testNetworks[options.membership]({ nodes, voters })
-  const { finish, join, poll } = makeWaits(options.timeout, seed)
+  const { advance, finish, poll, settle } = yield* makeWaits(options.timeout, seed)
   const disks = new Map(nodes.map((node) => [node, makeVotes()]))
   const running = new Map<NodeId, TestProcess<A, E>>()
   const started: Array<TestProcess<A, E>> = []
@@ -160,33 +126,42 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const end = Effect.fnUntraced(function* (node: NodeId, how: "stop" | "crash") {
     const process = yield* processOf(node)
     running.delete(node)
-    yield* how === "crash" ? process.crash : finish(`${node} to stop`, process.stop)
+    yield* finish(`${node} to ${how}`, process[how])
     // SWIM tells two runs of a node apart by the times of their starts.
     yield* advance(1)
   })
-  const awaitStart = (node: NodeId) =>
-    Effect.flatMap(processOf(node), ({ services }) =>
-      finish(`${node} to start`, services).pipe(
-        Effect.tapCause(() => (running.has(node) ? end(node, "stop") : Effect.void)),
-        Effect.asVoid
-      )
+  const join = <X, F>(what: string, node: NodeId, { ended }: TestProcess<A, E>, fiber: Fiber.Fiber<X, F>) =>
+    settle<X, F>(what, () => {
+      const exit = fiber.pollUnsafe()
+      const isCutShort = exit === undefined ? ended() === "crashed" : ended() !== undefined && Exit.hasInterrupts(exit)
+      return isCutShort ? fail(`${node} ${ended()} while the test was waiting for ${what}`) : exit
+    })
+  const awaitStart = Effect.fnUntraced(function* (node: NodeId) {
+    const process = yield* processOf(node)
+    yield* join(`${node} to start`, node, process, process.building).pipe(
+      Effect.tapCause(() => (running.get(node) === process ? end(node, "stop") : Effect.void))
     )
+  })
   const start = (node: NodeId) => Effect.andThen(launch(node), awaitStart(node))
 
   const findLeader = Effect.gen(function* () {
-    for (const [node, { services }] of running) {
-      if (yield* Context.get(yield* finish(`${node} to start`, Effect.orDie(services)), Election).isLeader) return node
+    for (const [node, { building }] of running) {
+      const built = building.pollUnsafe()
+      if (built !== undefined && (yield* Context.get(yield* Effect.orDie(built), Election).isLeader)) return node
     }
     return undefined
   })
   const links = nodes.flatMap((from) => nodes.map((to) => ({ from, to })))
 
-  yield* Effect.addFinalizer(() =>
-    finish(
+  const stopAll = (haveCrashed: boolean) => {
+    const processes = started.filter(({ ended }) => (ended() === "crashed") === haveCrashed)
+    return finish(
       "all nodes to stop",
-      Effect.forEach(started, ({ stop }) => stop, { concurrency: "unbounded" })
+      Effect.forEach(processes, ({ stop }) => stop, { concurrency: "unbounded" })
     )
-  )
+  }
+  // Crashed nodes come last, so that no other node notices their finalizers. Those may fail without the node's fibers.
+  yield* Effect.addFinalizer(() => Effect.ensuring(stopAll(false), Effect.exit(stopAll(true))))
   // All are launched before any is awaited, because a layer may wait for a leader.
   const first = nodes.filter((node) => !options.stopped.includes(node))
   for (const node of first) {
@@ -197,9 +172,21 @@ const make = Effect.fnUntraced(function* <A, E, R>(
 
   return {
     run: Effect.fnUntraced(function* (node, effect) {
-      const { fork, services } = yield* processOf(node)
-      const provided = Effect.flatMap(Effect.orDie(services), (context) => Effect.provideContext(effect, context))
-      return yield* join(`an effect on ${node}`, yield* fork(provided))
+      const process = yield* processOf(node)
+      const { fiber, scope } = yield* process.fork(
+        Effect.flatMap(Effect.orDie(Fiber.join(process.building)), (context) => Effect.provideContext(effect, context))
+      )
+      // The effect's scope also closes with the caller's, unless the node has ended by then.
+      const close = Effect.suspend(() =>
+        process.ended() === undefined
+          ? finish(`a scope on ${node} to close`, Scope.close(scope, Exit.void))
+          : Effect.void
+      )
+      const outer = yield* Effect.serviceOption(Scope.Scope)
+      if (Option.isSome(outer)) yield* Scope.addFinalizer(outer.value, close)
+      return yield* join(`an effect on ${node}`, node, process, fiber).pipe(
+        Effect.ensuring(Effect.sync(() => fiber.interruptUnsafe()))
+      )
     }),
     leader: poll("a leader", findLeader),
     until: (condition) =>

@@ -1,7 +1,15 @@
 /** Lets a test halt all work of a node. Interrupting its fibers would run their finalizers, which a crash does not. */
-import { Clock, Context, Effect, Scheduler } from "effect"
+import { Clock, Context, Effect, Fiber, Scheduler, type Supervisor } from "effect"
 
-/** Makes a scheduler and a clock that work like the current ones, except between `halt` and `resume`. */
+/** Declared by its key, because Effect before 4.1.2 has no such module. There, detached fibers outlive their node. */
+const CurrentSupervisor = Context.Reference<Supervisor.Supervisor | undefined>("effect/Supervisor", {
+  defaultValue: () => undefined
+})
+
+/**
+ * Makes a scheduler and a clock that work like the current ones, except between `halt` and `resume`, and a supervisor
+ * that knows every fiber of the node.
+ */
 export const makeHaltableRuntime = Effect.gen(function* () {
   const parent = yield* Scheduler.Scheduler
   const parentClock = yield* Clock.Clock
@@ -29,11 +37,29 @@ export const makeHaltableRuntime = Effect.gen(function* () {
     sleep: (duration) => Effect.andThen(parentClock.sleep(duration), whileHalted)
   }
 
+  const fibers = new Set<Fiber.Fiber<unknown, unknown>>()
+  const supervisor: Supervisor.Supervisor = {
+    onStart: (fiber) => void fibers.add(fiber),
+    onEnd: (fiber) => void fibers.delete(fiber),
+    onBlock: () => undefined,
+    onUnblock: () => undefined
+  }
+
   return {
-    services: Context.add(Context.make(Scheduler.Scheduler, scheduler), Clock.Clock, clock),
+    services: Context.make(Scheduler.Scheduler, scheduler).pipe(
+      Context.add(Clock.Clock, clock),
+      Context.add(CurrentSupervisor, supervisor)
+    ),
+    /** Interrupts the node's fibers, also those that their finalizers start, and waits until none is left. */
+    interruptAll: Effect.gen(function* () {
+      while (fibers.size > 0) yield* Fiber.interruptAll([...fibers])
+    }),
     halt: (): void => void (held ??= []),
+    /** Interrupts the halted fibers first, so that they go on with their finalizers and not with their work. */
     resume: (): void => {
-      const waiting = held ?? []
+      if (held === undefined) return
+      for (const fiber of Array.from(fibers)) fiber.interruptUnsafe()
+      const waiting = held
       held = undefined
       for (const proceed of waiting) proceed()
     }

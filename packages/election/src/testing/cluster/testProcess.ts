@@ -1,6 +1,6 @@
 /** One run of a node in a test cluster, from its start to its stop or crash. */
 import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coterie/membership"
-import { Context, Effect, Exit, Fiber, Layer, Metric, Random, Scope } from "effect"
+import { Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
 
 import type { Election } from "../../Election.ts"
 import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
@@ -14,13 +14,17 @@ export type TestNodeServices = Membership | Heartbeats | PeerCalls | Election
 
 /** A process that has begun to build its layers. */
 export interface TestProcess<A, E> {
-  /** Waits until the layers are built. */
-  readonly services: Effect.Effect<Context.Context<A | TestNodeServices>, E>
-  /** Runs an effect on a fiber of this process, which ends with it. */
-  readonly fork: <X, F, R>(effect: Effect.Effect<X, F, R>) => Effect.Effect<Fiber.Fiber<X, F>, never, R>
+  /** Builds the layers. */
+  readonly building: Fiber.Fiber<Context.Context<A | TestNodeServices>, E>
+  /** Runs an effect on a fiber of this process, with a scope of its own. Both end with the process at the latest. */
+  readonly fork: <X, F, R>(
+    effect: Effect.Effect<X, F, R>
+  ) => Effect.Effect<{ readonly fiber: Fiber.Fiber<X, F>; readonly scope: Scope.Closeable }, never, R>
+  /** How the process has ended, or has begun to end. */
+  readonly ended: () => "stopped" | "crashed" | undefined
   /** Halts every fiber, and frees the address. */
   readonly crash: Effect.Effect<void>
-  /** Runs the finalizers. After a crash, that releases what the process still holds. */
+  /** Runs the finalizers, and ends the remaining fibers. After a crash, that releases what the process still holds. */
   readonly stop: Effect.Effect<void>
 }
 
@@ -38,15 +42,16 @@ const leaveAtClose = Layer.effectDiscard(Membership.use(({ leave }) => Effect.ad
 /** Starts a process with its own scheduler, timers, random numbers and metrics. */
 export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
   const { layer, network, seed, self, votes } = options
-  const { halt, resume, services } = yield* makeHaltableRuntime
+  const { halt, interruptAll, resume, services } = yield* makeHaltableRuntime
   const own = services.pipe(
     Context.add(Random.Random, yield* Random.withSeed(Random.Random, seed)),
     Context.add(Metric.MetricRegistry, new Map())
   )
   const addressScope = yield* Scope.make()
   const scope = yield* Scope.make()
-  const fork = <X, F, R2>(effect: Effect.Effect<X, F, R2>, within: Scope.Scope) =>
-    Effect.forkIn(effect.pipe(Effect.annotateLogs({ node: self }), Effect.provideContext(own)), within)
+  const fork = <X, F, R2>(effect: Effect.Effect<X, F, R2>) =>
+    Effect.forkIn(effect, scope).pipe(Effect.annotateLogs({ node: self }), Effect.provideContext(own))
+  let ended: ReturnType<TestProcess<A, E>["ended"]>
 
   const membership = yield* Scope.provide(network.attach(self), addressScope)
   const election = LeasedQuorumElection.layer().pipe(
@@ -61,12 +66,24 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
     yield* Layer.makeMemoMap,
     yield* Scope.fork(scope)
   )
-  const building = yield* fork(build, scope)
+  const building = yield* fork(build)
   const freeAddress = Scope.close(addressScope, Exit.void)
   return {
-    services: Fiber.join(building),
-    fork: (effect) => fork(effect, scope),
-    crash: Effect.andThen(Effect.sync(halt), freeAddress),
-    stop: Effect.sync(resume).pipe(Effect.andThen(Scope.close(scope, Exit.void)), Effect.ensuring(freeAddress))
+    building,
+    fork: Effect.fnUntraced(function* (effect) {
+      const inner = yield* Scope.fork(scope)
+      return { fiber: yield* fork(Scope.provide(effect, inner)), scope: inner }
+    }),
+    ended: () => ended,
+    crash: Effect.suspend(() => {
+      ended = "crashed"
+      halt()
+      return freeAddress
+    }),
+    stop: Effect.suspend(() => {
+      ended ??= "stopped"
+      resume()
+      return Scope.close(scope, Exit.void)
+    }).pipe(Effect.ensuring(freeAddress), Effect.ensuring(interruptAll))
   } satisfies TestProcess<A, E>
 })
