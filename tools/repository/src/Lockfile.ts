@@ -4,13 +4,19 @@
  * `npm install` leaves out optional platform packages that the registry in use does not hold, and then `npm ci` refuses
  * the lockfile ("Missing: @nx/nx-darwin-arm64@... from lock file"). The entries it wants carry nothing but what their
  * name says.
+ *
+ * npm also leaves out `gypfile: false`, by which a package says that it comes with its binaries. `npm ci` reads only
+ * the lockfile, so it then runs node-gyp, which needs Python and a compiler.
  */
+import { existsSync, readFileSync } from "node:fs"
+import { join } from "node:path"
 
 /** One package of a lockfile, as far as this module reads or writes it. */
 export interface LockedPackage {
   readonly version?: string
   readonly optional?: boolean
   readonly dev?: boolean
+  readonly gypfile?: boolean
   readonly os?: ReadonlyArray<string> | string
   readonly cpu?: ReadonlyArray<string> | string
   readonly libc?: ReadonlyArray<string> | string
@@ -86,3 +92,13 @@ export const missingPlatformEntries = (packages: LockedPackages): LockedPackages
   }
   return missing
 }
+
+/** The corrected entries of the packages below `root` that `npm ci` would compile needlessly. */
+export const prebuiltEntries = (packages: LockedPackages, root: string): LockedPackages =>
+  Object.fromEntries(
+    Object.entries(packages).flatMap(([path, locked]) => {
+      if (locked.gypfile === false || !existsSync(join(root, path, "binding.gyp"))) return []
+      const { gypfile } = JSON.parse(readFileSync(join(root, path, "package.json"), "utf8")) as LockedPackage
+      return gypfile === false ? [[path, { ...locked, gypfile }]] : []
+    })
+  )

@@ -1,9 +1,11 @@
 import { execFileSync } from "node:child_process"
+import { existsSync } from "node:fs"
+import { join } from "node:path"
 
 import { assert, describe, it } from "vitest"
 
-import { type LockedPackages, missingPlatformEntries } from "../src/Lockfile.ts"
-import { read } from "../src/Sources.ts"
+import { type LockedPackages, missingPlatformEntries, prebuiltEntries } from "../src/Lockfile.ts"
+import { read, root } from "../src/Sources.ts"
 
 describe("toolchain", () => {
   it("runs on the Node version that the lockfile pins", () => {
@@ -14,6 +16,23 @@ describe("toolchain", () => {
   it("has a lockfile that npm ci accepts on every platform", () => {
     const { packages } = JSON.parse(read("package-lock.json")) as { packages: LockedPackages }
     assert.deepStrictEqual(missingPlatformEntries(packages), {})
+  })
+
+  it("has a lockfile with which npm ci needs no compiler", () => {
+    const { packages } = JSON.parse(read("package-lock.json")) as { packages: LockedPackages }
+    // An optional package that fails to compile is left out.
+    const compiled = Object.entries(packages).filter(
+      ([path, { gypfile, optional }]) =>
+        optional !== true && gypfile !== false && existsSync(join(root, path, "binding.gyp"))
+    )
+    assert.deepStrictEqual(compiled, [], "run node tools/repository/src/complete-lockfile.ts")
+  })
+
+  it("marks a package that comes with its binaries", () => {
+    const packages = { "node_modules/better-sqlite3": { dev: true }, "node_modules/effect": {} }
+    assert.deepStrictEqual(prebuiltEntries(packages, root), {
+      "node_modules/better-sqlite3": { dev: true, gypfile: false }
+    })
   })
 
   it("reads the platform out of a missing package's name", () => {
