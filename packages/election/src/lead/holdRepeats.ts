@@ -47,7 +47,7 @@ const listenWhile = (signals: ReadonlyArray<NodeJS.Signals>, isNeeded: Hold["nee
   const update = (): void => {
     for (const signal of signals)
       if (isOver || !isNeeded(signal)) process.off(signal, ignoreRepeat)
-      else if (process.listenerCount(signal, ignoreRepeat) === 0) process.prependListener(signal, ignoreRepeat)
+      else if (!process.listeners(signal).includes(ignoreRepeat)) process.prependListener(signal, ignoreRepeat)
   }
   const onRemoved = (): void => {
     update()

@@ -80,7 +80,7 @@ const isLeftToSignalExit = (signal: NodeJS.Signals): boolean =>
  * other.
  */
 const programListeners = (signal: NodeJS.Signals): number =>
-  process.listenerCount(signal) - process.listenerCount(signal, ignoreRepeat) - signalExitListeners()
+  process.listeners(signal).filter((listener) => listener !== ignoreRepeat).length - signalExitListeners()
 
 const signalExitListeners = (): number =>
   countOf(Reflect.get(process, "__signal_exit_emitter__")) +

@@ -1,7 +1,11 @@
 /** Replaces small files atomically: after a crash, the file has either the old text or the new. */
 import { closeSync, fsyncSync, openSync, renameSync, writeSync } from "node:fs"
 import { mkdir, open, rename } from "node:fs/promises"
-import { dirname } from "node:path"
+import { dirname, resolve } from "node:path"
+import process from "node:process"
+
+/** Windows refuses to sync a directory. NTFS journals a rename, but a power cut may still undo the latest one. */
+const canSyncFolders = (): boolean => process.platform !== "win32"
 
 /** The text is written beside the file. */
 const draftOf = (path: string): string => `${path}.new`
@@ -26,6 +30,7 @@ export const replaceFile = async (path: string, text: string, mode = 0o600): Pro
 
 /** Makes what happened in a directory survive a power cut. */
 export const syncFolder = async (folder: string): Promise<void> => {
+  if (!canSyncFolders()) return
   const file = await open(folder, "r")
   try {
     await file.sync()
@@ -36,16 +41,18 @@ export const syncFolder = async (folder: string): Promise<void> => {
 
 /** Syncs new directories too: one that vanished in a power cut would silently take the file with it. */
 const makeFolder = async (folder: string): Promise<void> => {
-  const topmost = await mkdir(folder, { recursive: true })
-  if (topmost === undefined) return
-  for (let made = folder; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
+  // Runtimes differ in what `mkdir` returns for a relative path. On Windows, its result has a prefix that ours lacks.
+  const absolute = resolve(folder)
+  const topmost = await mkdir(absolute, { recursive: true })
+  if (topmost === undefined || !canSyncFolders()) return
+  for (let made = absolute; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
 }
 
 /** A synchronous `replaceFile` in an existing directory, for the few ms in which nothing else may run. */
 export const replaceFileSync = (path: string, text: string): void => {
   syncAfter(draftOf(path), "w", (file) => writeSync(file, text))
   renameSync(draftOf(path), path)
-  syncAfter(dirname(path), "r", () => {})
+  if (canSyncFolders()) syncAfter(dirname(path), "r", () => {})
 }
 
 const syncAfter = (path: string, flags: "r" | "w", use: (file: number) => void): void => {

@@ -11,11 +11,14 @@ import type { StreamPort, StreamTicket } from "./StreamPort.ts"
 
 /** The port, and the way in for its listener. */
 export interface TlsStreams {
-  /** Undefined on Bun, whose TLS has no pre-shared keys. Calls then travel as messages. */
+  /** Undefined where TLS has no pre-shared keys. Calls then travel as messages. */
   readonly port: StreamPort | undefined
   /** Takes over a connection whose next bytes begin a TLS handshake. */
   readonly take: (socket: Duplex) => void
 }
+
+/** Bun and Deno accept `pskCallback` and ignore it, so only a failed handshake could tell. */
+const hasPreSharedKeys = !("bun" in process.versions || "deno" in process.versions)
 
 /** How long a ticket is valid, and how long a handshake may take. */
 const ticketMillis = 10_000
@@ -44,20 +47,19 @@ export const makeTlsStreams = Effect.fnUntraced(function* (
   let server: Server | undefined
 
   return {
-    port:
-      "bun" in process.versions
-        ? undefined
-        : {
-            connect: (address, ticket) => Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
-            expect: (ticket, onStream) => {
-              for (const id of expected.keys()) {
-                if (expected.size < waitingMax && find(id) !== undefined) break
-                expected.delete(id)
-              }
-              const expiresAtMillis = monotonicMillisOf(clock) + ticketMillis
-              expected.set(ticket.id, { ...ticket, onStream, expiresAtMillis })
+    port: hasPreSharedKeys
+      ? {
+          connect: (address, ticket) => Effect.flatMap(dial(address), (socket) => handshake(socket, ticket)),
+          expect: (ticket, onStream) => {
+            for (const id of expected.keys()) {
+              if (expected.size < waitingMax && find(id) !== undefined) break
+              expected.delete(id)
             }
-          },
+            const expiresAtMillis = monotonicMillisOf(clock) + ticketMillis
+            expected.set(ticket.id, { ...ticket, onStream, expiresAtMillis })
+          }
+        }
+      : undefined,
     take: (socket) => {
       socket.on("error", ignore)
       if (expected.size === 0) return void socket.destroy()

@@ -13,7 +13,8 @@ const fetchDispatcher = Symbol.for("undici.globalDispatcher.1")
  */
 export const loadUndici: Effect.Effect<Undici> = Effect.promise(async () => {
   const before: unknown = Reflect.get(globalThis, fetchDispatcher)
-  const undici = await import("undici").catch((cause: unknown) => {
+  // Under the bare name, Bun gives a stub of its own, whose pools do nothing.
+  const undici = await import("undici/index.js").catch((cause: unknown) => {
     throw new Error(
       "cannot load undici; keep it out of a bundle with --external:undici, and install it beside the bundle",
       { cause }

@@ -66,7 +66,8 @@ export const ownerLost: NoAnswer = {
 export const noChannels: NoAnswer = {
   _tag: "Retry",
   code: "unsupported",
-  detail: "its owner takes no streams or connections: it runs an earlier release, Bun, or a transport without streams"
+  detail:
+    "its owner takes no streams or connections: it runs an earlier release, Bun, Deno, or a transport without streams"
 }
 
 /** Replies at once, without running anything. */

@@ -5,8 +5,7 @@
  * does the code that runs when it continues. Callbacks of timers and sockets belong to no account.
  */
 import { performance } from "node:perf_hooks"
-import process from "node:process"
-import { promiseHooks } from "node:v8"
+import v8 from "node:v8"
 
 /** The time of one call. */
 export interface Account {
@@ -52,14 +51,20 @@ export const followPromises = (): (() => void) => {
   }
 }
 
-/** Undefined on Bun, which has no hooks for promises. Only the time up to a handler's first `await` is charged there. */
-const startHooks = (): Function | undefined =>
-  "bun" in process.versions
-    ? undefined
-    : promiseHooks.createHook({
-        init: (promise: Owned) => {
-          if (current !== undefined) promise[owner] = current
-        },
-        before: (promise: Owned) => switchAccount(promise[owner]),
-        after: () => switchAccount(undefined)
-      })
+/**
+ * Undefined where promises have no hooks, as on Bun. Only the time up to a handler's first `await` is charged there.
+ * Deno has the hooks only in the module's default export.
+ */
+const startHooks = (): Function | undefined => {
+  try {
+    return v8.promiseHooks.createHook({
+      init: (promise: Owned) => {
+        if (current !== undefined) promise[owner] = current
+      },
+      before: (promise: Owned) => switchAccount(promise[owner]),
+      after: () => switchAccount(undefined)
+    })
+  } catch {
+    return undefined
+  }
+}
