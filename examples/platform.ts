@@ -41,8 +41,9 @@ const guardOf = (home: string, program: string, flags: ReadonlyArray<string>) =>
 const diskOf = (node: string) => {
   if (!fs.existsSync(node) || fs.statSync(node).dev === fs.statSync(".").dev) return undefined
   return async () => {
-    const { bavail, blocks, bsize } = await fs.promises.statfs(node)
-    return { totalBytes: blocks * bsize, freeBytes: bavail * bsize }
+    const { bavail, blocks, bsize, frsize } = await fs.promises.statfs(node)
+    const blockBytes = frsize || bsize // Node 22 has no frsize
+    return { totalBytes: blocks * blockBytes, freeBytes: bavail * blockBytes }
   }
 }
 

@@ -5,6 +5,7 @@ import { join } from "node:path"
 
 import type { Effect } from "effect"
 
+import { blockBytes } from "../../runtime/blockBytes.ts"
 import { ifMissing } from "../../runtime/engines/attempt.ts"
 import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
 
@@ -21,9 +22,11 @@ const inodesMin = 16
  * because it refuses every new file. Some file systems, such as btrfs, report no count of inodes.
  */
 export const readDisk = async (directory: string): Promise<Disk> => {
-  const { bavail, bfree, blocks, bsize, ffree, files } = await statfs(directory)
+  const disk = await statfs(directory)
+  const { bavail, bfree, blocks, ffree, files } = disk
+  const unit = blockBytes(disk)
   const lacksInodes = files > 0 && ffree < inodesMin
-  return { totalBytes: (blocks - bfree + bavail) * bsize, freeBytes: lacksInodes ? 0 : bavail * bsize }
+  return { totalBytes: (blocks - bfree + bavail) * unit, freeBytes: lacksInodes ? 0 : bavail * unit }
 }
 
 export const diskOf = (directory: string): Effect.Effect<Disk, ReplicaFailure> =>

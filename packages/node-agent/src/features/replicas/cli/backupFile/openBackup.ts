@@ -13,6 +13,7 @@ import { note } from "../../../../cli/print/output.ts"
 import { unpack } from "../../../../runtime/archives/unpack.ts"
 import { isBolt } from "../../../../runtime/backups/countKeys.ts"
 import { describeContent, isSqlite, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
+import { blockBytes } from "../../../../runtime/blockBytes.ts"
 import { ifMissing } from "../../../../runtime/engines/attempt.ts"
 import { DiskFull, failureFrom, Refused, type ReplicaFailure, tryTo } from "../../../../runtime/replicaFailure.ts"
 import { isDump, loadDump } from "./loadDump.ts"
@@ -78,8 +79,8 @@ const describeUnpacked = Effect.fnUntraced(
 
 /** Replicas may share the disk, so half of its free space stays free. */
 async function* withinRoom(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  const { bavail, bsize } = await statfs(tmpdir())
-  let room = (bavail * bsize) / 2
+  const disk = await statfs(tmpdir())
+  let room = (disk.bavail * blockBytes(disk)) / 2
   for await (const chunk of bytes) {
     room -= chunk.length
     if (room < 0) throw new Error(`${tmpdir()} (TMPDIR) has too little room`)
