@@ -8,6 +8,12 @@
 // First of all, because without a listener this signal opens Node's debugger.
 process.on("SIGUSR1", () => {})
 
+// Linux drops a signal for which PID 1 has no listener. These end the process until the program listens itself.
+if (process.pid === 1) {
+  process.on("SIGTERM", () => process.listenerCount("SIGTERM") === 1 && process.exit(143))
+  process.on("SIGINT", () => process.listenerCount("SIGINT") === 1 && process.exit(130))
+}
+
 const needed = "22.19"
 const { node: running } = process.versions
 // Not `localeCompare`: loading its tables takes 10 ms.
