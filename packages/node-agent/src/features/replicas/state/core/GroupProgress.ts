@@ -18,6 +18,8 @@ export interface GroupProgress {
   /** When the present step was first chosen, and how often since. */
   readonly stepSince: number
   readonly repeats: number
+  /** Whether any of those attempts was carried out. */
+  readonly wasDone: boolean
   readonly dueAt: number
   /** Whether the last step had a move or a removal to begin. */
   readonly hadPlan: boolean
@@ -102,6 +104,8 @@ export const afterStep = (
   const isUrgent = result.mayAct && (isMoving || kind === "Change" || kind === "Host")
   const pauseMax = isUrgent && failure === undefined ? Math.min(1000, pollMillis) : pollMillis
   const pause = Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
+  // A step that was carried out before, and is chosen again, has had no effect yet.
+  const isNewlyDone = isDone && !(isRepeat && before.wasDone)
   return {
     reading,
     ...silences(before ?? inherited, reading, now),
@@ -112,7 +116,8 @@ export const afterStep = (
     failure,
     stepSince: isRepeat ? before.stepSince : now,
     repeats,
-    dueAt: now + (isDone && !isRepeat ? 0 : pause),
+    dueAt: now + (isNewlyDone ? 0 : pause),
+    wasDone: isDone || (isRepeat && before.wasDone),
     hadPlan,
     ...moveAfter(before, result, limits)
   }

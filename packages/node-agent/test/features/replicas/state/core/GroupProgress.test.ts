@@ -104,3 +104,12 @@ it("gives the next copy twice as long, until a move finishes", () => {
   assert.strictEqual(next(2, { kind: "Blocked" }), 2)
   assert.strictEqual(next(4, { kind: "Host", host: { order: { _tag: "Finish" } }, moving: [] }), 1)
 })
+
+const pauseAfter = (...outcomes: Array<boolean>) =>
+  after(outcomes.length, (index) => ({ ...removal(0), isDone: outcomes[index] })).dueAt - 10_000 * (outcomes.length - 1)
+
+it("goes on at once after a step that was first refused, and pauses if the same step is carried out again", () => {
+  assert.strictEqual(pauseAfter(false, false, false, true), 0)
+  assert.strictEqual(pauseAfter(false, false, true, true), 1000)
+  assert.strictEqual(pauseAfter(false, true, false, true), 1000)
+})
