@@ -7,6 +7,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import type { ConnectionOptions } from "node:tls"
 
 import { answerTooLarge, type HttpFailure, httpFailure } from "@coterie/membership/httpPool"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Effect, type Scope } from "effect"
 
 import type { GrpcAnswer } from "./etcd/core/etcdGrpc.ts"
@@ -68,7 +69,7 @@ export const makeGrpcChannel = Effect.fnUntraced(function* (
 
 const open = (origin: string, tls: ConnectionOptions | undefined): Connection => {
   const socket = new AbortController()
-  const options = { ...tls, signal: socket.signal }
+  const options = { ...tls, lookup, signal: socket.signal }
   // Each call gets the session's error on its own stream.
   const session = connect(origin, options).on("error", () => undefined)
   const destroy = () => {

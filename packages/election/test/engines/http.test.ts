@@ -61,14 +61,15 @@ const forgetful = Effect.fnUntraced(function* (answer: RequestListener) {
   return { ...server, forget, seen }
 })
 
-/**
- * No test asks a real resolver: every name leads to loopback for connections, and does not resolve for the choice of a
- * proxy.
- */
+const { lookup } = dns
+
+/** No test asks a real resolver. Every name leads to loopback, except that behind a proxy no public name resolves. */
 beforeEach(() => {
-  vi.spyOn(dns.promises, "lookup").mockRejectedValue(new Error("ENOTFOUND"))
-  const { lookup } = dns
-  vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
+  vi.spyOn(dns, "lookup").mockImplementation((name, _, answer) =>
+    /\.[a-z]/.test(name) && (process.env.HTTP_PROXY ?? process.env.HTTPS_PROXY) !== undefined
+      ? answer(new Error("ENOTFOUND"))
+      : lookup("127.0.0.1", _, answer)
+  )
   for (const name of ["http_proxy", "https_proxy", "no_proxy"]) {
     vi.stubEnv(name, undefined)
     vi.stubEnv(name.toUpperCase(), undefined)
@@ -80,7 +81,7 @@ afterEach(() => {
 })
 
 const resolvesTo = (address: string) =>
-  vi.spyOn(dns.promises, "lookup").mockResolvedValue([{ address, family: 4 }] as never)
+  vi.mocked(dns.lookup).mockImplementation((_, ...rest) => lookup(address, ...rest))
 
 describe("a kept connection that was reset", () => {
   it.live("costs no read, even when all kept connections were reset", () =>
@@ -239,6 +240,9 @@ describe("a proxy in the environment", () => {
       const seen = yield* startProxy(0, 200)
       vi.stubEnv("NO_PROXY", ".near.example")
       assert.strictEqual(yield* ask(`http://far.example:${port}`), "proxied")
+      // The name counts as public, and then leads to loopback.
+      for (const address of ["192.0.2.1", "127.0.0.1"])
+        vi.mocked(dns.lookup).mockImplementationOnce((_, ...rest) => lookup(address, ...rest))
       assert.strictEqual(yield* ask(`http://db.near.example:${port}`), "hello")
       assert.deepStrictEqual(seen.splice(0), [`GET http://far.example:${port}/status`])
       yield* Effect.replicateEffect(http.time({ origin: `http://far.example:${port}`, tls: undefined }, get), 2)
@@ -325,6 +329,7 @@ describe("a proxy in the environment", () => {
         "10.1.2.3 172.31.0.1 192.168.0.9 100.64.0.1 [::1] [fd00::1] [::ffff:a00:1] db db.ns.svc db.cluster.local."
       const far = "172.32.0.1 192.0.2.1 [2001:db8::1] db.example local.example"
       const hosts = `${near} ${far}`.split(" ")
+      vi.mocked(dns.lookup).mockImplementation((_, __, answer) => answer(new Error("ENOTFOUND")))
       assert.deepStrictEqual(yield* Effect.filter(hosts, isPrivateHost), near.split(" "))
       resolvesTo("10.1.2.3")
       assert.isTrue(yield* isPrivateHost("db.example"))

@@ -4,11 +4,13 @@
  * Heartbeats stay on Node's own client. They are repeated anyway and must never take a proxy, and undici would cost
  * every member about 20 MB.
  */
-import * as Http from "node:http"
-import * as Https from "node:https"
+import { Agent, type ClientRequest, request as requestHttp } from "node:http"
+import { Agent as SecureAgent } from "node:https"
 import type { ConnectionOptions } from "node:tls"
 
 import { Effect, type Scope } from "effect"
+
+import { lookup } from "./sharedLookup.ts"
 
 /** Options of a pool. */
 export interface HttpPoolOptions {
@@ -58,8 +60,8 @@ export const makeHttpPool = Effect.fnUntraced(function* ({
   tls
 }: HttpPoolOptions): Effect.fn.Return<HttpPool, never, Scope.Scope> {
   const limits = { keepAlive: true, maxSockets: connections, timeout: idleMillis }
-  const plain = new Http.Agent(limits)
-  const secure = new Https.Agent({ ...tls, ...limits })
+  const plain = new Agent({ lookup, ...limits })
+  const secure = new SecureAgent({ lookup, ...tls, ...limits })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
       plain.destroy()
@@ -82,12 +84,12 @@ export const makeHttpPool = Effect.fnUntraced(function* ({
 
 const send = (
   { answerBytesMax, body, headers, method, origin, path }: PooledRequest,
-  agent: Http.Agent,
+  agent: Agent,
   finish: (result: Effect.Effect<PooledAnswer, HttpFailure>) => void
-): Http.ClientRequest => {
+): ClientRequest => {
   const { hostname, port, protocol } = origin
   const host = hostname.startsWith("[") ? hostname.slice(1, -1) : hostname
-  const request = Http.request({ agent, protocol, host, port, method, path, headers })
+  const request = requestHttp({ agent, protocol, host, port, method, path, headers })
   const fail = (cause: Error) => finish(Effect.fail(httpFailure(cause)))
   let wasConnected = false
   request.on("socket", ({ bytesRead }) => (wasConnected = bytesRead > 0))

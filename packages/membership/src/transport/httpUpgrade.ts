@@ -7,6 +7,7 @@ import type { Duplex } from "node:stream"
 import { Effect } from "effect"
 
 import { httpFailure } from "../platform/httpPool.ts"
+import { lookup } from "../platform/sharedLookup.ts"
 import type { HttpClientOptions } from "./httpClient.ts"
 
 const protocol = "coterie-stream"
@@ -19,7 +20,10 @@ export const requestUpgrade =
       const url = URL.parse(`${address.replace(/\/$/, "")}${path}`)
       if (url === null) return resume(Effect.fail(`${address} is not a URL`))
       const options = { agent: false, headers: { ...headers, connection: "upgrade", upgrade: protocol } }
-      const request = url.protocol === "https:" ? requestHttps(url, { ...tls, ...options }) : requestHttp(url, options)
+      const request =
+        url.protocol === "https:"
+          ? requestHttps(url, { lookup, ...tls, ...options })
+          : requestHttp(url, { lookup, ...options })
       request.on("upgrade", (_, socket) => resume(Effect.succeed(socket.setNoDelay())))
       request.on("error", (error) => resume(Effect.fail(httpFailure(error).detail)))
       request.on("response", ({ statusCode }) => {

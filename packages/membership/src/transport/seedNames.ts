@@ -1,9 +1,10 @@
 /** Seeds as operators write them: addresses, host names, or service records. */
-import { lookup, resolveSrv } from "node:dns/promises"
+import { resolveSrv } from "node:dns/promises"
 
 import { Deferred, Effect, Random } from "effect"
 
 import { formatHostPort, type HostPort, parseHostPort } from "../platform/hostPort.ts"
+import { addressesOf } from "../platform/sharedLookup.ts"
 import { SeedUnresolved } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 
@@ -25,7 +26,7 @@ export interface NameService {
 
 /** What the system and its DNS servers say now. */
 const systemNames: NameService = {
-  hosts: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
+  hosts: async (name) => (await addressesOf(name)).map(({ address }) => address),
   services: async (name) =>
     (await resolveSrv(name)).map(({ name: host, port, priority, weight }) => ({
       host,

@@ -2,6 +2,7 @@
 import { connect, isIP } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { type Duration, Effect, Redacted } from "effect"
 
 import { readTls } from "../runtime/engines/credentials.ts"
@@ -31,8 +32,8 @@ const ask = (url: URL, tls: ConnectionOptions, { isEnough, request }: PortReques
     // A URL leaves out the default port of HTTP.
     const port = Number(url.port) || (isSecure ? 443 : 80)
     const socket = isSecure
-      ? connectSecurely({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls })
-      : connect({ host, port })
+      ? connectSecurely({ host, port, lookup, ...(isIP(host) === 0 && { servername: host }), ...tls })
+      : connect({ host, port, lookup })
     let response = ""
     socket.setEncoding("utf8").write(request)
     socket.on("data", (chunk: string) => {

@@ -1,10 +1,11 @@
 /** Requests of the built-in host to one of its own replicas, with the agent's credentials. */
 import { createReadStream } from "node:fs"
-import * as http from "node:http"
-import * as https from "node:https"
+import { type IncomingMessage, request as requestHttp } from "node:http"
+import { request as requestHttps } from "node:https"
 import { pipeline } from "node:stream"
 import { text } from "node:stream/consumers"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Effect, Redacted } from "effect"
 
 import { codeOf, messageOf } from "../runtime/engines/attempt.ts"
@@ -40,15 +41,16 @@ export const openResponse = Effect.fnUntraced(function* ({ engine, key }: Access
     key: tls?.key && Redacted.value(tls.key),
     auth: auth && `${auth.username}:${Redacted.value(auth.password)}`,
     method: body === undefined ? "GET" : "POST",
-    agent: false
+    agent: false,
+    lookup
   }
   const signal = yield* Effect.abortSignal
-  return yield* Effect.callback<http.IncomingMessage | undefined, string>((resume) => {
+  return yield* Effect.callback<IncomingMessage | undefined, string>((resume) => {
     const fail = (cause: Error) =>
       resume(
         codeOf(cause) === "ECONNREFUSED" ? Effect.undefined : Effect.fail(describeFailure({ engine, key }, url, cause))
       )
-    const request = (url.startsWith("https:") ? https : http).request(url, { ...options, signal })
+    const request = (url.startsWith("https:") ? requestHttps : requestHttp)(url, { ...options, signal })
     request.on("error", fail).on("response", (response) => resume(Effect.succeed(response)))
     if (typeof body === "string") pipeline(createReadStream(body), request, () => {})
     else request.end(JSON.stringify(body))

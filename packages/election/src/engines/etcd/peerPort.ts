@@ -2,6 +2,7 @@
 import { connect } from "node:net"
 import { networkInterfaces } from "node:os"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { type Duration, Effect } from "effect"
 
 import { silenceOf } from "../core/silenceOf.ts"
@@ -74,7 +75,11 @@ export const askPeerPortOf = Effect.fnUntraced(function* (
 const accepts = (origin: string, duration: Duration.Duration): Effect.Effect<boolean> =>
   Effect.callback<boolean>((resume) => {
     const { hostname, port, protocol } = new URL(origin)
-    const socket = connect(Number(port) || (protocol === "https:" ? 443 : 80), hostname.replaceAll(/^\[|\]$/g, ""))
+    const socket = connect({
+      host: hostname.replaceAll(/^\[|\]$/g, ""),
+      port: Number(port) || (protocol === "https:" ? 443 : 80),
+      lookup
+    })
     const end = (isAccepted: boolean) => {
       socket.destroy()
       resume(Effect.succeed(isAccepted))

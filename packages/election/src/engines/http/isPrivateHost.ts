@@ -1,7 +1,7 @@
 /** Whether a host is on this machine or in a private network, where a proxy for the internet does not lead. */
-import dns from "node:dns/promises"
 import { isIP } from "node:net"
 
+import { addressesOf } from "@coterie/membership/sharedLookup"
 import { Effect } from "effect"
 
 import { isInRanges } from "./isInRanges.ts"
@@ -23,7 +23,7 @@ export const isPrivateHost = (hostname: string): Effect.Effect<boolean> => {
   const host = hostname.replace(/^\[(.*)\]$/, "$1")
   if (isIP(host) !== 0) return Effect.sync(() => isInRanges(host, subnets))
   if (privateName.test(host)) return Effect.succeed(true)
-  return Effect.tryPromise(() => dns.lookup(host, { all: true })).pipe(
+  return Effect.tryPromise(() => addressesOf(host)).pipe(
     Effect.timeout("1 second"),
     Effect.map((found) => found.some(({ address }) => isInRanges(address, subnets))),
     Effect.orElseSucceed(() => false)

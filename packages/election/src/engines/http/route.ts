@@ -6,6 +6,7 @@ import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
 import type { HttpFailure, PooledAnswer } from "@coterie/membership/httpPool"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Duration, Effect, Exit, RcRef } from "effect"
 import type { Dispatcher, Pool } from "undici"
 
@@ -40,7 +41,7 @@ export const makeRoute = Effect.fnUntraced(function* (
   { isDirect, origin, tls }: HttpServer,
   factory: PoolFactory
 ) {
-  const connect = { ...tls, allowH2: false }
+  const connect = { ...tls, allowH2: false, lookup }
   const direct = factory(origin, { connect })
   yield* Effect.addFinalizer(() => Effect.promise(() => direct.destroy()))
   const proxied = yield* RcRef.make({

@@ -7,6 +7,7 @@
  */
 import { connect } from "node:net"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Effect, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unavailable } from "../../ConsensusGroups.ts"
@@ -59,7 +60,7 @@ export const parseAddress = (address: string): { readonly host: string; readonly
 /** Connects, reads the greeting and hangs up. Waits for as long as the server does. */
 export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | ProtocolViolation> =>
   Effect.callback((resume) => {
-    const socket = connect(parseAddress(address))
+    const socket = connect({ ...parseAddress(address), lookup })
     let text = ""
     socket.setEncoding("utf8")
     socket.on("data", (chunk: string) => {
@@ -84,7 +85,7 @@ export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | 
  */
 export const readRefusal = (address: string): Effect.Effect<string | undefined> =>
   Effect.callback<string | undefined>((resume) => {
-    const socket = connect(parseAddress(address)).setEncoding("utf8")
+    const socket = connect({ ...parseAddress(address), lookup }).setEncoding("utf8")
     let text = ""
     socket.on("data", (chunk: string) => (text = (text + chunk).slice(-300)))
     socket.on("error", () => undefined)

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { connect, type DetailedPeerCertificate } from "node:tls"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { type Duration, Effect, Redacted, Result } from "effect"
 
 import type { MemberSilence } from "../../EngineReading.ts"
@@ -86,6 +87,7 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
       const { port } = new URL(origin)
       return connect({
         host,
+        lookup,
         port: Number(port === "" ? 443 : port),
         servername: tls?.servername ?? (isIP(host) === 0 ? host : undefined),
         ca: tls?.ca,

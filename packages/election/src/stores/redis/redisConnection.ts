@@ -9,6 +9,7 @@ import { Effect } from "effect"
 import type { Redis } from "ioredis"
 
 import { describeRedisError } from "./describeRedisError.ts"
+import { namedConnector } from "./namedConnector.ts"
 
 export { EngineTls } from "../../engines/optionFields.ts"
 
@@ -52,12 +53,15 @@ export const connectToRedis = (
   { closesOn, endpoint, timeoutMillis, tls, ...settings }: RedisSettings,
   onClose?: () => void
 ): RedisConnection => {
-  const hostName = "host" in endpoint && isIP(endpoint.host) === 0 && { servername: endpoint.host }
+  const isNamed = "host" in endpoint && isIP(endpoint.host) === 0
+  // The shared lookup leaves out an IP version that the machine seems to lack, so an explicit one keeps its own lookup.
+  const isShared = isNamed && (settings.family ?? 0) === 0
   const client = new Client({
     ...defaults,
     ...endpoint,
     ...settings,
-    ...(tls && { tls: { ...hostName, ...tls } }),
+    ...(tls && { tls: { ...(isNamed && { servername: endpoint.host }), ...tls } }),
+    ...(isShared && { Connector: namedConnector(endpoint, tls) }),
     commandTimeout: timeoutMillis,
     connectTimeout: timeoutMillis
   })

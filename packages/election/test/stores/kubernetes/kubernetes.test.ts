@@ -91,10 +91,9 @@ it.live("another kind of server is not taken for an API server without the Lease
 
 it.live("the pod's own API server is never asked through a proxy, though its address may be a public one", () =>
   Effect.gen(function* () {
-    // No real resolver is asked: the name counts as public, and leads to loopback.
-    vi.spyOn(dns.promises, "lookup").mockRejectedValue(new Error("ENOTFOUND"))
+    // No real resolver is asked: the name is unknown at first, so that it counts as public, and then leads to loopback.
     const { lookup } = dns
-    vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
+    const lookups = vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
     const { certificate: cert, files, key } = yield* selfSigned
     const reached: Array<string> = []
     const server = createTlsServer({ cert, key }).on("connection", () => reached.push("server"))
@@ -108,7 +107,9 @@ it.live("the pod's own API server is never asked through a proxy, though its add
     vi.stubEnv("KUBERNETES_SERVICE_PORT", String(yield* portOf(server)))
     const tokenFile = join(yield* temporaryFolder, "token")
     writeFileSync(tokenFile, "token")
-    yield* Effect.flip((yield* open({ tokenFile, caFile: files.certificate })).read("jobs"))
+    lookups.mockImplementationOnce((_, __, answer) => answer(new Error("ENOTFOUND")))
+    const store = yield* open({ tokenFile, caFile: files.certificate })
+    yield* Effect.repeat(Effect.flip(store.read("jobs")), { until: () => reached.length > 0, times: 1 })
     assert.deepStrictEqual(reached, ["server"])
   })
 )

@@ -9,6 +9,7 @@ import { connect } from "node:net"
 
 import { parseHostPort } from "@coterie/membership/hostPort"
 import { checkLayerOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/options"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Clock, Duration, Effect, Layer, Schema } from "effect"
 
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
@@ -66,7 +67,7 @@ const timeConnect = (host: string, port: number): Effect.Effect<Duration.Duratio
   Clock.clockWith((clock) =>
     Effect.callback((resume) => {
       // Address racing would give up on a far first address after 250 ms, and far addresses are what this is about.
-      const socket = connect({ host, port, autoSelectFamily: false })
+      const socket = connect({ host, port, lookup, autoSelectFamily: false })
       let startedNanos = clock.monotonicTimeNanosUnsafe()
       socket.once("connectionAttempt", () => {
         startedNanos = clock.monotonicTimeNanosUnsafe()

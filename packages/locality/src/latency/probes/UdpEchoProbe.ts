@@ -7,7 +7,6 @@
  * A response is never longer than its request.
  */
 import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
-import { lookup, V4MAPPED } from "node:dns"
 import { isIP } from "node:net"
 
 import { monotonicMillis } from "@coterie/membership"
@@ -15,6 +14,7 @@ import { parseHostPort } from "@coterie/membership/hostPort"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { checkLayerOptions, OptionInvalid, type TimeInput } from "@coterie/membership/options"
+import { addressesOf } from "@coterie/membership/sharedLookup"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"
 import { NetAddress } from "effect/net"
 import { DatagramSocket } from "effect/socket"
@@ -168,11 +168,11 @@ const makeMeasure = (
 const lookupIp = (host: string, family: 4 | 6): Effect.Effect<string | undefined> => {
   if (isIP(host) === family) return Effect.succeed(host)
   if (isIP(host) === 4) return Effect.succeed(`::ffff:${host}`)
-  return Effect.callback((resume) =>
-    lookup(host, { family, hints: family === 6 ? V4MAPPED : 0 }, (error, ip) =>
-      resume(Effect.succeed(error === null ? ip : undefined))
-    )
-  )
+  return Effect.promise(async () => {
+    const found = await addressesOf(host).catch(() => [])
+    const fitting = found.find((one) => one.family === family)?.address
+    return fitting ?? (family === 6 && found[0] !== undefined ? `::ffff:${found[0].address}` : undefined)
+  })
 }
 
 type Seal = (packet: EchoPacket) => Uint8Array

@@ -2,6 +2,7 @@
 import { connect, isIP, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
@@ -31,7 +32,7 @@ const speaksHttp = ({ address }: FindableKind): boolean => "http" in address.sch
 
 const listen = Effect.fnUntraced(function* (target: Target, { timeout, request, tls }: Call) {
   const { address, host, port, scheme } = target
-  const place = isSocket(target) ? { path: address } : { host, port }
+  const place = isSocket(target) ? { path: address } : { host, port, lookup }
   const socket = yield* Effect.acquireRelease(
     Effect.sync((): Socket =>
       tls ? connectSecurely({ ...place, ...tls, ...(isIP(host) === 0 && { servername: host }) }) : connect(place)

@@ -10,6 +10,7 @@ import { resolve } from "node:path"
 import { connect } from "node:tls"
 
 import { monotonicMillis } from "@coterie/membership"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Clock, Effect } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"
@@ -99,7 +100,7 @@ const touch = Effect.fnUntraced(function* (path: string) {
 /** The certificate's fingerprint. It is only compared, and nothing is sent, so it need not be trusted. */
 const servedAt = (host: string, port: number, own: Pair) =>
   Effect.callback<string, Error>((resume) => {
-    const socket = connect({ host, port, ...own, rejectUnauthorized: false }, () => {
+    const socket = connect({ host, port, lookup, ...own, rejectUnauthorized: false }, () => {
       resume(Effect.succeed(socket.getPeerCertificate().fingerprint256))
       socket.destroySoon()
     })

@@ -1,8 +1,8 @@
 /** Resolves the names of an engine's hosts, so that a name and its address count as one host. */
-import { lookup } from "node:dns/promises"
 import { networkInterfaces } from "node:os"
 
 import type { EngineReading } from "@coterie/election"
+import { addressesOf } from "@coterie/membership/sharedLookup"
 import { Duration, Effect } from "effect"
 
 import { advertisedHost, isAddress, plainHost, withHostAddresses } from "./core/hosts.ts"
@@ -13,22 +13,11 @@ type Inspect = NonNullable<EngineSession["inspect"]>
 /** The names get this long even after an inspection that has used all its time. */
 const lookupTimeMin = Duration.millis(500)
 
-/**
- * A lookup cannot be cancelled, and holds one of Node's few worker threads. So each name has at most one lookup at a
- * time.
- */
-const pending = new Map<string, Promise<ReadonlyArray<string>>>()
-
-const addressesOf = (name: string): Promise<ReadonlyArray<string>> => {
-  const answer =
-    pending.get(name) ??
-    lookup(name, { all: true })
-      .then((found) => found.map(({ address }) => plainHost(address)))
-      .catch(() => [])
-      .finally(() => pending.delete(name))
-  pending.set(name, answer)
-  return answer
-}
+const plainAddressesOf = (name: string): Promise<ReadonlyArray<string>> =>
+  addressesOf(name).then(
+    (found) => found.map(({ address }) => plainHost(address)),
+    () => []
+  )
 
 /** The addresses of each host that is a name; none for a name that does not resolve in time. */
 export const resolveNames = Effect.fnUntraced(function* (hosts: ReadonlyArray<string>, timeout: Duration.Input) {
@@ -36,7 +25,7 @@ export const resolveNames = Effect.fnUntraced(function* (hosts: ReadonlyArray<st
   const resolved = new Map<string, ReadonlyArray<string>>(Array.from(names, (name) => [name, []]))
   const resolve = (name: string) =>
     Effect.map(
-      Effect.promise(() => addressesOf(name)),
+      Effect.promise(() => plainAddressesOf(name)),
       (addresses) => resolved.set(name, addresses)
     )
   if (names.size > 0) yield* Effect.timeoutOption(Effect.forEach(names, resolve, { concurrency: 4 }), timeout)

@@ -2,6 +2,7 @@
 import { connect } from "node:net"
 
 import { type SilenceCause, silenceOf } from "@coterie/election"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Effect } from "effect"
 
 import { endpointOf } from "./core/replies.ts"
@@ -21,7 +22,7 @@ export const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandF
  */
 const readGreeting = (address: string): Effect.Effect<string | undefined> =>
   Effect.acquireUseRelease(
-    Effect.sync(() => connect(endpointOf(address))),
+    Effect.sync(() => connect({ ...endpointOf(address), lookup })),
     (socket) =>
       Effect.callback<string | undefined>((resume) => {
         socket.once("data", (data) => resume(Effect.succeed(/^-(.{1,200})/.exec(String(data))?.[1])))

@@ -7,6 +7,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { buffer } from "node:stream/consumers"
 
 import { bytesIn, grpcRequest } from "@coterie/election/etcdAdmin"
+import { lookup } from "@coterie/membership/sharedLookup"
 import { Effect, Redacted } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"
@@ -28,6 +29,7 @@ export const streamSnapshot = Effect.fnUntraced(function* ({ engine, key }: Acce
   const options = {
     ...tls,
     key: tls?.key && Redacted.value(tls.key),
+    lookup,
     settings: { initialWindowSize: windowBytes },
     signal: yield* Effect.abortSignal
   }
