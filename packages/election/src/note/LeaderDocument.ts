@@ -7,10 +7,11 @@
 import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Effect, Schema, Stream } from "effect"
+import { Effect, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
+import { keepUnknownFields } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
 
 /** Holds this node's copy of a document that only the leader writes. */
@@ -21,8 +22,8 @@ export interface LeaderDocument<A> {
   readonly changes: Stream.Stream<A>
   /**
    * Replaces the leader's value with the result of `change`, and returns it once it is stored. If another change comes
-   * first, `change` runs again on the new value. It waits up to 10 s for a leader. After `NoLeader`, the change may or
-   * may not have been stored.
+   * first, `change` runs again on the new value. Fields that the schema does not know are kept. It waits up to 10 s for
+   * a leader, and 20 s in all. After `NoLeader`, the change may or may not have been stored.
    */
   readonly update: (change: (value: A) => A) => Effect.Effect<A, NoLeader | DocumentInvalid | DocumentTooLarge>
 }
@@ -37,8 +38,14 @@ export interface LeaderDocumentOptions<A> {
   readonly initial: A
 }
 
+/** A value with the JSON that it was decoded from. Nodes store and forward that JSON, so they lose no unknown field. */
+interface Content<A> {
+  readonly decoded: A
+  readonly json: Schema.Json
+}
+
 interface Revision<A> {
-  readonly value: A
+  readonly value: Content<A>
   readonly version: number
 }
 
@@ -47,6 +54,19 @@ const bytesMax = 32_000
 
 /** Includes a write to the voters' disks. */
 const writeTimeout = "3 seconds"
+
+const updateTimeout = "20 seconds"
+
+const contentOf = <A>(codec: Schema.Codec<A, Schema.Json>): Schema.Codec<Content<A>, Schema.Json> =>
+  Schema.Json.pipe(
+    Schema.decodeTo(
+      Schema.declare((input): input is Content<A> => Predicate.hasProperty(input, "json")),
+      SchemaTransformation.transformEffect<Content<A>, Schema.Json>({
+        decode: (json) => Effect.map(SchemaParser.decodeEffect(codec)(json), (decoded) => ({ decoded, json })),
+        encode: ({ json }) => Effect.succeed(json)
+      })
+    )
+  )
 
 /** Opens the note whenever this node leads. Returns a function that changes it, which only the leader can do. */
 const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.Effect<void>) {
@@ -78,21 +98,25 @@ const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDo
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDocument", option: "Election", detail }))
   }
   const calls = yield* PeerCalls
-  const copy = yield* VersionedDocument.make({ name, schema, bytesMax, initial: { value: initial, version: 0 } })
-  const adopt = ({ value, version }: Revision<A>) =>
-    Effect.catchTag(copy.replace(value, version), "VersionNotNewer", () => Effect.void)
-
-  const Revision = Schema.Struct({ value: schema, version: Schema.Natural })
-  // The name keeps a document from overwriting a note that holds something else.
-  const Stored = Schema.fromJsonString(
-    Schema.toCodecJson(Schema.Struct({ document: Schema.Literal(name), ...Revision.fields }))
-  )
   const invalid = (what: string) =>
     Effect.mapError(
       ({ message }: Schema.SchemaError) => new DocumentInvalid({ document: name, detail: `${what}: ${message}` })
     )
-  const encode = (revision: Revision<A>) =>
-    Schema.encodeEffect(Stored)({ document: name, ...revision }).pipe(invalid("the value does not fit the schema"))
+  const misfit = invalid("the value does not fit the schema")
+  const codec = Schema.toCodecJson(schema)
+  const toJson = (value: A) => misfit(Schema.encodeEffect(codec)(value))
+  const Content = contentOf(codec)
+  const first = { value: { decoded: initial, json: yield* toJson(initial) }, version: 0 }
+  const copy = yield* VersionedDocument.make({ name, schema: Content, bytesMax, initial: first })
+  const adopt = ({ value, version }: Revision<A>) =>
+    Effect.catchTag(copy.replace(value, version), "VersionNotNewer", () => Effect.void)
+
+  const Revision = Schema.Struct({ value: Content, version: Schema.Natural })
+  // The name keeps a document from overwriting a note that holds something else.
+  const Stored = Schema.fromJsonString(
+    Schema.toCodecJson(Schema.Struct({ document: Schema.Literal(name), ...Revision.fields }))
+  )
+  const encode = (revision: Revision<A>) => misfit(Schema.encodeEffect(Stored)({ document: name, ...revision }))
   /** The copy is newer only if the note was lost. Versions must go on rising then, or no node would adopt them. */
   const latest = Effect.fnUntraced(function* (text: string): Effect.fn.Return<Revision<A>, DocumentInvalid> {
     const own = yield* copy.current
@@ -129,26 +153,31 @@ const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDo
   // Never repeated: after a lost response, a repeat could not tell its own change from another node's.
   const write = askLeader(call, { election, calls, here })
 
-  const checkValue = Effect.fnUntraced(function* (value: A) {
-    const json = yield* Schema.encodeEffect(Schema.toCodecJson(schema))(value).pipe(
-      invalid("the value does not fit the schema")
-    )
+  const applyChange = Effect.fnUntraced(function* ({ decoded, json: stored }: Content<A>, change: (value: A) => A) {
+    const known = yield* Effect.orElseSucceed(toJson(decoded), () => stored)
+    const changed = yield* toJson(change(decoded))
+    const json = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
     const bytes = Buffer.byteLength(JSON.stringify(json))
     if (bytes > bytesMax) return yield* new DocumentTooLarge({ document: name, bytes, bytesMax })
+    // Decoded from the text, so that this node holds the same value as the others.
+    return yield* misfit(Schema.decodeEffect(Schema.fromJsonString(Content))(JSON.stringify(json)))
   })
-  const update = Effect.fn("LeaderDocument.update")(function* (change: (value: A) => A) {
-    let base = yield* read
-    for (;;) {
-      const wanted = { value: change(base.value), version: base.version + 1 }
-      yield* checkValue(wanted.value)
-      const before = yield* write(wanted)
-      if (before.version === base.version) return yield* Effect.as(adopt(wanted), wanted.value)
-      base = before
-    }
-  })
+  const starved = `other changes of the document ${name} kept coming first for ${updateTimeout}`
+  const update = Effect.fn("LeaderDocument.update")(
+    function* (change: (value: A) => A) {
+      let base = yield* read
+      for (;;) {
+        const wanted = { value: yield* applyChange(base.value, change), version: base.version + 1 }
+        const before = yield* write(wanted)
+        if (before.version === base.version) return yield* Effect.as(adopt(wanted), wanted.value.decoded)
+        base = before
+      }
+    },
+    Effect.timeoutOrElse({ duration: updateTimeout, orElse: () => Effect.fail(new NoLeader({ detail: starved })) })
+  )
   const document: LeaderDocument<A> = {
-    current: Effect.map(copy.current, ({ value }) => value),
-    changes: Stream.map(copy.changes, ({ value }) => value),
+    current: Effect.map(copy.current, ({ value }) => value.decoded),
+    changes: Stream.map(copy.changes, ({ value }) => value.decoded),
     update
   }
   return document

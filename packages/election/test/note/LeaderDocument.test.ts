@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Logger, Schema } from "effect"
+import { Clock, Context, Effect, Layer, Logger, Schema, SchemaGetter, Struct } from "effect"
 
 import { Election, LeaderDocument, LeaderNote } from "../../src/index.ts"
 import { TestCluster } from "../../src/testing/index.ts"
@@ -83,5 +83,128 @@ describe("LeaderDocument", () => {
     )
     const made = yield* Effect.exit(TestCluster.make({ layer: () => Layer.provide(layer(), unfenced) }))
     assert.include(String(made), "needs an election with fencing tokens")
+  })
+})
+
+const schemaWith = (more) => {
+  const sized = Schema.Struct({ size: Schema.Int, ...more })
+  const mode = (kind) => Schema.Struct({ kind: Schema.Literal(kind), ...sized.fields })
+  return Schema.Struct({
+    ...sized.fields,
+    note: Schema.optional(Schema.String),
+    byName: Schema.optional(Schema.Record(Schema.String, sized)),
+    list: Schema.optional(Schema.Array(sized)),
+    mode: Schema.optional(Schema.Union([mode("fast"), mode("safe")]))
+  })
+}
+const entry = (size) => ({ size, added: size })
+
+describe("a LeaderDocument whose schema changes", () => {
+  class Settings extends Context.Service<Settings, LeaderDocument<object>>()(
+    "@coterie/election/test/note/LeaderDocument.test/Settings"
+  ) {}
+  const added = Schema.optionalKey(Schema.Json)
+  const Old = schemaWith({})
+  const New = schemaWith({ added })
+  const start = (schemaOf) =>
+    TestCluster.make({
+      nodes,
+      layer: (self) =>
+        Layer.effect(Settings, LeaderDocument.make({ name: "settings", schema: schemaOf(self), initial: { size: 0 } }))
+    })
+  const update = (change) => Settings.use((settings) => settings.update(change))
+
+  test("keeps a new field through an old leader, an old node's update and a restart", function* () {
+    let isDeployed = false
+    const cluster = yield* start((self) => (isDeployed || self === "d" ? New : Old))
+    yield* cluster.run(
+      "d",
+      update(() => entry(1))
+    )
+    assert.deepStrictEqual(
+      yield* cluster.run(
+        "b",
+        update(() => ({ size: 2 }))
+      ),
+      { size: 2 }
+    )
+    isDeployed = true
+    yield* Effect.forEach(nodes, cluster.restart)
+    yield* cluster.advance("10 seconds")
+    for (const node of nodes) {
+      assert.deepStrictEqual(
+        yield* cluster.run(
+          node,
+          Settings.use((settings) => settings.current)
+        ),
+        { size: 2, added: 1 }
+      )
+    }
+  })
+
+  test("keeps nested fields, except those of what the update removes or replaces", function* () {
+    const cluster = yield* start((self) => (self === "d" ? New : Old))
+    const byName = { kept: entry(1), removed: entry(2) }
+    const first = { size: 0, note: "x", byName, list: [1, 2, 3].map(entry), mode: { kind: "fast", ...entry(1) } }
+    yield* cluster.run(
+      "d",
+      update(() => first)
+    )
+    const afterOld = (change) =>
+      Effect.andThen(
+        cluster.run("b", update(change)),
+        cluster.run(
+          "d",
+          update((same) => same)
+        )
+      )
+    assert.deepStrictEqual(
+      yield* afterOld(({ list }) => ({
+        size: 0,
+        byName: { kept: { size: 9 } },
+        list: [list[2], { ...list[1], size: 9 }, list[0]],
+        mode: { kind: "fast", size: 9 }
+      })),
+      {
+        size: 0,
+        byName: { kept: { size: 9, added: 1 } },
+        list: [entry(3), { size: 9 }, entry(1)],
+        mode: { kind: "fast", size: 9, added: 1 }
+      }
+    )
+    const safe = { size: 0, mode: { kind: "safe", size: 9 } }
+    assert.deepStrictEqual(yield* afterOld(() => safe), safe)
+  })
+
+  test("lets a schema that declares a dropped field remove it", function* () {
+    const cluster = yield* start((self) => (self === "d" ? New : Old))
+    yield* cluster.run(
+      "d",
+      update(() => entry(1))
+    )
+    yield* cluster.run("d", update(Struct.omit(["added"])))
+    yield* cluster.run(
+      "b",
+      update(() => ({ size: 2 }))
+    )
+    assert.deepStrictEqual(
+      yield* cluster.run(
+        "d",
+        update((same) => same)
+      ),
+      { size: 2 }
+    )
+  })
+
+  test("gives up an update that keeps losing, after 20 s", function* () {
+    const slowly = SchemaGetter.transformEffect((value) => Effect.delay(Effect.succeed(value), 200))
+    const Slow = Old.pipe(Schema.decode({ decode: SchemaGetter.passthrough(), encode: slowly }))
+    const cluster = yield* start((self) => (self === "d" ? Slow : Old))
+    const busy = update(({ size }) => ({ size: size + 1 })).pipe(Effect.delay(100), Effect.forever)
+    yield* cluster.run(yield* cluster.leader, Effect.forkScoped(busy))
+    const before = yield* Clock.currentTimeMillis
+    const error = yield* cluster.run("d", Effect.flip(update((same) => same)))
+    assert.include(String(error), "NoLeader: other changes of the document settings kept coming first")
+    assert.closeTo((yield* Clock.currentTimeMillis) - before, 20_000, 50)
   })
 })
