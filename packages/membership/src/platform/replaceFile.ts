@@ -34,16 +34,25 @@ export const syncFolder = async (folder: string): Promise<void> => {
   const file = await open(folder, "r")
   try {
     await file.sync()
+  } catch (cause) {
+    if (!isUnsupported(cause)) throw cause
   } finally {
     await file.close()
   }
 }
 
-/** Syncs new directories too: one that vanished in a power cut would silently take the file with it. */
-const makeFolder = async (folder: string): Promise<void> => {
+/** Some shared file systems, such as those of VirtualBox and CIFS, cannot sync a directory either. */
+const isUnsupported = (cause: unknown): boolean =>
+  cause instanceof Error && "code" in cause && (cause.code === "EINVAL" || cause.code === "ENOTSUP")
+
+/**
+ * Makes a directory and its parents, and syncs the new ones: one that vanished in a power cut would take its files
+ * along.
+ */
+export const makeFolder = async (folder: string, mode?: number): Promise<void> => {
   // Runtimes differ in what `mkdir` returns for a relative path. On Windows, its result has a prefix that ours lacks.
   const absolute = resolve(folder)
-  const topmost = await mkdir(absolute, { recursive: true })
+  const topmost = await mkdir(absolute, { recursive: true, mode })
   if (topmost === undefined || !canSyncFolders()) return
   for (let made = absolute; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
 }
@@ -52,7 +61,11 @@ const makeFolder = async (folder: string): Promise<void> => {
 export const replaceFileSync = (path: string, text: string): void => {
   syncAfter(draftOf(path), "w", (file) => writeSync(file, text))
   renameSync(draftOf(path), path)
-  if (canSyncFolders()) syncAfter(dirname(path), "r", () => {})
+  try {
+    if (canSyncFolders()) syncAfter(dirname(path), "r", () => {})
+  } catch (cause) {
+    if (!isUnsupported(cause)) throw cause
+  }
 }
 
 const syncAfter = (path: string, flags: "r" | "w", use: (file: number) => void): void => {

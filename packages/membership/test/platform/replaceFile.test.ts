@@ -3,9 +3,9 @@ import { syncBuiltinESMExports } from "node:module"
 import { tmpdir } from "node:os"
 import { join, relative } from "node:path"
 
-import { afterEach, assert, beforeEach, it, vi } from "vitest"
+import { afterEach, assert, beforeEach, expect, it, vi } from "vitest"
 
-import { replaceFile, replaceFileSync } from "../../src/platform/replaceFile.ts"
+import { replaceFile, replaceFileSync, syncFolder } from "../../src/platform/replaceFile.ts"
 
 const { mkdir, open } = fs.promises
 const { fsyncSync } = fs
@@ -47,4 +47,14 @@ it("writes files on Windows, which syncs no directory", async () => {
   await replaceFile(path, "1")
   replaceFileSync(path, "2")
   assert.deepStrictEqual([fs.readFileSync(path, "utf8"), synced], ["2", []])
+})
+
+it("passes over a file system that cannot sync a directory, but not over a failing disk", async () => {
+  let code = "EINVAL"
+  const sync = async () => Promise.reject(Object.assign(new Error(code), { code }))
+  vi.mocked(fs.promises.open).mockResolvedValue({ sync, close: async () => {} })
+  syncBuiltinESMExports()
+  await syncFolder(home)
+  code = "EIO"
+  await expect(syncFolder(home)).rejects.toThrow("EIO")
 })
