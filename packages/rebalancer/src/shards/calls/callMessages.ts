@@ -9,7 +9,7 @@ import { Option, Schema } from "effect"
 
 import { type Attempt, type NoAnswer, notMine, type Reply } from "./Attempt.ts"
 import { addFrame, type Batch, readFrame, writeBatch } from "./frames.ts"
-import { decodeThrown, decodeValue, describeThrown, encodeValue } from "./values.ts"
+import { decodeThrown, decodeValue, describeThrown, encodeValue, hasNotes } from "./values.ts"
 
 const Request = Schema.Struct({
   name: Schema.String,
@@ -40,7 +40,7 @@ const earlierWaitMillis = 4000
 export const writeRequest = ({ key, name, question, shard, waitMillis }: Attempt): Schema.Json => {
   const value = decodeValue(question)
   const head = { name, shard, key, waitMillis }
-  if (isJson(value)) return { ...head, question: value }
+  if (isJson(value) && !hasNotes(question)) return { ...head, question: value }
   return { ...head, encoded: Buffer.from(question).toString("base64") }
 }
 

@@ -24,6 +24,7 @@ import { shardOfKey } from "../core/shardOfKey.ts"
 import { RequestHandler } from "../host/requestHandler.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
+import { Annotated } from "./Annotated.ts"
 import { type NoAnswer, ownerLost, type Reply, type Send, type Withdraw } from "./Attempt.ts"
 import type { Channel } from "./Channel.ts"
 import { HeldKey } from "./HeldKey.ts"
@@ -37,7 +38,14 @@ import {
   unsendableQuestion
 } from "./openRequests.ts"
 import { Slab } from "./Slab.ts"
-import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "./values.ts"
+import {
+  decodeAnnotated,
+  decodeAnnotatedThrown,
+  decodeValue,
+  describeThrown,
+  type Encoded,
+  encodeValue
+} from "./values.ts"
 
 /** Routes calls to the shards' owners. */
 export interface Route {
@@ -148,9 +156,11 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   yield* Effect.addFinalizer(() => Effect.sync(stop))
 
   return {
-    call: (key, question, options, onResult) =>
+    call: (key, question, options, given) => {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
-      start(calls, { key, question, options, onResult: onResult as Recipient["onResult"] }),
+      const onResult = given as Recipient["onResult"]
+      return start(calls, { key, question, options, onResult, readsNotes: question instanceof Annotated })
+    },
     holdStop: calls.requests.hold,
     ...calls.requests.finishing
   } satisfies Caller
@@ -186,6 +196,7 @@ interface Recipient {
   readonly key: string
   readonly options: CallerOptions | undefined
   readonly onResult: (result: CallResult) => void
+  readonly readsNotes: boolean
 }
 
 interface Call extends Recipient {
@@ -228,6 +239,7 @@ const start = (calls: Calls, request: Request): (() => void) => {
     shard: shardOfKey(key, calls.route.count),
     options,
     onResult,
+    readsNotes: request.readsNotes,
     question,
     timeoutMillis,
     deadlineMillis: nowMillis + totalMillis,
@@ -387,21 +399,22 @@ const end = (calls: Calls, call: Call, reply: Reply): void => {
 const report = (calls: Calls, recipient: Recipient, reply: Reply): void => {
   const onOwnerLost = recipient.options?.onOwnerLost
   if (onOwnerLost !== undefined && "code" in reply && reply.code === "ownerLost") return onOwnerLost()
-  const result = resultOf(calls.route, recipient.key, reply)
+  const result = resultOf(calls.route, recipient, reply)
   if (recipient.options?.channel === undefined)
     calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)
   recipient.onResult(result)
 }
 
-const resultOf = (route: Route, key: string, reply: Reply): CallResult => {
+const resultOf = (route: Route, { key, readsNotes }: Recipient, reply: Reply): CallResult => {
   if (!("value" in reply)) {
     const reason = reply._tag === "Unknown" ? "noAnswer" : "noOwner"
     return failure(route, key, { reason, code: reply.code, detail: reply.detail })
   }
   try {
-    if (reply._tag === "Answered") return Result.succeed(decodeValue(reply.value))
-    const error = decodeThrown(reply.value)
-    const detail = `its handler failed: ${describeThrown(error)}`
+    if (reply._tag === "Answered") return Result.succeed((readsNotes ? decodeAnnotated : decodeValue)(reply.value))
+    const thrown = decodeAnnotatedThrown(reply.value)
+    const detail = `its handler failed: ${describeThrown(thrown.value)}`
+    const error = readsNotes ? thrown : thrown.value
     return failure(route, key, { reason: "noAnswer", code: "handlerFailed", detail, error })
   } catch (thrown) {
     const detail = `the handler ran, but its response is unreadable: ${describeThrown(thrown)}`

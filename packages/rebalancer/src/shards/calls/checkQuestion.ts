@@ -2,8 +2,9 @@
 import { Predicate } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
+import { readsNotes } from "./Annotated.ts"
 import type { NoAnswer } from "./Attempt.ts"
-import { decodeValue, describeThrown, type Encoded } from "./values.ts"
+import { decodeAnnotated, decodeValue, describeThrown, type Encoded } from "./values.ts"
 
 /** The question as the handler gets it, or the refusal. */
 export type Checked = { readonly _tag: "Valid"; readonly question: unknown } | NoAnswer
@@ -15,7 +16,7 @@ const detailLengthMax = 1000
 /** Returns a promise only when the schema does. Never throws or rejects. */
 export const checkQuestion = (encoded: Encoded, schema: StandardSchemaV1 | undefined): Checked | Promise<Checked> => {
   try {
-    const question = decodeValue(encoded)
+    const question = readsNotes(schema) ? decodeAnnotated(encoded) : decodeValue(encoded)
     if (schema === undefined) return { _tag: "Valid", question }
     const result = schema["~standard"].validate(question)
     return Predicate.isPromise(result) ? result.then(toChecked).catch(uncheckable) : toChecked(result)

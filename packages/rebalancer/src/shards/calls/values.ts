@@ -3,11 +3,16 @@
  *
  * The format is V8's, that of `structuredClone`. A small value that JSON keeps exactly goes as JSON, which is several
  * times as fast.
+ *
+ * The notes of an `Annotated` follow its value, where V8 does not look for more: the bytes of the value, those of the
+ * notes, the length of the notes (4 bytes), and `notesMark`.
  */
 import { inspect } from "node:util"
 import { deserialize, serialize } from "node:v8"
 
 import { Predicate } from "effect"
+
+import { Annotated } from "./Annotated.ts"
 
 /** JSON text, or the bytes of `v8.serialize`. */
 export type Encoded = string | Uint8Array
@@ -19,22 +24,45 @@ const encodedBytesMax = 16 * 1024 * 1024 + 4096
 const smallSize = 16_384
 const valueSize = 32
 
+const notesMark = Buffer.from("\0coterie:notes:1")
+
 /** Encodes a value. Throws when it cannot be copied, or is too large. */
 export const encodeValue = (value: unknown): Encoded => {
+  if (value instanceof Annotated && value.notes === undefined) return encodeValue(value.value)
   if (roomAfter(value, smallSize) >= 0) return JSON.stringify(value)
-  const bytes = serialize(value)
+  const bytes = value instanceof Annotated ? serializeWithNotes(value) : serialize(value)
   if (bytes.length <= encodedBytesMax) return bytes
   throw new RangeError(`it has ${bytes.length} bytes, and the limit is 16 MiB`)
 }
 
-/** Decodes a value. Throws on bytes of a V8 with a newer format. */
+const serializeWithNotes = ({ notes, value }: Annotated): Uint8Array => {
+  const bytes = serialize(notes)
+  const length = Buffer.alloc(4)
+  length.writeUInt32BE(bytes.length)
+  return Buffer.concat([serialize(value), bytes, length, notesMark])
+}
+
+/** Decodes a value, without its notes. Throws on bytes of a V8 with a newer format. */
 export const decodeValue = (encoded: Encoded): unknown =>
   // Typed arrays in the result are views of the input, which must therefore be shared with nothing.
   typeof encoded === "string" ? JSON.parse(encoded) : deserialize(new Uint8Array(encoded))
 
+export const hasNotes = (encoded: Encoded): encoded is Uint8Array =>
+  typeof encoded !== "string" && notesMark.equals(encoded.subarray(-notesMark.length))
+
+/** Decodes a value and its notes. */
+export const decodeAnnotated = (encoded: Encoded): Annotated => {
+  if (!hasNotes(encoded)) return new Annotated(decodeValue(encoded))
+  const end = encoded.length - notesMark.length - 4
+  const start = end - Buffer.from(encoded.subarray(end)).readUInt32BE()
+  return new Annotated(decodeValue(encoded.subarray(0, start)), decodeValue(encoded.subarray(start, end)))
+}
+
 /** A copy of a value as if it had travelled. Throws as `encodeValue` does. */
-export const copyValue = (value: unknown): unknown =>
-  roomAfter(value, smallSize) >= 0 ? copyJson(value) : decodeValue(encodeValue(value))
+export const copyValue = (value: unknown): unknown => {
+  if (value instanceof Annotated) return new Annotated(copyValue(value.value), value.notes === undefined ? undefined : copyValue(value.notes))
+  return roomAfter(value, smallSize) >= 0 ? copyJson(value) : decodeValue(encodeValue(value))
+}
 
 const copyJson = (value: unknown): unknown => {
   if (typeof value !== "object" || value === null) return value
@@ -74,26 +102,38 @@ const errorFields = ["name", "message", "stack", "cause", "_tag", "code", "data"
 /** An error's message and stack are cut to this many characters. */
 const errorTextMax = 65_536
 
-/** Encodes what a handler threw. Never throws: fields that cannot be sent, or no longer fit, are left out. */
-export const encodeThrown = (thrown: unknown): Encoded => {
+/**
+ * Encodes what a handler threw, with its notes. Never throws: fields that cannot be sent, or no longer fit, are left
+ * out.
+ */
+export const encodeThrown = (given: unknown): Encoded => {
+  const thrown = given instanceof Annotated ? given.value : given
+  const notes = given instanceof Annotated ? { notes: given.notes } : {}
   try {
-    if (!Predicate.isError(thrown)) return encodeValue({ value: thrown })
+    if (!Predicate.isError(thrown)) return encodeValue({ value: thrown, ...notes })
     const fields: Array<[string, unknown]> = []
     for (const name of new Set([...errorFields, ...Object.keys(thrown)])) {
       const value: unknown = Reflect.get(thrown, name)
       const isText = (name === "message" || name === "stack") && typeof value === "string"
       const field: [string, unknown] = [name, isText ? value.slice(0, errorTextMax) : value]
-      if (value !== undefined && canEncode({ fields: [...fields, field] })) fields.push(field)
+      if (value !== undefined && canEncode({ fields: [...fields, field], ...notes })) fields.push(field)
     }
-    return encodeValue({ fields })
+    return encodeValue({ fields, ...notes })
   } catch {
-    return encodeValue({ fields: [["message", describeThrown(thrown)]] })
+    return encodeValue({ fields: [["message", describeThrown(thrown)]], ...(canEncode(notes) && notes) })
   }
 }
 
 /** What a handler threw. An error becomes an `Error` with the same name, message, stack and fields. */
-export const decodeThrown = (encoded: Encoded): unknown => {
+export const decodeThrown = (encoded: Encoded): unknown => thrownOf(decodeValue(encoded))
+
+/** What a handler threw, and its notes. */
+export const decodeAnnotatedThrown = (encoded: Encoded): Annotated => {
   const decoded = decodeValue(encoded)
+  return new Annotated(thrownOf(decoded), Predicate.hasProperty(decoded, "notes") ? decoded.notes : undefined)
+}
+
+const thrownOf = (decoded: unknown): unknown => {
   if (Predicate.hasProperty(decoded, "value")) return decoded.value
   const error = new Error()
   const fields: ReadonlyArray<[string, unknown]> =

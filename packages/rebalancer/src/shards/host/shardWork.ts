@@ -4,6 +4,7 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, type Scope, Stream } from "effect"
 
+import { readsNotes } from "../calls/Annotated.ts"
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
@@ -302,7 +303,10 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
       options?: AnswerOptions
     ) =>
       Effect.contextWith((services: Context.Context<R>) => {
-        const handler = streamHandler((asked) => Stream.toAsyncIterableWith(generate(asked), services))
+        const handler = streamHandler(
+          (asked) => Stream.toAsyncIterableWith(generate(asked), services),
+          readsNotes(options?.schema)
+        )
         return requests.offer({ kind: "stream", handler, schema: options?.schema })
       }),
     leaving: requests.leaving

@@ -1,6 +1,7 @@
 /** What the processes of one kind of shards send each other. */
-import { Predicate, Result, type Schema } from "effect"
+import type { Schema } from "effect"
 
+import { type ErrorCodec, errorCodec } from "./errorCodec.ts"
 import { type MessageCodec, messageCodec, type MessageType } from "./messageCodec.ts"
 
 /** The types of a kind's messages. */
@@ -41,16 +42,8 @@ export interface ShardKindOptions<
   readonly read?: { readonly request?: MessageType<ReadRequest>; readonly reply?: MessageType<ReadReply> }
 }
 
-/** A codec for each message. `error` is undefined if the kind declares none. */
-export type Codecs = Readonly<Record<Exclude<keyof Messages, "error">, MessageCodec>> & {
-  readonly error: ErrorCodec | undefined
-}
-
-/** Unlike a message, what a handler throws need not fit the schema: it may be a defect. */
-export interface ErrorCodec {
-  readonly encode: (error: unknown) => Result.Result<unknown, unknown>
-  readonly decode: (sent: unknown) => Result.Result<unknown, unknown>
-}
+/** A codec for each message. */
+export type Codecs = Readonly<Record<Exclude<keyof Messages, "error">, MessageCodec>> & { readonly error: ErrorCodec }
 
 export const codecsOf = ({ error, read, reply, request, stream }: ShardKindOptions): Codecs => ({
   request: messageCodec(request),
@@ -59,16 +52,5 @@ export const codecsOf = ({ error, read, reply, request, stream }: ShardKindOptio
   item: messageCodec(stream?.item),
   readRequest: messageCodec(read?.request),
   readReply: messageCodec(read?.reply),
-  error: error && errorCodec(messageCodec(error))
+  error: errorCodec(error)
 })
-
-const errorCodec = ({ decode, encode }: MessageCodec): ErrorCodec => ({
-  encode: (error) => Result.try(() => asThrown(error, encode(error))),
-  decode: (sent) => Result.try(() => decode(sent))
-})
-
-/** An error stays an `Error` with its name, message and stack, for callers that have no schema. */
-const asThrown = (error: unknown, encoded: unknown): unknown =>
-  Predicate.isError(error) && Predicate.isObject(encoded)
-    ? Object.assign(new Error(error.message), { name: error.name, stack: error.stack }, encoded)
-    : encoded

@@ -1,5 +1,5 @@
 /** The caller's side of a kind of shards: it encodes requests, and decodes replies and errors. */
-import { Effect, Result, type Schema, Stream } from "effect"
+import { Effect, type Schema, Stream } from "effect"
 
 import { locateKey } from "../calls/openRequests.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
@@ -7,7 +7,7 @@ import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
 import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
 import type { FullShards } from "../node/deferredShards.ts"
-import { describeMismatch, type MessageCodec, unchanged } from "./messageCodec.ts"
+import { invalidReply, invalidRequest } from "./messageCodec.ts"
 import type { Codecs, Messages } from "./Messages.ts"
 
 /** The ways to reach the shards of a kind. `R` is what they need. */
@@ -39,52 +39,62 @@ export interface KindCalls<M extends Messages, R = never> {
 export interface ShardKindService<M extends Messages>
   extends KindCalls<M>, Omit<ShardsService, keyof KindCalls<Messages>> {}
 
-export const kindClient = (shards: FullShards, codecs: Codecs): ShardKindService<Messages> => {
-  const about = (key: string) => ({ name: shards.name, ...locateKey(key, shards.count) })
-  const refused = (key: string, thrown: unknown) =>
-    new ShardCallFailed({ ...about(key), reason: "noOwner", ...invalidRequest(thrown) })
-  const unreadable = (key: string, thrown: unknown) =>
-    new ShardCallFailed({ ...about(key), reason: "noAnswer", ...invalidReply(thrown) })
-  const { error } = codecs
-  const declaredError = (failure: ShardCallFailed): unknown =>
-    error !== undefined && failure.outcome === "failed"
-      ? Result.getOrElse(error.decode(failure.error), () => failure)
-      : failure
+/** The codecs of one call or one stream. Its `reply` is that of the stream's items. */
+interface ExchangeCodecs extends Pick<Codecs, "request" | "reply" | "error"> {}
 
+export const kindClient = (shards: FullShards, codecs: Codecs): ShardKindService<Messages> => {
+  const stream = { request: codecs.streamRequest, reply: codecs.item, error: codecs.error }
   return {
     ...shards,
-    call: (key, request, options) =>
-      convert(codecs.request, "encode", request, (thrown) => refused(key, thrown)).pipe(
-        // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The service says JSON, but carries any value.
-        Effect.flatMap((sent) => Effect.mapError(shards.call(key, sent as Schema.Json, options), declaredError)),
-        Effect.flatMap((reply) => convert(codecs.reply, "decode", reply, (thrown) => unreadable(key, thrown)))
-      ),
-    subscribe: (key, request, options) =>
-      convert(codecs.streamRequest, "encode", request, (thrown) => refused(key, thrown)).pipe(
-        Effect.map((sent) => Stream.mapError(shards.subscribe(key, sent, options), declaredError)),
-        Stream.unwrap,
-        Stream.mapEffect((item) => convert(codecs.item, "decode", item, (thrown) => unreadable(key, thrown)))
-      ),
+    call: (key, request, options) => callWith(shards, codecs, { key, request, options }),
+    subscribe: (key, request, options) => subscribeWith(shards, stream, { key, request, options }),
     read: Effect.fnUntraced(function* (key, request, options) {
       const failAs = (explain: typeof invalidRequest | typeof invalidReply) => (thrown: unknown) =>
-        new ShardReadFailed({ ...about(key), ...explain(thrown) })
-      const sent = yield* convert(codecs.readRequest, "encode", request, failAs(invalidRequest))
+        new ShardReadFailed({ ...about(shards, key), ...explain(thrown) })
+      const sent = yield* Effect.try({ try: () => codecs.readRequest.encode(request), catch: failAs(invalidRequest) })
       const read = yield* shards.read(key, sent, options)
-      return { ...read, answer: yield* convert(codecs.readReply, "decode", read.answer, failAs(invalidReply)) }
+      const answer = yield* Effect.try({ try: () => codecs.readReply.decode(read.answer), catch: failAs(invalidReply) })
+      return { ...read, answer }
     })
   }
 }
 
-const convert = <E>(
-  codec: MessageCodec,
-  direction: keyof MessageCodec,
-  value: unknown,
-  onMismatch: (thrown: unknown) => E
-): Effect.Effect<unknown, E> =>
-  codec === unchanged ? Effect.succeed(value) : Effect.try({ try: () => codec[direction](value), catch: onMismatch })
+interface Exchange<Options> {
+  readonly key: string
+  readonly request: unknown
+  readonly options: Options | undefined
+}
 
-const invalidRequest = (thrown: unknown) =>
-  ({ code: "invalidQuestion", detail: `the request does not fit its schema: ${describeMismatch(thrown)}` }) as const
+const callWith = (shards: FullShards, codecs: ExchangeCodecs, { key, options, request }: Exchange<ShardCallOptions>) =>
+  Effect.flatMap(encodeRequest(shards, codecs, key, request), (sent) =>
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The service says JSON, but carries any value.
+    Effect.matchEffect(shards.call(key, sent as Schema.Json, options), {
+      onFailure: (failure) => Effect.fail(codecs.error.decode(failure)),
+      onSuccess: (reply) => decodeReply(shards, codecs, key, reply)
+    })
+  )
 
-const invalidReply = (thrown: unknown) =>
-  ({ code: "invalidAnswer", detail: `the response does not fit its schema: ${describeMismatch(thrown)}` }) as const
+const subscribeWith = (
+  shards: FullShards,
+  codecs: ExchangeCodecs,
+  { key, options, request }: Exchange<ShardStreamOptions<Effect.Effect<void>>>
+) =>
+  encodeRequest(shards, codecs, key, request).pipe(
+    Effect.map((sent) => Stream.mapError(shards.subscribe(key, sent, options), codecs.error.decode)),
+    Stream.unwrap,
+    Stream.mapEffect((item) => decodeReply(shards, codecs, key, item))
+  )
+
+const about = ({ count, name }: FullShards, key: string) => ({ name, ...locateKey(key, count) })
+
+const encodeRequest = (shards: FullShards, codecs: ExchangeCodecs, key: string, request: unknown) =>
+  Effect.try({
+    try: (): unknown => codecs.request.encode(request),
+    catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noOwner", ...invalidRequest(thrown) })
+  })
+
+const decodeReply = (shards: FullShards, codecs: ExchangeCodecs, key: string, reply: unknown) =>
+  Effect.try({
+    try: () => codecs.reply.decode(reply),
+    catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noAnswer", ...invalidReply(thrown) })
+  })

@@ -1,17 +1,19 @@
 /** The owner's side of a kind of shards: it decodes requests, and encodes replies and errors. */
-import { Cause, Effect, Result, type Scope, Stream } from "effect"
+import { Effect, Result, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
-import { DeclaredError, UnsendableAnswer } from "../calls/handlers.ts"
-import { describeThrown } from "../calls/values.ts"
+import { Annotated, kindVendor } from "../calls/Annotated.ts"
+import { UnsendableAnswer } from "../calls/handlers.ts"
 import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { AnswerOptions, ShardLease } from "../model/ShardLease.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
 import type { ShardReadFailed } from "../model/ShardRead.ts"
-import type { ShardState } from "../model/ShardState.ts"
+import type { ShardState, StateQuestion } from "../model/ShardState.ts"
 import { overrideState } from "../standbys/overrideState.ts"
-import { describeMismatch, type MessageCodec, unchanged } from "./messageCodec.ts"
-import type { Codecs, ErrorCodec, Messages } from "./Messages.ts"
+import { type ReadRefusal, ReadRefused } from "../standbys/readMessages.ts"
+import type { ErrorCodec } from "./errorCodec.ts"
+import { describeMismatch, invalidReply, invalidRequest, type MessageCodec } from "./messageCodec.ts"
+import type { Codecs, Messages } from "./Messages.ts"
 import { ShardCalls } from "./ShardCalls.ts"
 import { ShardStreams } from "./ShardStreams.ts"
 
@@ -35,46 +37,61 @@ export interface KindHandlers<M extends Messages, Own = never> {
 }
 
 export const kindHandlers = ({ error, item, reply, request, streamRequest }: Codecs): KindHandlers<Messages> => {
-  const calls = ShardCalls.make<unknown, unknown, unknown>({ schema: standardSchema(request) })
-  const streams = ShardStreams.make<unknown, unknown, unknown>({ schema: standardSchema(streamRequest) })
+  const calls = ShardCalls.make<unknown, unknown, unknown>({ schema: standardSchema(request.decode) })
+  const streams = ShardStreams.make<unknown, unknown, unknown>({ schema: standardSchema(streamRequest.decode) })
   return {
-    answer: (handler, options) =>
-      calls.answer((asked) => {
-        const handled =
-          error === undefined
-            ? handler(asked)
-            : Effect.catchCause(handler(asked), (cause) => Effect.failCause(encodeCause(error, cause)))
-        return reply === unchanged ? handled : Effect.flatMap(handled, (value) => encodeAnswer(reply, value))
-      }, options),
-    stream: (handler) =>
-      streams.stream((asked) => {
-        const items = handler({ ...asked, last: asked.last === undefined ? undefined : item.decode(asked.last) })
-        const handled =
-          error === undefined ? items : Stream.catchCause(items, (cause) => Stream.failCause(encodeCause(error, cause)))
-        return item === unchanged ? handled : Stream.mapEffect(handled, (value) => encodeAnswer(item, value))
-      })
+    answer: (handler, options) => calls.answer((asked) => encodeOutcome(() => handler(asked), reply, error), options),
+    stream: (handler) => streams.stream((asked) => encodeItems(asked, handler, item, error))
   }
 }
+
+/** Runs a call's handler, and ends with what travels to its caller. */
+const encodeOutcome = <R>(handle: () => Effect.Effect<unknown, unknown, R>, reply: MessageCodec, error: ErrorCodec) =>
+  Effect.matchCauseEffect(Effect.suspend(handle), {
+    onFailure: (cause) => Effect.fail(error.encode(cause)),
+    onSuccess: (value) => encodeAnswer(reply, value)
+  })
+
+/** Runs a stream's handler, and emits what travels to its reader. */
+const encodeItems = <Question, R>(
+  asked: ShardSubscription<Question, unknown>,
+  handler: (asked: ShardSubscription<Question, unknown>) => Stream.Stream<unknown, unknown, R>,
+  item: MessageCodec,
+  error: ErrorCodec
+) =>
+  Stream.suspend(() =>
+    handler({ ...asked, last: asked.last === undefined ? undefined : item.decode(asked.last) })
+  ).pipe(
+    Stream.catchCause((cause) => Stream.fail(error.encode(cause))),
+    Stream.mapEffect((value) => encodeAnswer(item, value))
+  )
 
 /** The state, whose `read` takes and returns the values that travel. */
 export const kindState = <State, R>(state: ShardState<State, R>, { readReply, readRequest }: Codecs) =>
   state.read === undefined
     ? state
     : overrideState(state, {
-        read: (copy, { key, question }) =>
-          readReply.encode(state.read?.(copy, { key, question: readRequest.decode(question) }))
+        // A request from another process has its notes beside it.
+        read: (copy, { key, notes, question: sent }: StateQuestion<unknown> & { readonly notes?: unknown }) => {
+          const request = notes === undefined ? sent : new Annotated(sent, notes)
+          const question = orRefuse(() => readRequest.decode(request), invalidRequest)
+          const answer = state.read?.(copy, { key, question })
+          return orRefuse(() => readReply.encode(answer), invalidReply)
+        }
       })
 
-const standardSchema = (codec: MessageCodec): StandardSchemaV1 | undefined => {
-  if (codec === unchanged) return undefined
+const orRefuse = (convert: () => unknown, explain: (thrown: unknown) => ReadRefusal): unknown =>
+  Result.getOrThrowWith(Result.try(convert), (thrown) => new ReadRefused({ refusal: explain(thrown) }))
+
+const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1 => {
   const validate = (sent: unknown): StandardSchemaV1.Result<unknown> => {
     try {
-      return { value: codec.decode(sent) }
+      return { value: decode(sent) }
     } catch (thrown) {
       return { issues: [{ message: describeMismatch(thrown) }] }
     }
   }
-  return { "~standard": { version: 1, vendor: "coterie", validate } }
+  return { "~standard": { version: 1, vendor: kindVendor, validate } }
 }
 
 const encodeAnswer = (codec: MessageCodec, value: unknown) =>
@@ -82,15 +99,3 @@ const encodeAnswer = (codec: MessageCodec, value: unknown) =>
     try: () => codec.encode(value),
     catch: (thrown) => new UnsendableAnswer({ detail: describeMismatch(thrown) })
   })
-
-/** Failures and defects travel alike, so a defect that fits the schema is wrapped. It would arrive as a failure. */
-const encodeCause = (codec: ErrorCodec, cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
-  const thrown = Cause.squash(cause)
-  if (Cause.hasFails(cause)) {
-    const declared = Result.map(codec.encode(thrown), (error) => new DeclaredError({ error }))
-    return Cause.fail(Result.getOrElse(declared, () => thrown))
-  }
-  return Result.isSuccess(codec.decode(thrown))
-    ? Cause.die(new Error(describeThrown(thrown), { cause: thrown }))
-    : cause
-}

@@ -2,14 +2,14 @@
  * How a kind's schemas turn its values into those that calls copy, and back.
  *
  * A value travels in its schema's encoded form, so a `Date` or a `bigint` arrives as such at a process that has no
- * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy. A
- * value that contains one travels in the schema's JSON form instead. The receiver accepts both.
+ * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy.
+ * `exactForm.ts` says how a value that contains one travels.
  */
-import { types } from "node:util"
+import { Result, Schema, SchemaAST } from "effect"
 
-import { Function, Result, Schema } from "effect"
-
+import { Annotated } from "../calls/Annotated.ts"
 import { describeThrown } from "../calls/values.ts"
+import { annotate, CannotTravel, restore, survivesCopy } from "./exactForm.ts"
 
 /** The type of a message that no schema checks. */
 export interface Unchecked<A> {
@@ -23,16 +23,20 @@ export type MessageType<A> = Schema.Codec<A, unknown> | Unchecked<A>
 
 /** Both functions throw if the value does not fit. */
 export interface MessageCodec {
-  readonly encode: (value: unknown) => unknown
+  readonly encode: (value: unknown) => Annotated
+  /** Takes an `Annotated`. Any other value has no notes. */
   readonly decode: (sent: unknown) => unknown
 }
 
+export const asAnnotated = (sent: unknown): Annotated => (sent instanceof Annotated ? sent : new Annotated(sent))
+
 /** The codec of a message without a schema. */
-export const unchanged: MessageCodec = { encode: Function.identity, decode: Function.identity }
+const unchanged: MessageCodec = { encode: (value) => new Annotated(value), decode: (sent) => asAnnotated(sent).value }
 
 export const messageCodec = (type: MessageType<unknown> | undefined): MessageCodec => {
   if (type === undefined || !("ast" in type)) return unchanged
   const json = Schema.toCodecJson(type)
+  const encodedAst = SchemaAST.toEncoded(type.ast)
   const encode = Schema.encodeSync(type)
   const decode = Schema.decodeResult(type)
   const encodeJson = Schema.encodeResult(json)
@@ -40,27 +44,28 @@ export const messageCodec = (type: MessageType<unknown> | undefined): MessageCod
   return {
     encode: (value) => {
       const encoded = encode(value)
-      return survivesCopy(encoded, new Set()) ? encoded : Result.getOrElse(encodeJson(value), () => encoded)
+      if (survivesCopy(encoded)) return new Annotated(encoded)
+      return annotate(encoded, encodedAst, Result.getSuccess(encodeJson(value)))
     },
-    decode: (sent) => {
-      const decoded = decode(sent)
+    decode: (given) => {
+      const sent = asAnnotated(given)
+      if (sent.notes !== undefined) return Result.getOrThrow(decode(restore(sent, encodedAst)))
+      const decoded = decode(sent.value)
       if (Result.isSuccess(decoded)) return decoded.success
-      return Result.getOrThrowWith(decodeJson(sent), () => decoded.failure)
+      // From release 1.7, or from a process without a schema.
+      return Result.getOrThrowWith(decodeJson(sent.value), () => decoded.failure)
     }
   }
 }
 
-const survivesCopy = (value: unknown, seen: Set<object>): boolean => {
-  if (typeof value !== "object" || value === null) return typeof value !== "symbol"
-  if (seen.has(value)) return true
-  seen.add(value)
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (Array.isArray(value) || prototype === Object.prototype || prototype === null)
-    return Object.values(value).every((member) => survivesCopy(member, seen))
-  if (types.isMap(value) || types.isSet(value)) return [...value].every((member) => survivesCopy(member, seen))
-  return types.isDate(value) || types.isRegExp(value) || ArrayBuffer.isView(value)
+/** What a codec threw, in one line. A schema's message has the path of the wrong field in its second line. */
+export const describeMismatch = (thrown: unknown): string => {
+  if (thrown instanceof CannotTravel) return thrown.message
+  return describeThrown(Schema.isSchemaError(thrown) ? thrown.message.replaceAll(/\s*\n\s*/g, " ") : thrown)
 }
 
-/** What a codec threw, in one line. A schema's message has the path of the wrong field in its second line. */
-export const describeMismatch = (thrown: unknown): string =>
-  describeThrown(Schema.isSchemaError(thrown) ? thrown.message.replaceAll(/\s*\n\s*/g, " ") : thrown)
+export const invalidRequest = (thrown: unknown) =>
+  ({ code: "invalidQuestion", detail: `the request does not fit its schema: ${describeMismatch(thrown)}` }) as const
+
+export const invalidReply = (thrown: unknown) =>
+  ({ code: "invalidAnswer", detail: `the response does not fit its schema: ${describeMismatch(thrown)}` }) as const

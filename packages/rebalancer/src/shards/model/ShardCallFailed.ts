@@ -4,7 +4,7 @@ import { Schema } from "effect"
 /** Longest part of a key that the message shows. */
 const keyLengthMax = 100
 
-/** A call to the owner of a key got no response. `outcome` says whether its handler ran. */
+/** A call to the owner of a key has failed. `outcome` says whether its handler ran. */
 export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("ShardCallFailed", {
   /** Name of the shards. */
   name: Schema.String,
@@ -48,7 +48,10 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
 
   override get message(): string {
     const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
-    return `no response for ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
+    const shard = `shard ${this.shard} of ${this.name}`
+    return this.outcome === "failed"
+      ? `the call for ${key} reached ${shard}, but ${this.detail}`
+      : `no response for ${key} from ${shard}: ${this.detail}`
   }
 }
 

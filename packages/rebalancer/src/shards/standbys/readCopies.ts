@@ -6,6 +6,7 @@ import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
 import { Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
+import { Annotated } from "../calls/Annotated.ts"
 import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
 import {
   checkRequest,
@@ -20,7 +21,15 @@ import { copyValue, decodeThrown, decodeValue, describeThrown, encodeThrown, enc
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
-import { type ReadRefusal, ReadReply, type ReadRequest, readsOf } from "./readMessages.ts"
+import {
+  notesOf,
+  type ReadRefusal,
+  ReadRefused,
+  ReadReply,
+  type ReadRequest,
+  readsOf,
+  withoutNotes
+} from "./readMessages.ts"
 import { type ReadServer, unsendable } from "./serveReads.ts"
 
 /** The way to the copies of some shards. */
@@ -179,13 +188,15 @@ const readHere = (
   }
 }
 
-const threwHere = (thrown: unknown): Failure => threw(decodeThrown(encodeThrown(thrown)))
+const threwHere = (thrown: unknown): Failure =>
+  thrown instanceof ReadRefused ? thrown.refusal : threw(decodeThrown(encodeThrown(thrown)))
 
 /** Asks all copies in turn, and again while none of them has anything to say about the read itself. */
 const askCopies = (route: ReadRoute, key: string, question: unknown, checked: Checked): Effect.Effect<Outcome> => {
   const { after = null, stalenessMillis, timeoutMillis } = checked
   const request: ReadRequest = {
-    question,
+    question: withoutNotes(question),
+    ...notesOf(question),
     after,
     stalenessMillis: Number.isFinite(stalenessMillis) ? stalenessMillis : null
   }
@@ -210,7 +221,7 @@ const askCopies = (route: ReadRoute, key: string, question: unknown, checked: Ch
       waiting++
       const withdraw = sendTo(node)(attempt, (reply) => {
         waiting--
-        const outcome = outcomeOf(reply)
+        const outcome = outcomeOf(reply, question instanceof Annotated)
         if (!("code" in outcome) || isFinal.has(outcome.code)) return resume(Effect.succeed(outcome))
         refusals.push(outcome)
         resume(Effect.fail(undefined))
@@ -256,7 +267,7 @@ const inTurn = (
 const decodeReply = Schema.decodeUnknownSync(ReadReply)
 const noCopyDetail = "no process had a loaded copy of the shard"
 
-const outcomeOf = (reply: Reply): Outcome => {
+const outcomeOf = (reply: Reply, readsNotes: boolean): Outcome => {
   if (!("value" in reply)) {
     const { code, detail } = reply
     if (code === "invalidQuestion" || code === "invalidAnswer") return { code, detail }
@@ -266,7 +277,11 @@ const outcomeOf = (reply: Reply): Outcome => {
     }
   }
   try {
-    return reply._tag === "Threw" ? threw(decodeThrown(reply.value)) : decodeReply(decodeValue(reply.value))
+    if (reply._tag === "Threw") return threw(decodeThrown(reply.value))
+    const decoded = decodeReply(decodeValue(reply.value))
+    if ("code" in decoded) return decoded
+    const { notes, ...read } = decoded
+    return readsNotes ? { ...read, answer: new Annotated(read.answer, notes) } : read
   } catch (thrown) {
     return { code: "invalidAnswer", detail: `the copy's response is unreadable: ${describeThrown(thrown)}` }
   }

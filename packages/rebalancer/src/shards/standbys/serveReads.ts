@@ -11,7 +11,7 @@ import { hasCaughtUp } from "../host/core/hostCopies.ts"
 import type { ShardRead } from "../model/ShardRead.ts"
 import type { StateQuestion } from "../model/ShardState.ts"
 import type { Copies } from "./keepCopies.ts"
-import { type ReadRefusal, ReadRequest } from "./readMessages.ts"
+import { notesOf, type ReadRefusal, ReadRefused, ReadRequest, withoutNotes } from "./readMessages.ts"
 
 /** The copies of this process, as reads reach them. */
 export interface ReadServer {
@@ -101,16 +101,17 @@ const readCopy = <State>(
   }
 }
 
-type Request = ReadDemand & StateQuestion<unknown>
+type Request = ReadDemand & StateQuestion<unknown> & Pick<ReadRequest, "notes">
 
 const decodeRequest = Schema.decodeUnknownSync(ReadRequest)
 
 const readRequest = ({ key, question: encoded }: Attempt, askedAtMillis: number): Request | ReadRefusal => {
   try {
-    const { after, question, stalenessMillis } = decodeRequest(decodeValue(encoded))
+    const { after, notes, question, stalenessMillis } = decodeRequest(decodeValue(encoded))
     return {
       key,
       question,
+      notes,
       askedAtMillis,
       stalenessMillis: stalenessMillis ?? Infinity,
       after: after ?? undefined
@@ -121,7 +122,7 @@ const readRequest = ({ key, question: encoded }: Attempt, askedAtMillis: number)
 }
 
 const answer = <State>(server: Server<State>, shard: number, request: Request): Reply => {
-  const { after = -Infinity, askedAtMillis, key, question, stalenessMillis } = request
+  const { after = -Infinity, askedAtMillis, key, notes, question, stalenessMillis } = request
   const position = loadedCopy(server, shard)?.position ?? -Infinity
   if (position < after)
     return refusal({
@@ -129,17 +130,22 @@ const answer = <State>(server: Server<State>, shard: number, request: Request): 
       detail: `the copy at ${server.self} has caught up to position ${position}, and the read asks for ${after}`
     })
   try {
-    const read = readCopy(server, shard, { key, question }, askedAtMillis)
+    const asked = notes === undefined ? { key, question } : { key, question, notes }
+    const read = readCopy(server, shard, asked, askedAtMillis)
     // A catch-up that this read waited for began after it arrived, though its timestamp was taken a moment earlier.
     return read === undefined ? noCopy : encodeAnswer({ ...read, age: Math.min(read.age, stalenessMillis / 1000) })
   } catch (thrown) {
+    if (thrown instanceof ReadRefused) return refusal(thrown.refusal)
     return { _tag: "Threw", value: encodeThrown(thrown) }
   }
 }
 
 const encodeAnswer = (read: ShardRead<unknown>): Reply => {
   try {
-    return { _tag: "Answered", value: encodeValue(read) }
+    return {
+      _tag: "Answered",
+      value: encodeValue({ ...read, answer: withoutNotes(read.answer), ...notesOf(read.answer) })
+    }
   } catch (thrown) {
     return refusal(unsendable(thrown))
   }

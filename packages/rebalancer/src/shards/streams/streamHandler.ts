@@ -3,7 +3,7 @@ import { ownerLost } from "../calls/Attempt.ts"
 import { ChannelEnd } from "../calls/Channel.ts"
 import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
 import { untilNextTurn } from "../calls/turnTimer.ts"
-import { decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
+import { decodeAnnotated, decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
 
 /** The argument of a generator of `runShards`. When the shard moves, the next owner gets it again. */
@@ -20,7 +20,7 @@ interface Earlier {
 
 /** A handler of streams. The generator is told to end when the stream does, and is not waited for. */
 export const streamHandler =
-  <Question, Item>(generate: (asked: StreamCall<Question, Item>) => AsyncIterable<Item>): Handler =>
+  <Question, Item>(generate: (asked: StreamCall<Question, Item>) => AsyncIterable<Item>, readsNotes = false): Handler =>
   (asked, run) => {
     const controller = new AbortController()
     const { signal } = controller
@@ -30,7 +30,7 @@ export const streamHandler =
       await Promise.resolve()
       if (signal.aborted) return
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The types of questions and items are the user's promise.
-      const call = { ...subscriptionOf(asked, earlier, end), signal } as StreamCall<Question, Item>
+      const call = { ...subscriptionOf(asked, earlier, end, readsNotes), signal } as StreamCall<Question, Item>
       await sendItems(generate(call)[Symbol.asyncIterator](), { end, run, signal })
     }
     const end = new ChannelEnd((payload) => {
@@ -62,10 +62,11 @@ const abortInTurn = async (controller: AbortController): Promise<void> => {
 const subscriptionOf = (
   asked: ShardQuestion<unknown>,
   earlier: Earlier,
-  end: ChannelEnd
+  end: ChannelEnd,
+  readsNotes: boolean
 ): ShardSubscription<unknown, unknown> => ({
   ...asked,
-  last: earlier.Data === undefined ? undefined : decodeValue(earlier.Data),
+  last: earlier.Data === undefined ? undefined : (readsNotes ? decodeAnnotated : decodeValue)(earlier.Data),
   resume: <Position>(start: Position) => {
     if (earlier.Position === undefined) {
       earlier.Position = encodeValue(start)

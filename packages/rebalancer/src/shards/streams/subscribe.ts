@@ -1,9 +1,10 @@
 /** The reader's end of a stream. It opens the stream again whenever its owner is lost. */
 import { Effect, Result, Stream } from "effect"
 
+import { Annotated } from "../calls/Annotated.ts"
 import type { Caller, CallResult } from "../calls/callOwner.ts"
 import { ChannelEnd, type Payload, type Peer } from "../calls/Channel.ts"
-import { copyValue, decodeValue, type Encoded } from "../calls/values.ts"
+import { copyValue, decodeAnnotated, decodeValue, type Encoded } from "../calls/values.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
@@ -141,8 +142,9 @@ class Subscription<Item> implements AsyncIterator<Item> {
     const state = this.#state
     state.progress.last = item
     if (state._tag === "Open") state.end.markRead(item)
+    const decode = this.#request.question instanceof Annotated ? decodeAnnotated : decodeValue
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of items is the user's promise.
-    return decodeValue(item) as Item
+    return decode(item) as Item
   }
 
   #call(_tag: "Opening" | "Reopening"): void {

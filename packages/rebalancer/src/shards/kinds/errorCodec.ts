@@ -1,0 +1,76 @@
+/**
+ * How a kind tells its declared errors from defects and from the failures of a handler's own calls.
+ *
+ * Their shapes cannot tell: a `TypeError` fits an error that has only a `message`. So the owner decides, and says so in
+ * the error's notes. They are `false` for anything undeclared, and the encoded error otherwise. An owner of release
+ * 1.7, or one without a kind, sends no notes. Only its errors are recognised by their shape.
+ */
+import { Cause, Predicate, Result, Schema, SchemaAST } from "effect"
+
+import { Annotated } from "../calls/Annotated.ts"
+import { DeclaredError, UnsendableAnswer } from "../calls/handlers.ts"
+import { describeThrown, encodeValue } from "../calls/values.ts"
+import { ShardCallFailed } from "../model/ShardCallFailed.ts"
+import { ShardReadFailed } from "../model/ShardRead.ts"
+import { declarationsOf } from "./exactForm.ts"
+import { describeMismatch, messageCodec } from "./messageCodec.ts"
+
+export interface ErrorCodec {
+  /** What the owner's `Handler` fails with when the user's has ended with this cause. */
+  readonly encode: (cause: Cause.Cause<unknown>) => unknown
+  /** What the caller fails with: the declared error, or the failure itself. */
+  readonly decode: (failure: ShardCallFailed) => unknown
+}
+
+export const errorCodec = (schema: Schema.Codec<unknown, unknown> = Schema.Never): ErrorCodec => {
+  const codec = messageCodec(schema)
+  const decode = (sent: unknown) => Result.try(() => codec.decode(sent))
+  const isDeclared = declaredBy(schema)
+  const fits = (thrown: unknown) => Result.isSuccess(decode(thrown))
+
+  /** A caller of 1.7 goes by the shape, so a defect that fits is wrapped, if the wrapped one does not. */
+  const disguise = (defect: unknown): unknown => {
+    if (!fits(defect)) return defect
+    const wrapped = new Error(describeThrown(defect), { cause: defect })
+    return fits(wrapped) ? defect : wrapped
+  }
+
+  return {
+    encode: (cause) => {
+      const thrown = Cause.squash(cause)
+      if (!Cause.hasFails(cause)) return new Annotated(disguise(thrown), false)
+      if (!isDeclared(thrown)) return new Annotated(thrown, false)
+      try {
+        const sent = codec.encode(thrown)
+        // Throws if it is too large.
+        encodeValue(sent)
+        return new DeclaredError({ error: new Annotated(asThrown(thrown, sent.value), [sent.value, sent.notes]) })
+      } catch (mismatch) {
+        return new UnsendableAnswer({ detail: describeMismatch(mismatch) })
+      }
+    },
+    decode: (failure) => {
+      if (!(failure.error instanceof Annotated)) return failure
+      const { notes, value: error } = failure.error
+      const { detail, key, name, reason, shard } = failure
+      const undeclared = () => new ShardCallFailed({ name, key, shard, reason, code: "handlerFailed", detail, error })
+      if (notes === false) return undeclared()
+      return Result.getOrElse(decode(Array.isArray(notes) ? new Annotated(notes[0], notes[1]) : error), undeclared)
+    }
+  }
+}
+
+/** The failure of a handler's own call or read is declared only if the schema names its class. */
+const declaredBy = (schema: Schema.Codec<unknown, unknown>): ((error: unknown) => boolean) => {
+  const fits = Schema.is(schema)
+  const isNamed = (error: unknown) =>
+    declarationsOf([SchemaAST.toType(schema.ast)]).some((ast) => Schema.is(Schema.make(ast))(error))
+  return (error) =>
+    error instanceof ShardCallFailed || error instanceof ShardReadFailed ? isNamed(error) : fits(error)
+}
+
+/** An error stays an `Error` with its name, message and stack, for callers that have no schema. */
+const asThrown = (error: unknown, encoded: unknown): unknown =>
+  Predicate.isError(error) && Predicate.isObject(encoded)
+    ? Object.assign(new Error(error.message), { name: error.name, stack: error.stack }, encoded)
+    : encoded

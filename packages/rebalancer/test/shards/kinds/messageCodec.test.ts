@@ -1,0 +1,225 @@
+import { deserialize, serialize } from "node:v8"
+
+import { assert, describe, it } from "@effect/vitest"
+import { DateTime, Effect, Option, Redacted, Result, Schema, Stream } from "effect"
+import * as fc from "fast-check"
+
+import { ShardCalls, ShardKind, Shards, ShardStreams } from "../../../src/index.ts"
+import { readRequest, writeRequest } from "../../../src/shards/calls/callMessages.ts"
+import { decodeAnnotated, encodeValue } from "../../../src/shards/calls/values.ts"
+import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
+import { messageCodec } from "../../../src/shards/kinds/messageCodec.ts"
+import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
+import { contentsOf, schemaAndValue } from "../../support/schemasAndValues.ts"
+
+const kindOf = (request, reply = request) =>
+  ShardKind.make({
+    name: "echo",
+    shards: 1,
+    request,
+    reply,
+    stream: { request, item: reply },
+    read: { request, reply }
+  })
+
+const stateOf = (respond) => ({
+  open: () => Effect.void,
+  catchUp: () => Effect.succeed(0),
+  read: (_, { question }) => respond(question)
+})
+
+const serving = (kind, respond) => ({
+  state: stateOf(respond),
+  run: () =>
+    Effect.all([
+      kind.answer(({ question }) => Effect.sync(() => respond(question))),
+      kind.stream(({ question }) => Stream.sync(() => respond(question)))
+    ])
+})
+
+/** A call, a stream and a read. */
+const exchanges = (kind, request) => [
+  kind.call("key", request),
+  Effect.map(Stream.runCollect(kind.subscribe("key", request)), ([item]) => item),
+  Effect.map(kind.read("key", request), ({ answer }) => answer)
+]
+
+const locally = (kind, respond, effects) =>
+  Effect.provide(
+    Effect.andThen(
+      kind.use(({ ready }) => ready),
+      Effect.all(effects)
+    ),
+    kind.layerLocal(serving(kind, respond))
+  )
+
+const roundTrip = (schema, value) => Schema.decodeSync(schema)(Schema.encodeSync(schema)(value))
+
+const at = DateTime.makeUnsafe(0)
+const Update = Schema.Struct({
+  at: Schema.DateTimeUtc,
+  nickname: Schema.optional(Schema.NullOr(Schema.String)),
+  since: Schema.Union([Schema.String, Schema.Date])
+})
+const update = { at, nickname: undefined, since: new Date(5) }
+const updateAsJson = { at: "1970-01-01T00:00:00.000Z", nickname: null, since: "1970-01-01T00:00:00.005Z" }
+
+describe("a message of a kind", () => {
+  it("arrives as its schema encodes and decodes it, in calls, streams and reads", () =>
+    fc.assert(
+      fc.asyncProperty(schemaAndValue, async ({ schema, value }) => {
+        const Echo = kindOf(schema)
+        const received = []
+        const respond = (question) => (received.push(question), value)
+        const returned = await Effect.runPromise(locally(Echo, respond, exchanges(Echo, value)))
+        const expected = contentsOf(roundTrip(schema, value))
+        assert.deepStrictEqual(contentsOf([...received, ...returned]), Array(6).fill(expected))
+      }),
+      { numRuns: 150, examples: [[{ schema: Update, value: update }]] }
+    ))
+
+  it.effect("arrives so in another process", () =>
+    Effect.gen(function* () {
+      const Echo = kindOf(Update)
+      const run = yield* ownerAndCaller(Echo.layer(serving(Echo, (question) => question)), Echo.layer())
+      assert.deepStrictEqual(contentsOf(yield* run(exchanges(Echo, update))), contentsOf([update, update, update]))
+    })
+  )
+
+  it("arrives so over a transport without streams", () => {
+    const codec = messageCodec(Update)
+    const sent = { name: "echo", shard: 0, key: "key", question: encodeValue(codec.encode(update)), waitMillis: 0 }
+    const { attempt } = readRequest("a", JSON.parse(JSON.stringify(writeRequest(sent))))
+    assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(attempt.question))), contentsOf(update))
+  })
+
+  it.effect("arrives so as the last item of a stream that reopens", () =>
+    Effect.gen(function* () {
+      const Echo = kindOf(Update)
+      const lasts = []
+      // The first start fails after its item, and the stream reopens at the second.
+      const run = Effect.fnUntraced(function* () {
+        yield* Echo.stream(({ last }) => (lasts.push(last), Stream.concat(Stream.make(update), Stream.never)))
+        if (lasts.length === 0) yield* Effect.andThen(Effect.sleep("25 seconds"), Effect.fail("restart"))
+      })
+      const runRemotely = yield* ownerAndCaller(Echo.layer({ run }), Echo.layer())
+      yield* runRemotely([Stream.runDrain(Stream.take(Echo.subscribe("key", update), 2))])
+      assert.deepStrictEqual(contentsOf(lasts), contentsOf([undefined, update]))
+    })
+  )
+
+  it.effect("may fill most of the 16 MiB, although it has an instance", () =>
+    Effect.gen(function* () {
+      const Echo = kindOf(Schema.Option(Schema.String))
+      const text = "x".repeat(15 * 1024 * 1024)
+      const [reply] = yield* locally(Echo, (question) => question, [Echo.call("key", Option.some(text))])
+      assert.isTrue(Option.getOrThrow(reply) === text)
+    })
+  )
+
+  it.effect("reaches an owner whose schema lacks one of its fields", () =>
+    Effect.gen(function* () {
+      const Newer = kindOf(Schema.Struct({ added: Schema.Option(Schema.Duration), ...Update.fields }), Update)
+      const Older = kindOf(Update)
+      const run = yield* ownerAndCaller(Older.layer(serving(Older, (question) => question)), Newer.layer())
+      const replies = yield* run(exchanges(Newer, { added: Option.none(), ...update }))
+      assert.deepStrictEqual(contentsOf(replies), contentsOf([update, update, update]))
+    })
+  )
+
+  class Socket {
+    readonly port = 80
+  }
+  it.effect.each([
+    ["a function", Schema.Unknown, () => 1],
+    ["an instance under Unknown", Schema.Unknown, at],
+    ["an instance without a JSON form", Schema.instanceOf(Socket), new Socket()],
+    [
+      "a secret that must not be encoded",
+      Schema.Redacted(Schema.String, { disallowJsonEncode: true }),
+      Redacted.make("s")
+    ]
+  ])("is refused with the path of %s", ([, field, value]) =>
+    Effect.gen(function* () {
+      const Echo = kindOf(Schema.Struct({ at: Schema.DateTimeUtc, list: Schema.Array(field) }))
+      const wrong = { at, list: [value] }
+      const attempts = [...exchanges(Echo, wrong), ...exchanges(Echo, { at, list: [] })]
+      const failures = yield* locally(Echo, () => wrong, attempts.map(Effect.flip))
+      assert.deepStrictEqual(
+        failures.map(({ code }) => code),
+        [...Array(3).fill("invalidQuestion"), ...Array(3).fill("invalidAnswer")]
+      )
+      for (const { detail } of failures) assert.include(detail, `at ["list"][0]`)
+    })
+  )
+
+  it.effect("that does not fit the owner's schemas fails a read as it fails a call", () =>
+    Effect.gen(function* () {
+      const Strict = kindOf(Schema.Int)
+      const Loose = kindOf(Schema.Unknown)
+      const run = yield* ownerAndCaller(Strict.layer(serving(Strict, () => "text")), Loose.layer())
+      const codes = (request) =>
+        run(exchanges(Loose, request).map((effect) => Effect.map(Effect.flip(effect), ({ code }) => code)))
+      assert.deepStrictEqual(yield* codes("text"), Array(3).fill("invalidQuestion"))
+      assert.deepStrictEqual(yield* codes(1), Array(3).fill("invalidAnswer"))
+    })
+  )
+})
+
+/** What a kind of release 1.7 sends, and what it makes of the bytes that it gets. */
+const release17 = (schema) => {
+  const json = Schema.toCodecJson(schema)
+  return {
+    write: (value) => {
+      const encoded = Schema.encodeSync(schema)(value)
+      return serialize(survivesCopy(encoded) ? encoded : Schema.encodeSync(json)(value))
+    },
+    read: (bytes) => {
+      const sent = typeof bytes === "string" ? JSON.parse(bytes) : deserialize(bytes)
+      return Result.getOrElse(Schema.decodeResult(schema)(sent), () => Schema.decodeSync(json)(sent))
+    }
+  }
+}
+
+describe("beside release 1.7 and processes without a kind", () => {
+  it("each end gets what 1.7 gets from 1.7", () =>
+    fc.assert(
+      fc.property(schemaAndValue, ({ schema, value }) => {
+        const old = release17(schema)
+        const codec = messageCodec(schema)
+        const today = Result.try(() => contentsOf(old.read(old.write(value))))
+        fc.pre(Result.isSuccess(today))
+        assert.deepStrictEqual(contentsOf(old.read(encodeValue(codec.encode(value)))), today.success)
+        assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(old.write(value)))), today.success)
+      }),
+      { numRuns: 500 }
+    ))
+
+  const calls = ShardCalls.make()
+  const streams = ShardStreams.make()
+  const untyped = { ...calls, ...streams, read: (key, request) => Shards.read(key, request) }
+  const Echo = kindOf(Update)
+
+  it.effect("an owner without the kind gets the JSON form, and its reply is understood", () =>
+    Effect.gen(function* () {
+      const received = []
+      const respond = (question) => (received.push(question), question)
+      const run = yield* ownerAndCaller(
+        Shards.layer({ name: "echo", shards: 1, ...serving(untyped, respond) }),
+        Echo.layer()
+      )
+      for (const reply of yield* run(exchanges(Echo, update))) assert.isTrue(DateTime.isDateTime(reply.at))
+      assert.deepStrictEqual(received, [updateAsJson, updateAsJson, updateAsJson])
+    })
+  )
+
+  it.effect("a caller without the kind gets the JSON form", () =>
+    Effect.gen(function* () {
+      const run = yield* ownerAndCaller(
+        Echo.layer(serving(Echo, () => update)),
+        Shards.layer({ name: "echo", shards: 1 })
+      )
+      assert.deepStrictEqual(yield* run(exchanges(untyped, updateAsJson)), [updateAsJson, updateAsJson, updateAsJson])
+    })
+  )
+})
