@@ -102,9 +102,14 @@ const fromPlain = (plain: unknown, instances: Instances | undefined, candidates:
     })
   const [name, within] = instances
   if (name === symbolName) return Symbol.for(String(plain))
-  const decoded = formsOf(candidates)
-    .filter((form) => form.name === name)
-    .map((form) => form.decode(fromPlain(plain, within, [form.ast])))
+  // A union may have several of one class, such as an `Option` of a `Duration` and one of a `URL`.
+  const forms = formsOf(candidates).filter((form) => form.name === name)
+  const parts = fromPlain(
+    plain,
+    within,
+    forms.map(({ ast }) => ast)
+  )
+  const decoded = forms.map((form) => form.decode(parts))
   return Option.getOrElse(Option.firstSomeOf(decoded), () => plain)
 }
 

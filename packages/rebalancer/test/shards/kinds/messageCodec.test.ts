@@ -75,7 +75,18 @@ describe("a message of a kind", () => {
         const expected = contentsOf(roundTrip(schema, value))
         assert.deepStrictEqual(contentsOf([...received, ...returned]), Array(6).fill(expected))
       }),
-      { numRuns: 150, examples: [[{ schema: Update, value: update }]] }
+      {
+        numRuns: 150,
+        examples: [
+          [{ schema: Update, value: update }],
+          [
+            {
+              schema: Schema.Union([Schema.Option(Schema.String), Schema.Option(Schema.DateTimeUtc)]),
+              value: Option.some(at)
+            }
+          ]
+        ]
+      }
     ))
 
   it.effect("arrives so in another process", () =>
