@@ -1,12 +1,19 @@
 /**
- * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and
+ * `npm run sim -- calls ...`, `election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and
  * `system ...`; without a valid command it says how it is called.
  *
  * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an
  * invariant or fooled a fenced resource; when agents moved a leader as they must not; when the membership core broke an
  * invariant or gave up who it must not; when a read was older than its bound; when a shard ran in two processes or in
- * none; or when the real code broke a promise.
+ * none; when a call failed because its shard moved; or when the real code broke a promise.
  */
+import {
+  callsReport,
+  readCommand as readCalls,
+  replay as replayCalls,
+  table as callsTable,
+  usage as callsUsage
+} from "./calls/cli.ts"
 import {
   readCommand as readElection,
   replay as replayElection,
@@ -103,6 +110,10 @@ if (args[0] === "membership") {
   const command = readReads(args)
   if (typeof command === "string") refuse(command, readsUsage)
   else await print([readsReport(command)], { json: command.json, table: readsTable, replay: replayReads })
+} else if (args[0] === "calls") {
+  const command = readCalls(args)
+  if (typeof command === "string") refuse(command, callsUsage)
+  else await print([await callsReport(command)], { json: command.json, table: callsTable, replay: replayCalls })
 } else if (args[0] === "replicas") {
   const command = readSize(args)
   if (typeof command === "string") refuse(command, sizeUsage)
@@ -134,7 +145,7 @@ if (args[0] === "membership") {
 } else {
   const command = readElection(args)
   if (typeof command === "string")
-    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, sizeUsage, shardUsage, systemUsage)
+    refuse(command, callsUsage, electionUsage, localityUsage, membershipUsage, readsUsage, sizeUsage, shardUsage, systemUsage)
   else {
     const { json } = command
     await print(electionReport(command), { json, table: electionTable, replay: replayElection })
