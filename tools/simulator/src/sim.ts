@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- calls ...`, `election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and
- * `system ...`; without a valid command it says how it is called.
+ * `npm run sim -- calls ...`, `election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards
+ * ...` and `system ...`; without a valid command it says how it is called.
  *
  * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an
  * invariant or fooled a fenced resource; when agents moved a leader as they must not; when the membership core broke an
@@ -145,7 +145,17 @@ if (args[0] === "membership") {
 } else {
   const command = readElection(args)
   if (typeof command === "string")
-    refuse(command, callsUsage, electionUsage, localityUsage, membershipUsage, readsUsage, sizeUsage, shardUsage, systemUsage)
+    refuse(
+      command,
+      callsUsage,
+      electionUsage,
+      localityUsage,
+      membershipUsage,
+      readsUsage,
+      sizeUsage,
+      shardUsage,
+      systemUsage
+    )
   else {
     const { json } = command
     await print(electionReport(command), { json, table: electionTable, replay: replayElection })

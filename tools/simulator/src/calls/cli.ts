@@ -48,7 +48,7 @@ const stalledMillis = 2000
 
 /** The sum of the runs. A run fails if a call failed. */
 export const callsReport = async ({ firstSeed, runs, ...options }: CallsRuns) => {
-  const sum = { runs, trees: 0, failed: 0, quickTrees: 0, stalled: 0, longestMillis: 0 }
+  const sum = { runs, trees: 0, failed: 0, quickTrees: 0, stalled: 0, stalledAtMailboxes: 0, longestMillis: 0 }
   let firstFailure: { readonly seed: number; readonly message: string } | undefined
   for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
     const scenario = drawScenario(seed)
@@ -59,7 +59,9 @@ export const callsReport = async ({ firstSeed, runs, ...options }: CallsRuns) =>
     if (failures[0] !== undefined) firstFailure ??= { seed, message: failures[0] }
     if (scenario.hasSlowHandlers) continue
     sum.quickTrees += millis.length
-    sum.stalled += millis.filter((one) => one >= stalledMillis).length
+    const stalled = millis.filter((one) => one >= stalledMillis).length
+    sum.stalled += stalled
+    if (scenario.hasMailboxes) sum.stalledAtMailboxes += stalled
     sum.longestMillis = Math.max(sum.longestMillis, ...millis)
   }
   return { ...options, ...sum, firstFailure }
@@ -70,11 +72,11 @@ type Row = Awaited<ReturnType<typeof callsReport>>
 /** The rows in Markdown. */
 export const table = (rows: ReadonlyArray<Row>): string =>
   [
-    "| API | skew | runs | trees | failed | trees with quick handlers | of those, over 2 s | longest |",
-    "| --- | --- | --- | --- | --- | --- | --- | --- |",
+    "| API | skew | runs | trees | failed | trees with quick handlers | of those, over 2 s | of those, in runs with mailboxes | longest |",
+    "| --- | --- | --- | --- | --- | --- | --- | --- | --- |",
     ...rows.map(
-      ({ api, failed, longestMillis, quickTrees, runs, skewMillis, stalled, trees }) =>
-        `| ${[api, `${skewMillis / 1000} s`, runs, trees, failed, quickTrees, stalled, `${Math.round(longestMillis)} ms`].join(" | ")} |`
+      ({ api, failed, longestMillis, quickTrees, runs, skewMillis, stalled, stalledAtMailboxes, trees }) =>
+        `| ${[api, `${skewMillis / 1000} s`, runs, trees, failed, quickTrees, stalled, stalledAtMailboxes, `${Math.round(longestMillis)} ms`].join(" | ")} |`
     )
   ].join("\n")
 

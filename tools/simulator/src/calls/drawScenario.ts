@@ -32,8 +32,10 @@ export interface Conditions {
   /** Calls of a key run one at a time, and keys are few. */
   readonly hasContendedKeys: boolean
   readonly hasWideFanOuts: boolean
-  /** Workers make some calls for handlers, and others all the time for themselves. */
+  /** Each shard has a worker that calls all the time. */
   readonly hasWorkers: boolean
+  /** Some handlers wait for a worker that makes their calls, which then have no label. */
+  readonly hasMailboxes: boolean
   readonly hasFinalizers: boolean
 }
 
@@ -51,6 +53,7 @@ export const drawScenario = (seed: number): Scenario => {
     hasContendedKeys: random.chance(0.5),
     hasWideFanOuts: random.chance(0.5),
     hasWorkers: random.chance(0.5),
+    hasMailboxes: random.chance(0.5),
     hasFinalizers: random.chance(0.5)
   }
   const length = (conditions.treesPerSecond * loadMillis) / 1000
@@ -66,7 +69,7 @@ const drawTree = (random: Random, conditions: Conditions, depth: number): CallTr
     kind: Math.floor(random.between(0, kindCount)),
     key: "",
     workMillis: Math.floor(isSlow ? random.between(100, 600) : random.between(0, 50)),
-    isByWorker: conditions.hasWorkers && random.chance(0.1),
+    isByWorker: conditions.hasMailboxes && random.chance(0.1),
     calls: Array.from({ length: width }, () => drawTree(random, conditions, isWide ? depthMax : depth + 1))
   }
 }
@@ -78,7 +81,12 @@ const keyUtilization = 0.25
  * Each level of the trees has keys of its own. So no two keys wait for each other, and every call succeeds while no
  * shard moves. All levels share the shards, so calls return to shards that wait for them.
  */
-const withKeys = (random: Random, conditions: Conditions, level: ReadonlyArray<CallTree>, depth = 1): Array<CallTree> => {
+const withKeys = (
+  random: Random,
+  conditions: Conditions,
+  level: ReadonlyArray<CallTree>,
+  depth = 1
+): Array<CallTree> => {
   if (level.length === 0) return []
   const heldAtOnce = level.reduce((sum, tree) => sum + heldMillis(tree), 0) / loadMillis / kindCount
   const keys = conditions.hasContendedKeys ? Math.ceil(heldAtOnce / keyUtilization) : 10_000

@@ -37,11 +37,11 @@ const skewedClock = (offsetMillis: number) =>
 
 const change = Effect.fnUntraced(function* (cluster: TestCluster<TreeService>, scenario: Scenario) {
   const ready = TreeService.use((own) => own.ready)
-  if (scenario.change === "drain")
-    return yield* cluster.run(
-      owners[scenario.seed % owners.length] ?? client,
-      TreeService.use((own) => own.drain)
-    )
+  if (scenario.change === "drain") {
+    const drain = TreeService.use((own) => own.drain)
+    yield* cluster.run(owners[scenario.seed % owners.length] ?? client, drain)
+    return
+  }
   for (const node of scenario.change === "deploy" ? owners : joiners) {
     yield* scenario.change === "deploy" ? cluster.restart(node) : cluster.start(node)
     yield* cluster.run(node, ready)

@@ -8,7 +8,9 @@
 import type { NodeId } from "@coterie/membership"
 
 import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
+import type { Label } from "./CallOrigin.ts"
 import type { Channel } from "./Channel.ts"
+import type { CallerSpan } from "./spans.ts"
 import type { Encoded } from "./values.ts"
 
 /** A call on its way to the process that is thought to own its shard. */
@@ -23,8 +25,9 @@ export interface Attempt {
   readonly waitMillis: number
   /** How long the caller waits for the reply, in ms. Known only in the caller's process. */
   readonly timeoutMillis?: number
-  /** Whether the work of a shard that is leaving made the call. Known only in the caller's process. */
-  readonly isFromLeaving?: boolean | undefined
+  /** Set if a handler or a `run` made the call. */
+  readonly label?: Label | undefined
+  readonly span?: CallerSpan | undefined
   /** Set for a stream or a connection. */
   readonly channel?: Channel | undefined
 }
@@ -69,6 +72,12 @@ export const noChannels: NoAnswer = {
   detail:
     "its owner takes no streams or connections: it runs an earlier release, Bun, Deno, or a transport without streams"
 }
+
+/** The reply to an attempt that had not been sent when its shard got another owner. */
+export const ownerChanged: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "its former owner was not reached" }
+
+/** Gives `ownerChanged` to the attempts that wait to be sent, and are stale: their shard is no longer at that owner. */
+export type Recall = (isStale: (attempt: Attempt, owner: NodeId) => boolean) => void
 
 /** Replies at once, without running anything. */
 export const refuse = (onReply: (reply: Reply) => void, reply: NoAnswer): Withdraw => {

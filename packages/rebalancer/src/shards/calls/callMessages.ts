@@ -8,6 +8,7 @@ import type { NodeId } from "@coterie/membership"
 import { Option, Schema } from "effect"
 
 import { type Attempt, type NoAnswer, notMine, type Reply } from "./Attempt.ts"
+import { readContext, writeContext } from "./callContext.ts"
 import { addFrame, type Batch, readFrame, writeBatch } from "./frames.ts"
 import { decodeThrown, decodeValue, describeThrown, encodeValue, hasNotes } from "./values.ts"
 
@@ -19,7 +20,9 @@ const Request = Schema.Struct({
   question: Schema.optionalKey(Schema.Json),
   /** Else its bytes, in base64. An earlier release misses `question`, and replies `NotMine`. */
   encoded: Schema.optionalKey(Schema.String),
-  waitMillis: Schema.optionalKey(Schema.Finite)
+  waitMillis: Schema.optionalKey(Schema.Finite),
+  /** The label and the span, which earlier releases ignore. */
+  context: Schema.optionalKey(Schema.Array(Schema.Json))
 })
 
 const Response = Schema.TaggedUnion({
@@ -37,9 +40,11 @@ const isJson = Schema.is(Schema.Json)
 /** How long the call of an earlier release waits for a handler: less than its default timeout, so that it asks again. */
 const earlierWaitMillis = 4000
 
-export const writeRequest = ({ key, name, question, shard, waitMillis }: Attempt): Schema.Json => {
+export const writeRequest = (attempt: Attempt): Schema.Json => {
+  const { key, name, question, shard, waitMillis } = attempt
+  const context = writeContext(attempt)
   const value = decodeValue(question)
-  const head = { name, shard, key, waitMillis }
+  const head = { name, shard, key, waitMillis, ...(context.length > 0 && { context }) }
   if (isJson(value) && !hasNotes(question)) return { ...head, question: value }
   return { ...head, encoded: Buffer.from(question).toString("base64") }
 }
@@ -51,7 +56,7 @@ export const readRequest = (
 ): { readonly attempt: Attempt; readonly readsFrames: boolean } | undefined => {
   const request = Option.getOrUndefined(decodeRequest(payload))
   if (request === undefined) return undefined
-  const { encoded, key, name, question = null, shard, waitMillis } = request
+  const { context = [], encoded, key, name, question = null, shard, waitMillis } = request
   return {
     attempt: {
       name,
@@ -59,7 +64,8 @@ export const readRequest = (
       key,
       from,
       question: encoded === undefined ? JSON.stringify(question) : Buffer.from(encoded, "base64"),
-      waitMillis: waitMillis ?? earlierWaitMillis
+      waitMillis: waitMillis ?? earlierWaitMillis,
+      ...readContext(context, 0)
     },
     readsFrames: waitMillis !== undefined
   }

@@ -18,14 +18,14 @@
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { keepRunning } from "@coterie/membership/keepRunning"
-import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
+import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema, type Tracer } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
-import { RequestHandler } from "../host/requestHandler.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
 import { Annotated } from "./Annotated.ts"
 import { type NoAnswer, ownerLost, type Reply, type Send, type Withdraw } from "./Attempt.ts"
+import { CallOrigin, type OwnCall } from "./CallOrigin.ts"
 import type { Channel } from "./Channel.ts"
 import { HeldKey } from "./HeldKey.ts"
 import {
@@ -38,6 +38,7 @@ import {
   unsendableQuestion
 } from "./openRequests.ts"
 import { Slab } from "./Slab.ts"
+import { type CallerSpan, isTraced, propagated } from "./spans.ts"
 import {
   decodeAnnotated,
   decodeAnnotatedThrown,
@@ -81,8 +82,9 @@ export interface CallerOptions extends ShardCallOptions {
   readonly onOwnerLost?: () => void
   /** The key of the handler that makes this call. */
   readonly held?: HeldKey | undefined
-  /** For a call that a shard's work makes: whether that shard is leaving. */
-  readonly isLeaving?: (() => boolean) | undefined
+  /** The shard or the handler that makes this call. */
+  readonly origin?: CallOrigin | undefined
+  readonly span?: CallerSpan | undefined
 }
 
 /** The calls that one process makes to the shards of one name. */
@@ -166,16 +168,24 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   } satisfies Caller
 })
 
-/** `Shards.call` by a caller. */
-export const effectCall = (caller: Caller): ShardsService["call"] =>
-  Effect.fn("Shards.call")(function* (key, question, options) {
-    const context = yield* Effect.context()
-    const isLeaving = Context.getOrUndefined(context, RequestHandler)?.isLeaving
-    const own = { timeout: options?.timeout, held: Context.get(context, HeldKey), isLeaving }
-    return yield* Effect.callback<Schema.Json, ShardCallFailed>((resume) =>
-      Effect.sync(caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result))))
-    )
-  })
+const clientSpan = { kind: "client" } as const
+
+/** `Shards.call` by a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
+export const effectCall =
+  (caller: Caller): ShardsService["call"] =>
+  (key, question, options) =>
+    Effect.contextWith((context: Context.Context<never>) => {
+      const held = Context.get(context, HeldKey)
+      const origin = Context.get(context, CallOrigin)
+      const send = (span?: Tracer.Span) =>
+        Effect.callback<Schema.Json, ShardCallFailed>((resume) => {
+          const own = { timeout: options?.timeout, held, origin, span: propagated(span) }
+          return Effect.sync(
+            caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result)))
+          )
+        })
+      return isTraced(context) ? Effect.useSpan("Shards.call", clientSpan, send) : send()
+    })
 
 interface Calls {
   readonly route: Route
@@ -202,6 +212,7 @@ interface Recipient {
 interface Call extends Recipient {
   readonly shard: number
   readonly question: Encoded
+  readonly own: OwnCall | undefined
   /** Undefined for the default: a call then waits that long for an owner, and as long again for the answer. */
   readonly timeoutMillis: number | undefined
   /** When the call ends unless an owner has taken it. */
@@ -241,6 +252,7 @@ const start = (calls: Calls, request: Request): (() => void) => {
     onResult,
     readsNotes: request.readsNotes,
     question,
+    own: options?.origin?.beginCall(),
     timeoutMillis,
     deadlineMillis: nowMillis + totalMillis,
     lastAttemptMillis: nowMillis + totalMillis - Math.min(reserveMillisMax, totalMillis / 2),
@@ -305,8 +317,9 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
   wakeAt(calls, call, nowMillis + timeoutMillis)
   let hasReply = false as boolean
   const channel = call.options?.channel && watchOpening(call, call.options.channel)
-  const isFromLeaving = call.options?.isLeaving?.()
-  const sent = { name, shard, key, from: self, question, waitMillis, timeoutMillis, channel, isFromLeaving }
+  const label = call.own?.label
+  const span = call.options?.span
+  const sent = { name, shard, key, from: self, question, waitMillis, timeoutMillis, channel, label, span }
   const withdraw = send(sent, (given) => {
     hasReply = true
     if (!isOpen(calls, call)) return
@@ -392,6 +405,7 @@ const giveUp = (calls: Calls, call: Call, code: NoAnswer["code"], detail: string
 const end = (calls: Calls, call: Call, reply: Reply): void => {
   if (!calls.open.delete(call.slot, call)) return
   calls.openBytes -= call.key.length + call.question.length
+  call.own?.end()
   report(calls, call, reply)
   requestsOf(calls, call).end()
 }

@@ -35,7 +35,7 @@ export const usePort = Effect.fnUntraced(function* (user: PortUser) {
     () => Effect.sync(() => port.users.delete(name))
   )
   const connect: Connect = (owner, address) => port.connect(user, owner, address)
-  return connect
+  return { connect, recall: port.recall }
 })
 
 const sharedPort = makeSharedResource<Effect.Success<typeof openPort>>()
@@ -92,5 +92,5 @@ const openPort = Effect.gen(function* () {
       for (const connection of inbound) connection.destroy()
     })
   )
-  return { users, accept, connect: yield* makeConnectionPool }
+  return { users, accept, ...(yield* makeConnectionPool) }
 })

@@ -5,7 +5,7 @@
 import { type CallFailed, monotonicMillisOf, type NodeId, type PeerStreams } from "@coterie/membership"
 import { Clock, Effect, FiberSet } from "effect"
 
-import { type NoAnswer, refuse, type Send } from "./Attempt.ts"
+import { type NoAnswer, type Recall, refuse, type Send } from "./Attempt.ts"
 import { makeOutboundConnection, type OutboundConnection } from "./outboundConnection.ts"
 
 /** One kind of shards, as far as connections depend on it. */
@@ -23,13 +23,14 @@ const unreachableMillis = 100
 const noStreamsMillis = 1000
 
 interface Link {
+  readonly owner: NodeId
   readonly keyId: number | undefined
   readonly connection: OutboundConnection
   /** Why it could not be opened, and until when that is taken to hold. */
   failure: { readonly send: Send | undefined; readonly untilMillis: number } | undefined
 }
 
-/** A pool that closes with the scope. It returns the way to an owner, or undefined when that owner accepts no streams. */
+/** A pool that closes with the scope. `connect` returns the way to an owner, or undefined if it accepts no streams. */
 export const makeConnectionPool = Effect.gen(function* () {
   const clock = yield* Clock.Clock
   const links = new Map<string, Array<Link>>()
@@ -59,7 +60,7 @@ export const makeConnectionPool = Effect.gen(function* () {
 
   const open = ({ silenceMillis, streams }: PoolUser, owner: NodeId, address: string): Link => {
     const connection = makeOutboundConnection({ clock, silenceMillis })
-    const link: Link = { keyId: streams.keyId(), connection, failure: undefined }
+    const link: Link = { owner, keyId: streams.keyId(), connection, failure: undefined }
     for (const [other, known] of links) if (!known.some(isCurrent)) links.delete(other)
     links.set(address, [...(links.get(address) ?? []).filter(isCurrent), link])
     run(
@@ -71,10 +72,15 @@ export const makeConnectionPool = Effect.gen(function* () {
     return link
   }
 
-  return (user: PoolUser, owner: NodeId, address: string): Send | undefined => {
+  const connect = (user: PoolUser, owner: NodeId, address: string): Send | undefined => {
     const keyId = user.streams.keyId()
     const link =
       links.get(address)?.find((link) => link.keyId === keyId && isCurrent(link)) ?? open(user, owner, address)
     return link.failure === undefined ? link.connection.send : link.failure.send
   }
+  const recall: Recall = (isStale) => {
+    for (const { connection, owner } of [...links.values()].flat())
+      connection.recall((attempt) => isStale(attempt, owner))
+  }
+  return { connect, recall }
 })

@@ -4,11 +4,15 @@
  * A frame is the length of its head (4 bytes), the length of its value (4), the value's format (1), the head, and the
  * value. The head is a JSON array that begins with the kind of message. Readers skip kinds that they don't know, and
  * further elements of a head.
+ *
+ * A call's label and span follow the eighth element of its head, which is null unless the call is a channel. Release
+ * 1.7 fails on that null, so they are sent only to an owner whose `Hello` has a second element.
  */
 import { Schema } from "effect"
 
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { Attempt, NoAnswer, Reply } from "./Attempt.ts"
+import { readContext, writeContext } from "./callContext.ts"
 import type { ChannelKind, ChannelMessage } from "./Channel.ts"
 import type { Encoded } from "./values.ts"
 
@@ -19,6 +23,8 @@ export type Frame =
       readonly id: number
       readonly attempt: Attempt
       readonly kind?: ChannelKind | undefined
+      /** Whether to write the attempt's label and span. */
+      readonly withContext?: boolean
     }
   /** The owner has taken a call with a `kind`. Until the reply, both ends may send messages. */
   | { readonly _tag: "Opened"; readonly id: number }
@@ -29,7 +35,7 @@ export type Frame =
   /** The call did not run: this connection was opened under a key that its shards no longer use. */
   | { readonly _tag: "Reconnect"; readonly id: number }
   /** The owner's first message. Earlier releases send none, and must get no call with a `kind`. */
-  | { readonly _tag: "Hello" }
+  | { readonly _tag: "Hello"; readonly readsContext: boolean }
   /** The owner's last message: calls without a reply did not run. */
   | { readonly _tag: "Goodbye" }
   /** Sent every second by both ends. */
@@ -55,12 +61,14 @@ export const addFrame = (batch: Batch, frame: Frame): void => {
   batch.bytesMax += prefixBytes + 3 * head.length + (typeof value === "string" ? 3 : 1) * value.length
 }
 
-const headOf = (frame: Frame): ReadonlyArray<string | number> => {
+const headOf = (frame: Frame): ReadonlyArray<Schema.Json> => {
   if (frame._tag === "Call") {
     const { from, key, name, shard, waitMillis } = frame.attempt
     const head = ["Call", frame.id, name, shard, key, from, waitMillis]
-    return frame.kind === undefined ? head : [...head, frame.kind]
+    const context = frame.withContext === true ? writeContext(frame.attempt) : []
+    return frame.kind === undefined && context.length === 0 ? head : [...head, frame.kind ?? null, ...context]
   }
+  if (frame._tag === "Hello") return frame.readsContext ? [frame._tag, 1] : [frame._tag]
   if (frame._tag === "Message") {
     const { id, message } = frame
     return message._tag === "Credit" ? [message._tag, id, message.bytes] : [message._tag, id]
@@ -133,6 +141,7 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
     case "Reconnect":
       return { _tag: kind, id: number(id) }
     case "Hello":
+      return { _tag: kind, readsContext: head.length > 1 }
     case "Goodbye":
     case "Ping":
       return { _tag: kind }
@@ -153,18 +162,24 @@ const messageOf = (head: ReadonlyArray<unknown>, value: Encoded): ChannelMessage
 }
 
 const channelKind = (value: unknown): ChannelKind | undefined => {
-  if (value === undefined || value === "stream" || value === "connection") return value
+  if (value === undefined || value === null) return undefined
+  if (value === "stream" || value === "connection") return value
   throw new TypeError("the head of a frame has an unknown kind of channel")
 }
 
-const attemptOf = (head: ReadonlyArray<unknown>, question: Encoded): Attempt => ({
-  name: text(head[2]),
-  shard: number(head[3]),
-  key: text(head[4]),
-  from: text(head[5]),
-  waitMillis: number(head[6]),
-  question
-})
+const attemptOf = (head: ReadonlyArray<unknown>, question: Encoded): Attempt => {
+  const { label, span } = readContext(head, 8)
+  return {
+    name: text(head[2]),
+    shard: number(head[3]),
+    key: text(head[4]),
+    from: text(head[5]),
+    waitMillis: number(head[6]),
+    question,
+    label,
+    span
+  }
+}
 
 const text = (value: unknown): string => {
   if (typeof value === "string") return value

@@ -4,8 +4,10 @@ import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } fro
 
 import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
+import { CallOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
 import { HeldKey } from "./HeldKey.ts"
+import { handlerSpanOptions, hasTracer } from "./spans.ts"
 import { describeThrown } from "./values.ts"
 
 /** One run of a handler. The first of `answer`, `fail` and `end` ends it. */
@@ -16,6 +18,8 @@ export interface HandlerRun {
   readonly isMine: () => boolean
   /** How long it may go on when the shard leaves, in ms. */
   readonly handOverMillis: number
+  /** What the handler's own calls come from. */
+  readonly origin: CallOrigin
   /** Set when calls run one at a time. */
   readonly held?: HeldKey
   /** Where its compute time goes; undefined when that is not measured. */
@@ -101,19 +105,31 @@ class PromiseCall<Question> implements ShardCall<Question> {
   }
 }
 
-/** A handler that runs in a fiber with these services. Aborting it interrupts the fiber. */
-export const effectHandler =
-  <Question, R>(
-    handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
-    services: Context.Context<R>
-  ): Handler =>
-  (asked, { account, answer, fail, held }) => {
-    const own = held === undefined ? services : Context.add(services, HeldKey, held)
-    const context = account === undefined ? own : charging(own, account)
-    const fiber = Effect.runForkWith(context)(Effect.suspend(() => handle(typed<Question>(asked))))
+/** A handler that runs in a fiber with these services, in its caller's trace. Aborting it interrupts the fiber. */
+export const effectHandler = <Question, R>(
+  handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
+  given: Context.Context<R>
+): Handler => {
+  const services = withoutSpan(given)
+  const isAlwaysTraced = hasTracer(services)
+  return (asked, { account, answer, attempt, fail, held, origin }) => {
+    const own = Context.add(held === undefined ? services : Context.add(services, HeldKey, held), CallOrigin, origin)
+    const handled = Effect.suspend(() => handle(typed<Question>(asked)))
+    const fiber = Effect.runForkWith(account === undefined ? own : charging(own, account))(
+      isAlwaysTraced || attempt.span !== undefined
+        ? Effect.withSpan(handled, `${attempt.name}.answer`, handlerSpanOptions(attempt.span))
+        : handled
+    )
     fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(Cause.squash(exit.cause))))
     return () => fiber.interruptUnsafe()
   }
+}
+
+/** A call is no part of the span in which its handler was registered. */
+const withoutSpan = <R>(services: Context.Context<R>): Context.Context<R> =>
+  Context.getOrUndefined(services, Tracer.ParentSpan) === undefined
+    ? services
+    : Context.makeUnsafe(Context.omit(Tracer.ParentSpan)(services).mapUnsafe)
 
 /** A tracer's `context` hook runs around each step of a fiber and of its children. */
 const charging = <R>(services: Context.Context<R>, account: Account): Context.Context<R> => {

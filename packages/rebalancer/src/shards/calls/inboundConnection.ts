@@ -96,7 +96,7 @@ export const serveConnection = (
       }
     }
   )
-  stream.send({ _tag: "Hello" })
+  stream.send({ _tag: "Hello", readsContext: true })
   return {
     sayGoodbye: () => {
       withdrawAll()

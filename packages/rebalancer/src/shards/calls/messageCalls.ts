@@ -7,7 +7,17 @@
 import { type CallFailed, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"
 
-import { type Attempt, type NoAnswer, noChannels, notMine, refuse, type Reply, type Send } from "./Attempt.ts"
+import {
+  type Attempt,
+  type NoAnswer,
+  noChannels,
+  notMine,
+  ownerChanged,
+  type Recall,
+  refuse,
+  type Reply,
+  type Send
+} from "./Attempt.ts"
 import { readRequest, readResponse, writeRequest, writeResponse } from "./callMessages.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import { handlersOf, makeSharedResource } from "./sharedResource.ts"
@@ -34,12 +44,12 @@ const timeoutOf = ({ timeoutMillis = Infinity }: Attempt): Duration.Duration =>
 /** Takes calls for these shards until the scope closes, and returns how to reach an owner. */
 export const useMessageCalls = Effect.fnUntraced(function* (name: string, deliver: Send) {
   const calls = yield* PeerCalls
-  const { kinds, sendTo } = yield* sharedCalls(handlersOf(calls), openCalls(calls))
+  const { kinds, ...sender } = yield* sharedCalls(handlersOf(calls), openCalls(calls))
   yield* Effect.acquireRelease(
     Effect.sync(() => kinds.set(name, deliver)),
     () => Effect.sync(() => kinds.delete(name))
   )
-  return sendTo
+  return sender
 })
 
 const sharedCalls = makeSharedResource<Effect.Success<ReturnType<typeof openCalls>>>()
@@ -50,7 +60,7 @@ const openCalls = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
     (attempt, onReply) => kinds.get(attempt.name)?.(attempt, onReply) ?? refuse(onReply, notMine)
   )
   yield* questionCall.serve(calls, (payload, from) => respond(send, from, payload))
-  return { kinds, sendTo: yield* makeSendTo(calls) }
+  return { kinds, ...(yield* makeSender(calls)) }
 })
 
 const respond = (send: Send, from: NodeId, payload: Schema.Json): Effect.Effect<Schema.Json> =>
@@ -61,7 +71,7 @@ const respond = (send: Send, from: NodeId, payload: Schema.Json): Effect.Effect<
     return Effect.sync(send(attempt, (reply) => resume(Effect.succeed(writeResponse(reply, readsFrames)))))
   })
 
-const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
+const makeSender = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
   const turns = yield* RcMap.make<NodeId, Semaphore.Semaphore, never, never>({
     lookup: () => Semaphore.make(callsPerPeerMax)
   })
@@ -73,23 +83,41 @@ const makeSendTo = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
       onFailure: replyOf
     })
 
-  return (owner: NodeId): Send =>
+  /** The attempts that wait for their turn. */
+  const unsent = new Set<{ readonly attempt: Attempt; readonly owner: NodeId; readonly takeBack: () => void }>()
+
+  const sendTo =
+    (owner: NodeId): Send =>
     (attempt, onReply) => {
       if (attempt.channel !== undefined) return refuse(onReply, noChannels)
-      const payload = writeRequest(attempt)
-      if (Buffer.byteLength(JSON.stringify(payload)) > questionBytesMax) return refuse(onReply, tooLarge)
-      let isSent = false
+      const payload = writeWithinLimit(attempt)
+      if (payload === undefined) return refuse(onReply, tooLarge)
+      const withdraw = (): boolean => {
+        fiber.interruptUnsafe()
+        return unsent.delete(waiting)
+      }
+      const waiting = { attempt, owner, takeBack: () => void (withdraw() && onReply(ownerChanged)) }
+      unsent.add(waiting)
       const asking = Effect.suspend(() => {
-        isSent = true
+        unsent.delete(waiting)
         return Effect.map(ask(owner, attempt, payload), onReply)
       })
       const fiber = run(Effect.scoped(Effect.flatMap(RcMap.get(turns, owner), (turn) => turn.withPermit(asking))))
-      return () => {
-        fiber.interruptUnsafe()
-        return !isSent
-      }
+      return withdraw
     }
+  const recall: Recall = (isStale) => {
+    for (const { attempt, owner, takeBack } of unsent) if (isStale(attempt, owner)) takeBack()
+  }
+  return { sendTo, recall }
 })
+
+/** A request that fits only without its label and span is sent without them. */
+const writeWithinLimit = (attempt: Attempt): Schema.Json | undefined => {
+  const payload = writeRequest(attempt)
+  if (Buffer.byteLength(JSON.stringify(payload)) <= questionBytesMax) return payload
+  const hasContext = attempt.label !== undefined || attempt.span !== undefined
+  return hasContext ? writeWithinLimit({ ...attempt, label: undefined, span: undefined }) : undefined
+}
 
 const tooLarge: NoAnswer = {
   _tag: "NotRun",

@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream"
 
 import type { Clock } from "effect"
 
-import { type Attempt, type NoAnswer, noChannels, type Reply, type Send } from "./Attempt.ts"
+import { type Attempt, type NoAnswer, noChannels, ownerChanged, type Reply, type Send } from "./Attempt.ts"
 import type { Peer } from "./Channel.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
@@ -12,6 +12,8 @@ import { Slab } from "./Slab.ts"
 /** A connection to one owner. */
 export interface OutboundConnection {
   readonly send: Send
+  /** Takes back those of the calls that have not been written which `isStale` names. */
+  readonly recall: (isStale: (attempt: Attempt) => boolean) => void
   /** Whether new calls may use it. */
   readonly isUsable: () => boolean
   /** Starts sending on the stream. */
@@ -43,10 +45,10 @@ interface Connection {
   cancelled: number
   stream: FramedStream | undefined
   /**
-   * The kind of the owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes
-   * it without a goodbye.
+   * The owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes it without
+   * a goodbye.
    */
-  greeting: Frame["_tag"] | undefined
+  greeting: Frame | undefined
   isRetired: boolean
 }
 
@@ -92,6 +94,9 @@ export const makeOutboundConnection = (timing: {
         return false
       }
     },
+    recall: (isStale) => {
+      for (const open of waiting) if (isStale(open.attempt) && waiting.delete(open)) open.onReply(ownerChanged)
+    },
     isUsable: () => !connection.isRetired,
     open: (stream) => {
       connection.stream = makeFramedStream(stream, timing, {
@@ -116,9 +121,10 @@ const canWrite = ({ greeting, stream }: Connection): boolean => greeting !== und
 const write = ({ cancelled, greeting, sent, stream }: Connection, open: Open): void => {
   const { attempt } = open
   const kind = attempt.channel?.kind
-  if (kind !== undefined && greeting !== "Hello") return open.onReply(noChannels)
+  const hello = greeting?._tag === "Hello" ? greeting : undefined
+  if (kind !== undefined && hello === undefined) return open.onReply(noChannels)
   open.id = cancelled * slotsMax + sent.add(open)
-  stream?.send({ _tag: "Call", id: open.id, attempt, kind })
+  stream?.send({ _tag: "Call", id: open.id, attempt, kind, withContext: hello?.readsContext === true })
 }
 
 const findSent = ({ sent }: Connection, id: number): Open | undefined => {
@@ -142,7 +148,7 @@ const writeWaiting = (connection: Connection): void => {
 
 const receive = (connection: Connection, frame: Frame): void => {
   if (connection.greeting === undefined) {
-    connection.greeting = frame._tag
+    connection.greeting = frame
     writeWaiting(connection)
   }
   if (frame._tag === "Reply") return reply(connection, frame.id, frame.reply)

@@ -2,7 +2,7 @@
 import { Membership, type NodeId, PeerCalls } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { Send } from "./Attempt.ts"
+import type { Recall, Send } from "./Attempt.ts"
 import { usePort } from "./callPort.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import { useMessageCalls } from "./messageCalls.ts"
@@ -17,7 +17,7 @@ export interface RoutedShards {
   readonly leaseMillis: number
 }
 
-/** Takes calls until the scope closes. Returns the way to a process, this one included. */
+/** Takes calls until the scope closes. `sendTo` returns the way to a process, this one included. */
 export const routeCalls = Effect.fnUntraced(function* ({ deliver, leaseMillis, name, addressOf }: RoutedShards) {
   const { self } = yield* Membership
   const { streams } = yield* PeerCalls
@@ -25,6 +25,12 @@ export const routeCalls = Effect.fnUntraced(function* ({ deliver, leaseMillis, n
   const byMessage = yield* useMessageCalls(name, deliver)
   const byStream = streams && (yield* usePort({ name, streams, deliver, silenceMillis: leaseMillis }))
 
-  return (node: NodeId): Send =>
-    node === self ? local.send : (byStream?.(node, addressOf(node) ?? node) ?? byMessage(node))
+  const sendTo = (node: NodeId): Send =>
+    node === self ? local.send : (byStream?.connect(node, addressOf(node) ?? node) ?? byMessage.sendTo(node))
+  // The shards of all names share the connections.
+  const recall: Recall = (isStale) => {
+    for (const way of [byStream, byMessage])
+      way?.recall((attempt, owner) => attempt.name === name && isStale(attempt, owner))
+  }
+  return { sendTo, recall }
 })

@@ -60,7 +60,8 @@ export const decodeAnnotated = (encoded: Encoded): Annotated => {
 
 /** A copy of a value as if it had travelled. Throws as `encodeValue` does. */
 export const copyValue = (value: unknown): unknown => {
-  if (value instanceof Annotated) return new Annotated(copyValue(value.value), value.notes === undefined ? undefined : copyValue(value.notes))
+  if (value instanceof Annotated)
+    return new Annotated(copyValue(value.value), value.notes === undefined ? undefined : copyValue(value.notes))
   return roomAfter(value, smallSize) >= 0 ? copyJson(value) : decodeValue(encodeValue(value))
 }
 

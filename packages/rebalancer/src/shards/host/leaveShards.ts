@@ -6,7 +6,8 @@ import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Duration, Effect, Option } from "effect"
 
 import type { ShardHost } from "./hostShards.ts"
-import { callsFirstShare } from "./shardWork.ts"
+import type { StopGroup } from "./runningHandlers.ts"
+import { callsFirstShare, type ShardWork } from "./shardWork.ts"
 
 /**
  * A stop in multiples of `handOver`. The coordinator has `drain` to move the shards one by one; then all that are left
@@ -37,13 +38,13 @@ export const stopTime = (handOver: Duration.Duration): Duration.Duration => Dura
  */
 export const drainShards = Effect.fnUntraced(function* (
   host: ShardHost,
-  handOver: Duration.Duration,
-  warmUp: Duration.Duration
+  work: ShardWork,
+  { handOver, warmUp }: { readonly handOver: Duration.Duration; readonly warmUp: Duration.Duration }
 ) {
   const moveTime = Duration.sum(warmUp, handOverTime(handOver))
   const stalled = untilStalled(host, Duration.sum(moveTime, Duration.times(coordinatorTimeout, 3)))
   yield* Effect.raceFirst(moveShards(host), stalled)
-  if (!isHandedOver(host)) yield* stopShards(host)
+  if (!isHandedOver(host)) yield* stopShards(host, work)
 })
 
 /**
@@ -55,9 +56,13 @@ export const leaveShards = (
   {
     closeCopies,
     endCalls,
+    group,
     handOver,
-    mayStop
+    mayStop,
+    work
   }: {
+    readonly work: ShardWork
+    readonly group: StopGroup | undefined
     readonly handOver: Duration.Duration
     readonly mayStop: Effect.Effect<void>
     readonly endCalls: Effect.Effect<void>
@@ -66,7 +71,7 @@ export const leaveShards = (
 ): Effect.Effect<void> =>
   Effect.raceFirst(moveShards(host), untilNobodyLeads(host)).pipe(
     Effect.timeoutOption(Duration.times(handOver, stopShare.drain)),
-    Effect.andThen(stopShards(host)),
+    Effect.andThen(stopShards(host, work, group)),
     Effect.andThen(mayStop),
     Effect.andThen(Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(coordinatorTimeout)))),
     Effect.andThen(closeCopies),
@@ -80,10 +85,20 @@ const moveShards = (host: ShardHost): Effect.Effect<void> =>
     host.until(() => isHandedOver(host) || !host.state.hasOthers)
   )
 
-/** Stops all shards at once, and returns when they may run elsewhere; work that does not end is not waited for. */
-const stopShards = (host: ShardHost): Effect.Effect<void> =>
-  host.apply({ _tag: "Leave", atMost: stopsPerStep }).pipe(
-    Effect.repeat({ while: (effects) => effects.length >= stopsPerStep }),
+/**
+ * Stops all shards at once, and returns when they may run elsewhere; work that does not end is not waited for. If no
+ * next owner can come, the running calls end first, because they may need any of the shards.
+ */
+const stopShards = (host: ShardHost, work: ShardWork, group?: StopGroup): Effect.Effect<void> =>
+  Effect.suspend(() =>
+    host.state.hasOthers && host.state.coordinator !== undefined ? Effect.void : work.windDown(group)
+  ).pipe(
+    Effect.andThen(
+      Effect.repeat(host.apply({ _tag: "Leave", atMost: stopsPerStep }), {
+        while: (effects) => effects.length >= stopsPerStep
+      })
+    ),
+    Effect.andThen(work.handlers.isClosed.open),
     Effect.andThen(host.until(() => ownedCount(host) === 0)),
     // If the coordinator does not hear of it, the next owners wait until the leases expire.
     Effect.andThen(

@@ -16,13 +16,15 @@ import {
   type Send,
   type Withdraw
 } from "../calls/Attempt.ts"
+import type { CallOrigin } from "../calls/CallOrigin.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
 import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
-import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
+import { computeMillis, switchAccount } from "../calls/computeTime.ts"
 import {
   DeclaredError,
   type Handler,
+  type HandlerRun,
   type LeavingReason,
   UnsendableAnswer,
   unsendableAnswer
@@ -30,6 +32,7 @@ import {
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
 import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import { type HandlerTotal, type RunningHandler, RunningHandlers, type StopGroup } from "./runningHandlers.ts"
 
 type Kind = "call" | ChannelKind
 
@@ -61,21 +64,29 @@ export class RequestHandler extends Context.Service<
     readonly open: Readonly<Record<Kind, number>>
     /** Returns after `close`. */
     readonly leaving: Effect.Effect<void>
-    /** Whether `close` has been called. */
-    readonly isLeaving: () => boolean
+    /** What the calls of the shard's `run` come from. */
+    readonly origin: CallOrigin
+    /** Counts as a running handler until the scope closes. */
+    readonly hold: Effect.Effect<unknown, never, Scope.Scope>
     /** Calls the listener at `close`, or now if that is over. It replaces the listener before. */
     readonly onClose: (listener: () => void) => void
-    /** Takes no further call, and tells the handlers that run. */
-    readonly close: () => void
+    /**
+     * Tells the handlers that run, and takes only the calls that they may depend on. With a group, those are the
+     * handlers of all its shards.
+     */
+    readonly close: (group?: StopGroup) => void
+    /** Starts no further handler. */
+    readonly seal: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
     readonly cut: () => void
-    /** Returns when no handler runs. */
-    readonly idle: Effect.Effect<void>
+    /** Open while no handler runs. One that has been aborted runs until it has cleaned up. */
+    readonly idle: Latch.Latch
   }
 >()("@coterie/rebalancer/shards/requestHandler") {}
 
 export interface RequestHandlerOptions {
   readonly clock: Clock.Clock
+  readonly total: HandlerTotal
   /** Asked at the moment when a handler is to start. */
   readonly isMine: () => boolean
   /**
@@ -120,6 +131,8 @@ interface Call {
   readonly kind: Kind
   /** Its place in `running`. */
   slot: number
+  /** Set while it is in `running`. */
+  handler: RunningHandler | undefined
   /** Undefined after the reply, and after the caller gave up. */
   onReply: ((reply: Reply) => void) | undefined
   /** Ends the wait for a handler, or for the end of an abandoned one. */
@@ -137,8 +150,10 @@ interface State extends RequestHandlerOptions {
   readonly waiting: Set<Call>
   /** Calls that are being checked or handled. */
   readonly running: Slab<Call>
-  readonly isIdle: Latch.Latch
+  readonly handlers: RunningHandlers
   readonly isClosed: Latch.Latch
+  group: StopGroup | undefined
+  isSealed: boolean
   readonly open: Record<Kind, number>
   readonly offers: Partial<Record<Kind, Offer>>
   keyQueues?: KeyQueues
@@ -155,21 +170,17 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     ...options,
     waiting: new Set(),
     running: new Slab(),
-    isIdle: Latch.makeUnsafe(true),
+    handlers: new RunningHandlers(options.clock, options.total),
     isClosed: Latch.makeUnsafe(),
+    group: undefined,
+    isSealed: false,
     open: { call: 0, stream: 0, connection: 0 },
     offers: {},
     onClose: undefined,
     refusal: undefined,
     whyWaiting: undefined
   }
-  const close = (): void => {
-    if (!state.isClosed.openUnsafe()) return
-    state.onClose?.()
-    state.stuckAlarm?.clear()
-    for (const call of state.waiting) end(state, call, notMine)
-    for (const call of state.running.values()) call.onLeaving?.("shardLeaves")
-  }
+  const { handlers } = state
   return {
     ask: (attempt, onReply) => ask(state, attempt, onReply),
     offer: (offer) =>
@@ -190,17 +201,48 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     },
     open: state.open,
     leaving: state.isClosed.await,
-    isLeaving: () => state.isClosed.isOpen(),
+    origin: handlers,
+    hold: Effect.acquireRelease(
+      Effect.sync(() => handlers.begin(undefined, false)),
+      (handler) => Effect.sync(() => handlers.end(handler))
+    ),
     explainWait: (why) => (state.whyWaiting = why),
-    close,
-    cut: () => {
-      close()
-      for (const call of state.running.values()) {
-        end(state, call, call.abort === undefined ? notMine : ownerLost)
-        call.abort?.()
-      }
-    },
-    idle: state.isIdle.await
+    close: (group) => close(state, group),
+    seal: () => seal(state),
+    cut: () => cut(state),
+    idle: handlers.isIdle
+  }
+}
+
+const close = (state: State, group?: StopGroup): void => {
+  state.group = group
+  if (!state.isClosed.openUnsafe()) return
+  state.onClose?.()
+  state.stuckAlarm?.clear()
+  for (const call of state.waiting) end(state, call, notMine)
+  for (const call of state.running.values())
+    // In the last process, a handler's call keeps its place in the queue of its key, because it would not be retried.
+    if (group === undefined || call.attempt.label === undefined) call.onLeaving?.("shardLeaves")
+}
+
+const seal = (state: State): void => {
+  close(state)
+  state.isSealed = true
+  // Those that wait in the queue of their key go to the next owner.
+  for (const call of state.running.values()) if (call.kind === "call") call.onLeaving?.("shardLeaves")
+}
+
+const cut = (state: State): void => {
+  seal(state)
+  for (const call of state.running.values()) {
+    const { abort, onReply } = call
+    if (abort === undefined || call.kind !== "call") end(state, call, abort === undefined ? notMine : ownerLost)
+    else {
+      // It counts as running until its handler has ended.
+      call.onReply = undefined
+      onReply?.(ownerLost)
+    }
+    abort?.()
   }
 }
 
@@ -240,17 +282,12 @@ const admitWaiting = (state: State, kind: Kind): void => {
   }
 }
 
-/**
- * A shard that is leaving waits for its calls, and new calls wait for its next owner. Suppose that a transfer between
- * two accounts of one shard is in progress: its handler calls the second account. That call would wait for the next
- * owner, who waits for the transfer, until the call times out.
- *
- * So while calls are still running here, the shard takes further calls from shards that are leaving this process. Those
- * shards take no other calls, so the chain ends. The lease is still checked before each handler.
- */
-const takes = (state: State, attempt: Attempt): boolean =>
-  !state.isClosed.isOpen() ||
-  (attempt.isFromLeaving === true && state.running.size > 0 && state.offers.call !== undefined)
+/** `runningHandlers.ts` explains which calls a leaving shard takes. The lease is still checked before each handler. */
+const takes = ({ group, handlers, isClosed, isSealed, offers }: State, { channel, label }: Attempt): boolean => {
+  if (!isClosed.isOpen()) return true
+  if (isSealed || label === undefined || channel !== undefined || offers.call === undefined) return false
+  return handlers.mayDependOn(label, group)
+}
 
 const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): Withdraw => {
   const kind = attempt.channel?.kind ?? "call"
@@ -263,6 +300,7 @@ const ask = (state: State, attempt: Attempt, onReply: (reply: Reply) => void): W
     kind,
     onReply,
     slot: 0,
+    handler: undefined,
     alarm: undefined,
     abort: undefined,
     onLeaving: undefined,
@@ -287,7 +325,7 @@ const wait = (state: State, call: Call): void => {
 
 const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   call.slot = state.running.add(call)
-  state.isIdle.closeUnsafe()
+  const origin = (call.handler = state.handlers.begin(call.attempt.label, state.isClosed.isOpen()))
   // Streams and connections count by their number.
   const meter = call.kind === "call" ? state.meter() : undefined
   const account = meter && { millis: 0 }
@@ -298,8 +336,11 @@ const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   }
   const handle = (checked: Checked): void => {
     if (checked._tag !== "Valid") return finish(checked)
-    if (call.onReply === undefined || !takes(state, call.attempt) || !state.isMine()) return end(state, call, notMine)
-    run(state, call, handler, { question: checked.question, account, finish })
+    // The shard may have begun to leave while the request was checked.
+    const isWanted = !state.isClosed.isOpen() || (call.attempt.label !== undefined && !state.isSealed)
+    const isTaken = isWanted && call.onReply !== undefined && state.isMine()
+    if (isTaken) run(state, call, handler, { question: checked.question, account, origin, finish })
+    else end(state, call, notMine)
   }
   const previous = switchAccount(account)
   const checked = checkQuestion(call.attempt.question, schema)
@@ -328,7 +369,12 @@ const run = (
   state: State,
   call: Call,
   handler: Handler,
-  { account, finish, question }: { question: unknown; account: Account | undefined; finish: (reply: Reply) => void }
+  {
+    account,
+    finish,
+    origin,
+    question
+  }: Pick<HandlerRun, "account" | "origin"> & { question: unknown; finish: (reply: Reply) => void }
 ): void => {
   const { clock, handOverMillis, isMine } = state
   const { attempt } = call
@@ -343,6 +389,7 @@ const run = (
       isMine,
       handOverMillis,
       account,
+      origin,
       end: finish,
       count: (failure) => count(state, call, failure),
       onLeaving: (listener) => (call.onLeaving = listener),
@@ -391,5 +438,7 @@ const end = (state: State, call: Call, reply: Reply): void => {
   call.alarm?.clear()
   if (state.running.delete(call.slot, call) || state.waiting.delete(call)) state.open[call.kind]--
   onReply?.(reply)
-  if (state.running.size === 0) state.isIdle.openUnsafe()
+  const { handler } = call
+  call.handler = undefined
+  if (handler !== undefined) state.handlers.end(handler)
 }

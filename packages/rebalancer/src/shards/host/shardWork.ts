@@ -2,20 +2,23 @@
  * Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes
  * from outside.
  */
+import { monotonicMillisOf } from "@coterie/membership"
 import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, type Scope, Stream } from "effect"
 
 import { readsNotes } from "../calls/Annotated.ts"
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
+import { CallOrigin } from "../calls/CallOrigin.ts"
 import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
 import { describeThrown } from "../calls/values.ts"
 import type { CallCounts } from "../core/messages.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../model/ShardLease.ts"
 import type { ShardSubscription } from "../model/ShardQuestion.ts"
-import { streamHandler } from "../streams/streamHandler.ts"
+import { effectStreamHandler } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
 import { countHandled, type HandledCounter } from "./countHandled.ts"
 import { RequestHandler, makeRequestHandler, stuckMillis } from "./requestHandler.ts"
+import { HandlerTotal, type StopGroup, untilGroupIsIdle } from "./runningHandlers.ts"
 import { WorkStarted } from "./workStart.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
@@ -33,6 +36,15 @@ const stuck = `run has not called answer() in ${stuckMillis / 1000} s, although 
 
 /** When a shard leaves, its work waits for this part of `handOver` for the calls in progress. */
 export const callsFirstShare = 0.5
+
+/**
+ * A handler that is interrupted after `handOver` has this part of it to clean up. That ends shortly before the time of
+ * the work's finalizers, so a handler that ignores its signal does not cost a process the end of its stop.
+ */
+const cleanUpShare = 0.45
+
+/** After so many shards, timers and sockets get their turn. */
+const closesPerTurn = 500
 
 /** What a user runs for one shard. */
 export type RunShard<R> = (shard: number) => Effect.Effect<unknown, unknown, R>
@@ -67,10 +79,17 @@ export interface ShardWork {
   /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins again when it fails. */
   readonly start: (grant: Grant) => Effect.Effect<void>
   /**
-   * Takes no more calls, and gives those in progress `handOver` to end. After them, or after half of that time, it runs
-   * `interrupting` and interrupts the work. Returns when calls and finalizers have ended.
+   * Lets the shard leave, and gives the calls in progress `handOver` to end. After them, or after half of that time, it
+   * runs `interrupting` and interrupts the work. Returns when calls and finalizers have ended.
    */
   readonly handOver: (shard: number, interrupting?: Effect.Effect<unknown>) => Effect.Effect<void>
+  /**
+   * In the last process, before `handOver`: lets all shards begin to leave, and waits until no handler runs in the
+   * group. That takes at most half of `handOver`, and counts as the first half of each shard's own time.
+   */
+  readonly windDown: (group?: StopGroup) => Effect.Effect<void>
+  /** This work's part of a `StopGroup`. */
+  readonly handlers: HandlerTotal
   /** Interrupts the work and its calls at once, and returns when the finalizers ended. */
   readonly cut: (shard: number) => Effect.Effect<void>
   /** Brings a call to the work of its shard, if that runs here. */
@@ -96,6 +115,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     handOver,
     clock: yield* Clock.Clock,
     handled: yield* countHandled(name),
+    total: new HandlerTotal(),
     onCall: undefined
   }
   const running = new Map<number, Running>()
@@ -123,7 +143,9 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
 
   return {
     start: (grant) => Effect.map(startWork(context, grant), (work) => void running.set(grant.shard, work)),
-    handOver: (shard, interrupting = Effect.void) => end(shard, (work) => endInOrder(work, handOver, interrupting)),
+    handOver: (shard, interrupting = Effect.void) => end(shard, (work) => endInOrder(context, work, interrupting)),
+    windDown: (group = () => [context.total]) => windDown(context, running, group),
+    handlers: context.total,
     cut: (shard) =>
       end(shard, ({ requests, fiber }) => Effect.andThen(Effect.sync(requests.cut), Fiber.interrupt(fiber))),
     deliver: (attempt, onReply) =>
@@ -160,6 +182,7 @@ interface WorkContext {
   readonly handOver: Duration.Duration
   readonly clock: Clock.Clock
   readonly handled: HandledCounter
+  readonly total: HandlerTotal
   onCall: OnCall | undefined
 }
 
@@ -167,6 +190,8 @@ interface WorkState {
   hasEnded: boolean
   failing: FailingShard | undefined
   stuck?: FailingShard | undefined
+  /** When the shard began to leave. */
+  closedAtMillis?: number
 }
 
 interface Running {
@@ -205,6 +230,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const requests = makeRequestHandler({
     onStuck,
     clock,
+    total: context.total,
     isMine: () => leftMillis() > 0,
     handOverMillis: Duration.toMillis(handOver),
     onHandled: (failure) => context.handled.count(shard, failure),
@@ -220,6 +246,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const own = services.pipe(
     Context.add(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
     Context.add(RequestHandler, requests),
+    Context.add(CallOrigin, requests.origin),
     Context.add(
       WorkStarted,
       Effect.sync(() => onChange?.("running"))
@@ -271,20 +298,42 @@ const runAndPause = Effect.fnUntraced(function* (
 const recover = (state: WorkState): Effect.Effect<never> =>
   Effect.sync(() => (state.failing = undefined)).pipe(Effect.delay(healthyMillis), Effect.andThen(Effect.never))
 
+const windDown = Effect.fnUntraced(function* (
+  { clock, handOver, total }: WorkContext,
+  running: ReadonlyMap<number, Running>,
+  group: StopGroup
+) {
+  const startMillis = monotonicMillisOf(clock)
+  let count = 0
+  for (const { requests, state } of running.values()) {
+    if (state.closedAtMillis !== undefined) continue
+    state.closedAtMillis = startMillis
+    requests.close(group)
+    if (++count % closesPerTurn === 0) yield* Effect.yieldNow
+  }
+  yield* total.isClosed.open
+  if (running.size > 0) yield* Effect.timeoutOption(untilGroupIsIdle(group), Duration.times(handOver, callsFirstShare))
+})
+
 const endInOrder = (
-  { requests, fiber, grant }: Running,
-  handOver: Duration.Duration,
+  { clock, handOver }: WorkContext,
+  { fiber, grant, requests, state }: Running,
   interrupting: Effect.Effect<unknown>
 ) => {
+  const nowMillis = monotonicMillisOf(clock)
+  const passedMillis = nowMillis - (state.closedAtMillis ??= nowMillis)
+  const within = (share: number) =>
+    Effect.timeoutOption(Math.max(0, share * Duration.toMillis(handOver) - passedMillis))
   requests.close()
-  const interrupt = Effect.andThen(interrupting, Fiber.interrupt(fiber))
-  const { call, connection, stream } = requests.open
-  if (call + stream + connection === 0) return interrupt
-  const outOfTime = Effect.timeoutOption(untilLost(grant), handOver)
-  const endCalls = Effect.raceFirst(requests.idle, Effect.andThen(outOfTime, Effect.sync(requests.cut)))
-  const endWork = Effect.timeoutOption(requests.idle, Duration.times(handOver, callsFirstShare)).pipe(
-    Effect.andThen(interrupt)
+  const interrupt = Effect.all([Effect.sync(requests.seal), interrupting, Fiber.interrupt(fiber)], { discard: true })
+  if (requests.idle.isOpen()) return interrupt
+  const outOfTime = untilLost(grant).pipe(
+    within(1),
+    Effect.andThen(Effect.sync(requests.cut)),
+    Effect.andThen(Effect.timeoutOption(untilLost(grant), Duration.times(handOver, cleanUpShare)))
   )
+  const endCalls = Effect.raceFirst(requests.idle.await, outOfTime)
+  const endWork = requests.idle.await.pipe(within(callsFirstShare), Effect.andThen(interrupt))
   return Effect.all([endCalls, endWork], { concurrency: 2 })
 }
 
@@ -303,10 +352,10 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
       options?: AnswerOptions
     ) =>
       Effect.contextWith((services: Context.Context<R>) => {
-        const handler = streamHandler(
-          (asked) => Stream.toAsyncIterableWith(generate(asked), services),
-          readsNotes(options?.schema)
-        )
+        // The shard waits for a stream's finalizers, as it does for those of a call.
+        const held = (asked: ShardSubscription<unknown, unknown>) =>
+          Stream.unwrap(Effect.map(requests.hold, () => generate(asked)))
+        const handler = effectStreamHandler(held, services, readsNotes(options?.schema))
         return requests.offer({ kind: "stream", handler, schema: options?.schema })
       }),
     leaving: requests.leaving

@@ -6,18 +6,20 @@
  *
  * They also stop as one. Suppose that a room's handler calls a user, and the process stops. If the users stopped first,
  * their caller would be gone while rooms still handle calls. So every kind hands its shards over, and only then do
- * their calls end.
+ * their calls end. In the last process, the running calls of all kinds end before any shard stops.
  */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
 
+import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
 import { deferredShards, type FullShards } from "../node/deferredShards.ts"
 
 /** Shards that have been built. */
 interface Started {
   readonly shards: FullShards
+  readonly handlers: HandlerTotal
   /** Hands the shards over, waits for `linger`, and ends this process's calls. */
-  readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
+  readonly leave: (linger: Effect.Effect<void>, group: StopGroup) => Effect.Effect<void>
 }
 
 /** What it takes to build one kind. */
@@ -61,10 +63,15 @@ export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never
 
 const leaveTogether = (kinds: ReadonlyArray<Started>): Effect.Effect<void> => {
   const leaving = kinds.map(({ leave }) => ({ leave, handedOver: Latch.makeUnsafe() }))
+  const totals = kinds.map(({ handlers }) => handlers)
   const all = Effect.forEach(leaving, ({ handedOver }) => handedOver.await, { discard: true })
   return Effect.forEach(
     leaving,
-    ({ handedOver, leave }) => Effect.ensuring(leave(Effect.andThen(handedOver.open, all)), handedOver.open),
+    ({ handedOver, leave }) =>
+      Effect.ensuring(
+        leave(Effect.andThen(handedOver.open, all), () => totals),
+        handedOver.open
+      ),
     { concurrency: "unbounded", discard: true }
   )
 }

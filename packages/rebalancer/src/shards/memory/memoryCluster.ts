@@ -43,9 +43,7 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
   const starts = watchStarts(count)
   const send: Send = (attempt, onReply) => {
     const host = owners[attempt.shard]?.host
-    if (host === undefined) return refuse(onReply, notMine)
-    // A network would not carry that field.
-    return host.send(host.self === attempt.from ? attempt : { ...attempt, isFromLeaving: undefined }, onReply)
+    return host === undefined ? refuse(onReply, notMine) : host.send(attempt, onReply)
   }
   const routes = {
     send,
@@ -98,6 +96,12 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     ownerOf,
     rebalance,
     until: starts.until,
+    /** Lets the running calls end, if no host is left to take shards. */
+    windDown: Effect.suspend(() => {
+      const works = takers.size > 0 ? [] : [...running.values()].map(({ work }) => work)
+      const totals = works.map(({ handlers }) => handlers)
+      return Effect.forEach(works, (work) => work.windDown(() => totals), { concurrency: "unbounded", discard: true })
+    }),
     hasTakers: () => takers.size > 0,
     cordonAll: () => takers.clear()
   }

@@ -43,7 +43,7 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
   const { beginStop, caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
-  const drain = Effect.andThen(cordon, cluster.rebalance)
+  const drain = Effect.all([cordon, cluster.windDown, cluster.rebalance], { discard: true })
   const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
   const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
   const stop = Effect.all([beginStop, drain, endCalls]).pipe(

@@ -1,6 +1,7 @@
 /** `Shards` of a cluster. */
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Deferred, Duration, Effect, Layer, Scope, Struct } from "effect"
 
@@ -10,6 +11,7 @@ import { OwnCaller } from "../calls/OwnCaller.ts"
 import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { drainShards, leaveShards } from "../host/leaveShards.ts"
+import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
 import type { ExplainedShard } from "../model/shardReports.ts"
 import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardAccount, ShardOwner, ShardsService } from "../model/ShardsService.ts"
@@ -32,8 +34,9 @@ export class ClusterShards extends Context.Service<
     readonly accepted: Effect.Effect<void>
     /** Whether this process is draining or stopping. */
     readonly isWithdrawing: () => boolean
+    readonly handlers: HandlerTotal
     /** Does now what closing the scope would do first. Between the handover and the end of calls it waits for `linger`. */
-    readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
+    readonly leave: (linger: Effect.Effect<void>, group?: StopGroup) => Effect.Effect<void>
   }
 >()("@coterie/rebalancer/shards/clusterShards") {
   static readonly layer = <State, R, R2>(options: Input<State, R, R2>) =>
@@ -53,15 +56,17 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
   const ownCaller = yield* Deferred.make<Caller>()
   const joined = yield* inScope(Effect.provideService(joinShards(options, input), OwnCaller, Deferred.await(ownCaller)))
-  const { host, node, ownerOfShard } = joined
+  const { host, node, ownerOfShard, work } = joined
   const leaving = yield* Deferred.make<void>()
   const isLastToStop = () => Deferred.isDoneUnsafe(leaving) && !host.state.hasOthers
   const { caller, reader } = yield* inScope(connect(options, joined, isLastToStop))
   yield* Deferred.succeed(ownCaller, caller)
 
   const left = yield* Deferred.make<void>()
-  const leave = (linger: Effect.Effect<void>) =>
+  const leave = (linger: Effect.Effect<void>, group?: StopGroup) =>
     leaveShards(host, {
+      work,
+      group,
       handOver,
       mayStop: node.mayStop,
       endCalls: Effect.andThen(linger, Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })),
@@ -88,7 +93,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
     owned: host.ownedChanges,
     drain: Effect.raceFirst(
       Deferred.await(left),
-      drainShards(host, handOver, input.state === undefined ? Duration.zero : options.warmUp)
+      drainShards(host, work, { handOver, warmUp: input.state === undefined ? Duration.zero : options.warmUp })
     ),
     explain: (shard) =>
       node.describe({ _tag: "Explain", wanted: { space: name, which: { shard } } }).pipe(
@@ -100,7 +105,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   }
   const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
   const accepted = host.until(() => host.state.owners.known.version > 0)
-  return { shards, caller, reader, accepted, isWithdrawing, leave }
+  return { shards, caller, reader, accepted, isWithdrawing, handlers: work.handlers, leave }
 })
 
 /** Takes the calls and reads of other processes, and makes those of this one. */
@@ -118,12 +123,18 @@ const connect = Effect.fnUntraced(function* (
     Effect.map(explainWait, (sentence) => (wait = sentence)),
     host.apply({ _tag: "Refresh" })
   )
-  const callAt = yield* routeCalls({ name, deliver: work.deliver, addressOf, leaseMillis })
+  const { recall, sendTo: callAt } = yield* routeCalls({ name, deliver: work.deliver, addressOf, leaseMillis })
   const send: Send = (attempt, onReply) => {
     const found = ownerOfShard(attempt.shard)
     return found === undefined ? refuse(onReply, notMine) : callAt(found.owner)(attempt, onReply)
   }
-  const sendTo = yield* routeCalls({
+  // A call may be waiting for a connection to an owner that has died.
+  yield* Effect.suspend(() => {
+    const { known } = host.state.owners
+    recall(({ shard }, owner) => ownerOfShard(shard)?.owner !== owner)
+    return host.until(() => host.state.owners.known !== known)
+  }).pipe(Effect.forever, keepRunning("shards"), Effect.forkScoped)
+  const { sendTo } = yield* routeCalls({
     name: readsOf(name),
     deliver: deliverReads(reads),
     addressOf,

@@ -7,6 +7,7 @@ import { effectCall, makeCaller } from "../calls/callOwner.ts"
 import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
+import type { StopGroup } from "../host/runningHandlers.ts"
 import type { RunShard } from "../host/shardWork.ts"
 import { shardSetOptions } from "../model/ShardsOptions.ts"
 import { ShardsStopped } from "../model/ShardsStopped.ts"
@@ -64,15 +65,21 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   yield* Effect.forEach(all, (shard) => work.start({ shard, token, leftMillis: () => Infinity }), {
     discard: true
   })
-  const drain = Effect.forEach(all, (shard) => work.handOver(shard), {
-    concurrency: "unbounded",
-    discard: true
-  }).pipe(Effect.timeoutOption(handOverTime(handOver)), Effect.andThen(SubscriptionRef.set(owned, [])))
-  const leave = (linger: Effect.Effect<void>) =>
+  const drain = (group?: StopGroup) =>
+    work
+      .windDown(group)
+      .pipe(
+        Effect.andThen(
+          Effect.forEach(all, (shard) => work.handOver(shard), { concurrency: "unbounded", discard: true })
+        ),
+        Effect.timeoutOption(handOverTime(handOver)),
+        Effect.andThen(SubscriptionRef.set(owned, []))
+      )
+  const leave = (linger: Effect.Effect<void>, group?: StopGroup) =>
     Effect.suspend(() => {
       if (isLeaving) return Effect.void
       isLeaving = true
-      return Effect.andThen(drain.pipe(closingTimeout(Infinity)), linger)
+      return Effect.andThen(drain(group).pipe(closingTimeout(Infinity)), linger)
     })
   yield* Effect.addFinalizer(() => leave(Effect.void))
 
@@ -91,7 +98,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
       isLeaving ? Effect.die(new ShardsStopped({ name })) : Effect.void
     ),
     owned: SubscriptionRef.changes(owned),
-    drain,
+    drain: drain(),
     explain: (shard) =>
       Effect.sync(() =>
         isOwned()
@@ -105,5 +112,5 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
             }
       )
   }
-  return { shards, leave }
+  return { shards, handlers: work.handlers, leave }
 })

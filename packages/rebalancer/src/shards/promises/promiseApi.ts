@@ -6,6 +6,7 @@ import { promiseWork } from "@coterie/election/lead/promiseWork"
 import { Effect, Result, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
+import type { CallOrigin } from "../calls/CallOrigin.ts"
 import type { Caller, CallResult } from "../calls/callOwner.ts"
 import { type Handler, handlerByType, promiseHandler } from "../calls/handlers.ts"
 import { heldKeys } from "../calls/HeldKey.ts"
@@ -119,10 +120,10 @@ export type OwnCalls<Question, Answer, Failure, Answers> = Omit<
   "forward"
 >
 
-/** `isLeaving` is set for the calls of a shard's work. */
+/** `origin` is set for the calls of a shard's work. */
 export const promiseCalls = <Question, Answer, Failure, Answers>(
   caller: Caller,
-  isLeaving?: () => boolean
+  origin?: CallOrigin
 ): PromiseCalls<Question, Answer, Failure, Answers> => {
   const start = (
     key: string,
@@ -131,7 +132,7 @@ export const promiseCalls = <Question, Answer, Failure, Answers>(
     onResult: (result: CallResult<Answer>) => void
   ): void => {
     const signal = options?.signal
-    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore(), isLeaving }
+    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore(), origin }
     if (signal === undefined) return void caller.call(key, question, own, onResult)
     const onAbort = () => abort()
     signal.addEventListener("abort", onAbort)
@@ -183,7 +184,7 @@ export const promiseShard = <Question, Answer>(
     const requests = yield* RequestHandler
     const context = yield* Effect.context()
     const caller = yield* Effect.flatten(OwnCaller)
-    const { call, subscribe, tryCall } = promiseCalls(caller, requests.isLeaving)
+    const { call, subscribe, tryCall } = promiseCalls(caller, requests.origin)
     const fields = { shard, token: lease.token }
     const { abort, leave, leaving, offer, signal, withdrawAll } = makeOffering(requests)
     yield* Effect.logInfo("the work of a shard starts", fields)

@@ -4,7 +4,7 @@
  */
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-import { Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
+import { type Context, Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
 import type { Attempt, Reply, Send } from "../calls/Attempt.ts"
@@ -16,6 +16,7 @@ import {
   makeOpenRequests,
   unsendableQuestion
 } from "../calls/openRequests.ts"
+import { type CallerSpan, callerSpanOf, isTraced } from "../calls/spans.ts"
 import { hasTimeInTurn } from "../calls/turnTimer.ts"
 import { copyValue, decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
@@ -109,7 +110,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
       return outcome && resultOf(key, outcome)
     },
     read: (key, question, options, aborted = Effect.never) =>
-      Effect.suspend((): Effect.Effect<Outcome> => {
+      Effect.contextWith((own: Context.Context<never>): Effect.Effect<Outcome> => {
         const checked = check(key, options)
         if ("code" in checked) return Effect.succeed(checked)
         const refusal = reads.refusal()
@@ -118,7 +119,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
         return Effect.raceAllFirst([
           Deferred.await(stopped),
           Effect.as(aborted, abortedByCaller),
-          askCopies(route, key, question, checked)
+          askCopies(route, { key, question, span: callerSpanOf(own) }, checked)
         ]).pipe(Effect.ensuring(Effect.sync(reads.end)))
       }).pipe(Effect.flatMap((outcome) => Effect.fromResult(resultOf(key, outcome)))),
     ...reads.finishing
@@ -129,10 +130,15 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
 export const effectRead =
   (reader: Reader): NonNullable<ShardsService["read"]> =>
   (key, question, options) =>
-    Effect.suspend(() => {
-      const result = reader.readNow(key, question, options)
-      return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
+    Effect.contextWith((context: Context.Context<never>) => {
+      const read = Effect.suspend(() => {
+        const result = reader.readNow(key, question, options)
+        return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
+      })
+      return isTraced(context) ? Effect.withSpan(read, "Shards.read", clientSpan) : read
     })
+
+const clientSpan = { kind: "client", captureStackTrace: false } as const
 
 const abortedByCaller: Outcome = { code: "aborted", detail: "the caller aborted the read" }
 
@@ -192,7 +198,11 @@ const threwHere = (thrown: unknown): Failure =>
   thrown instanceof ReadRefused ? thrown.refusal : threw(decodeThrown(encodeThrown(thrown)))
 
 /** Asks all copies in turn, and again while none of them has anything to say about the read itself. */
-const askCopies = (route: ReadRoute, key: string, question: unknown, checked: Checked): Effect.Effect<Outcome> => {
+const askCopies = (
+  route: ReadRoute,
+  { key, question, span }: { readonly key: string; readonly question: unknown; readonly span: CallerSpan | undefined },
+  checked: Checked
+): Effect.Effect<Outcome> => {
   const { after = null, stalenessMillis, timeoutMillis } = checked
   const request: ReadRequest = {
     question: withoutNotes(question),
@@ -211,6 +221,7 @@ const askCopies = (route: ReadRoute, key: string, question: unknown, checked: Ch
     from: self,
     question: encoded.success,
     waitMillis: 0,
+    span,
     timeoutMillis
   }
   const refusals: Array<Failure> = []

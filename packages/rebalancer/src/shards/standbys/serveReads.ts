@@ -2,10 +2,11 @@
 
 import { leaseTimeReader, mayServeRead, type ReadDemand, replicaAgeMillis } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-import { Effect, Exit, Schema } from "effect"
+import { Clock, Context, Effect, Exit, Schema } from "effect"
 
 import { type Attempt, refuse, type Reply, type Send } from "../calls/Attempt.ts"
-import { decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import { handlerSpanOptions, hasTracer } from "../calls/spans.ts"
+import { decodeThrown, decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { clockDrift } from "../core/timing.ts"
 import { hasCaughtUp } from "../host/core/hostCopies.ts"
 import type { ShardRead } from "../model/ShardRead.ts"
@@ -35,7 +36,8 @@ interface Server<State> {
 
 export const serveReads = Effect.fnUntraced(function* <State>(self: NodeId, copies: Copies<State>) {
   const server: Server<State> = { self, copies, nowMillis: yield* leaseTimeReader }
-  const runFork = Effect.runForkWith(yield* Effect.context())
+  const context = yield* Effect.context()
+  const runFork = Effect.runForkWith(context)
 
   const deliver: Send = (attempt, onReply) => {
     const { shard } = attempt
@@ -75,9 +77,31 @@ export const serveReads = Effect.fnUntraced(function* <State>(self: NodeId, copi
         ? readCopy(server, shard, asked, demand.askedAtMillis)
         : undefined
     },
-    deliver
+    deliver: hasTracer(context) ? traced(deliver, context) : deliver
   } satisfies ReadServer
 })
+
+/** A span for each read, in the trace of its caller. It includes the wait for a catch-up. */
+const traced =
+  (deliver: Send, context: Context.Context<never>): Send =>
+  (attempt, onReply) => {
+    const span = Effect.runSyncWith(context)(
+      Effect.makeSpan(attempt.name.replace("/", "."), handlerSpanOptions(attempt.span))
+    )
+    const end = (exit: Exit.Exit<unknown, unknown>) =>
+      span.end(Context.get(context, Clock.Clock).currentTimeNanosUnsafe(), exit)
+    let isOpen = true
+    const withdraw = deliver(attempt, (reply) => {
+      isOpen = false
+      end(reply._tag === "Threw" ? Exit.fail(decodeThrown(reply.value)) : Exit.void)
+      onReply(reply)
+    })
+    return () => {
+      if (isOpen) end(Exit.interrupt())
+      isOpen = false
+      return withdraw()
+    }
+  }
 
 const loadedCopy = <State>({ copies }: Server<State>, shard: number) => {
   const copy = copies.state.copies.get(shard)

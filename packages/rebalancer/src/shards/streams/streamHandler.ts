@@ -1,7 +1,10 @@
 /** The owner's end of a stream: it takes items from the user's generator while the reader has room for them. */
+import { type Context, Stream } from "effect"
+
 import { ownerLost } from "../calls/Attempt.ts"
 import { ChannelEnd } from "../calls/Channel.ts"
 import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
+import { handlerSpanOptions } from "../calls/spans.ts"
 import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeAnnotated, decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
@@ -48,6 +51,20 @@ export const streamHandler =
     run.onLeaving(close)
     end.peer = run.attempt.channel?.open(end)
     return close
+  }
+
+/** A handler whose streams run with these services, in the trace of their reader. */
+export const effectStreamHandler =
+  <R>(
+    generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
+    services: Context.Context<R>,
+    readsNotes: boolean
+  ): Handler =>
+  (asked, run) => {
+    const { name, span } = run.attempt
+    const iterate = (call: ShardSubscription<unknown, unknown>) =>
+      Stream.toAsyncIterableWith(Stream.withSpan(generate(call), `${name}.stream`, handlerSpanOptions(span)), services)
+    return streamHandler(iterate, readsNotes)(asked, run)
   }
 
 /** One reason for all signals: making an error takes longer than closing a stream. */

@@ -4,6 +4,7 @@ import { Effect, Result, Stream } from "effect"
 import { Annotated } from "../calls/Annotated.ts"
 import type { Caller, CallResult } from "../calls/callOwner.ts"
 import { ChannelEnd, type Payload, type Peer } from "../calls/Channel.ts"
+import { type CallerSpan, callerSpanOf } from "../calls/spans.ts"
 import { copyValue, decodeAnnotated, decodeValue, type Encoded } from "../calls/values.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
@@ -45,7 +46,7 @@ export const effectSubscribe =
     Stream.unwrap(
       Effect.map(Effect.context(), (context) =>
         Stream.fromAsyncIterable(
-          subscribe(caller, key, question, {
+          subscribe(inSpan(caller, callerSpanOf(context)), key, question, {
             timeout,
             onReopen: () => Effect.runPromiseWith(context)(onReopen)
           }),
@@ -56,6 +57,12 @@ export const effectSubscribe =
         )
       )
     )
+
+/** Every owner of the stream gets the reader's span. */
+const inSpan = (caller: Caller, span: CallerSpan | undefined): Caller => ({
+  ...caller,
+  call: (key, question, options, onResult) => caller.call(key, question, { ...options, span }, onResult)
+})
 
 interface Request {
   readonly key: string

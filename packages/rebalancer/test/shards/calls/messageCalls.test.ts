@@ -14,7 +14,7 @@ const name = "shards.question"
 const startPair = Effect.fnUntraced(function* (deliver: Send) {
   const cluster = yield* TestCluster.make({ membership: "heartbeats", nodes: ["old", "new"], layer: () => Layer.empty })
   const earlier = yield* cluster.run("old", Effect.service(PeerCalls))
-  const sendTo = yield* cluster.run("new", useMessageCalls("rooms", deliver))
+  const { sendTo } = yield* cluster.run("new", useMessageCalls("rooms", deliver))
   return { earlier, send: sendTo("old") }
 })
 

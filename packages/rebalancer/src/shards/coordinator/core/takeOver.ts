@@ -34,6 +34,8 @@ export const takeReports = (
     if (former !== undefined) restartListing(former.listing, shardsOf(space, former))
     clearTarget(space, shard)
     setOwner(space, host, { shard, token, cause: "found", nowMillis })
+    // A plan that was made before this report took the shard for one without an owner.
+    space.isPlanDue = true
     // An earlier coordinator may have leased it up to now.
     host.listedAtMillis = nowMillis
   })
