@@ -1,12 +1,13 @@
 import type { Election } from "@coterie/election"
 import { Effect, type FileSystem, Layer, type Types } from "effect"
 
-import type { AgentFailed } from "./AgentFailed.ts"
+import { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
 import { commandLine, type Program } from "./cli/commandLine.ts"
 import { runMain } from "./cli/process/runMain.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
 import { type ConfigOf, type ConfigSchema, configSchema } from "./config/configSchema.ts"
+import { findUnreadSecret } from "./config/files/namedFiles.ts"
 import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
 import type { RuntimeConfig } from "./config/runtimeConfig.ts"
 import type { ConfigInput } from "./config/sources/configInput.ts"
@@ -68,9 +69,17 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
     configFrom: (input: object) => configFromCode(schema, input),
     loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
     layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>
-      // Imported here, so that a command does not load the runtime.
       Layer.unwrap(
-        Effect.promise(async () => (await import("./runtime/startAgent.ts")).agentLayer(features, config, parts))
+        Effect.gen(function* () {
+          const key = findUnreadSecret(schema, config)?.join(".")
+          if (key !== undefined) {
+            const secret = key.replace(/^.*\.|_file$/g, "")
+            return yield* new AgentFailed({ key, detail: `is read by loadConfig only; give ${secret} in code` })
+          }
+          // Imported here, so that a command does not load the runtime.
+          const { agentLayer } = yield* Effect.promise(() => import("./runtime/startAgent.ts"))
+          return agentLayer(features, config, parts)
+        })
       ),
     main: (program?: Program) => runMain(commandLine(features, program), program)
   }

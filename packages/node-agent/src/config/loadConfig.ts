@@ -14,7 +14,6 @@ import type { RuntimeConfig } from "./runtimeConfig.ts"
 import { asWritten } from "./sources/configInput.ts"
 import { decodeConfig } from "./sources/decodeConfig.ts"
 import { overrideFromEnvironment } from "./sources/environment.ts"
-import { shapeAt } from "./sources/schemaKeys.ts"
 import type { ConfigProblem, Origin, SourceTree } from "./sources/SourceTree.ts"
 import { readYaml } from "./sources/yamlDocument.ts"
 
@@ -53,6 +52,7 @@ export const readConfig = Effect.fn("loadConfig")(function* <Config extends Runt
   const config = yield* readNamedFiles(decoded.success, {
     schema,
     origins,
+    written: tree.value,
     folder: file === undefined ? "." : dirname(file)
   })
   return { config, origins } satisfies LoadedConfig<Config>
@@ -79,9 +79,5 @@ const readFile = Effect.fnUntraced(function* (schema: Schema.Top, file: string) 
   const text = yield* readBounded(file, fileBytesMax).pipe(
     Effect.mapError((detail) => new ConfigInvalid({ problems: [`${file}: ${detail}`] }))
   )
-  return readYaml(
-    text,
-    (line, column) => ({ _tag: "File", file, line, column }),
-    (path) => shapeAt(schema, path)
-  )
+  return readYaml(text, (line, column) => ({ _tag: "File", file, line, column }), schema)
 })

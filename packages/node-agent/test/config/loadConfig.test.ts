@@ -56,7 +56,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   ],
   "text where a section belongs": [
     "cluster: prod\nmembership: fast\n",
-    ['$:2:13  membership: expected a section: keys indented under it, got "fast"']
+    ["$:2:13  membership: expected a section: keys indented under it"]
   ],
   "credentials in a URL, which are not repeated": [
     "cluster: prod\nbackend: { kind: rqlite, url: 'http://u:hunter2@127.0.0.1:4001' }\n",

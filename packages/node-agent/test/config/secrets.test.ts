@@ -1,9 +1,9 @@
 /** A feature's secret is treated like a built-in one, whichever schema declares it. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
-import { Effect, FileSystem, Redacted, Schema, SchemaGetter } from "effect"
+import { Effect, FileSystem, Layer, Redacted, Schema, SchemaGetter } from "effect"
 
-import { defineFeature, FilePath, optional, Secret, withDefault } from "../../src/compose.ts"
+import { defineFeature, FilePath, makeAgent, optional, Secret, withDefault } from "../../src/compose.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { configSchema } from "../../src/config/configSchema.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
@@ -84,6 +84,13 @@ const placesOf = (secret) => {
     class: [Account, "{ pin: $ }", ["=***"]]
   }
 }
+
+const fields = { pin: optional(Secret, ""), pin_file: optional(FilePath, "") }
+class Credentials extends Schema.Class("Credentials")(fields) {}
+const loadLogin = (login, inFile) =>
+  load(schemaOf({ login: optional(login, "") }), "{ login: { pin_file: secret } }", { inFile, mode: 0o644 })
+const readLogin = (login, inFile) => Effect.map(loadLogin(login, inFile), ({ config }) => config.hook.login)
+const withPin = (pin) => Schema.Struct({ ...fields, pin: optional(pin, "") })
 
 layer(NodeServices.layer)("a feature's secret", (it) => {
   for (const [name, secret] of Object.entries(secrets))
@@ -171,6 +178,61 @@ layer(NodeServices.layer)("a feature's secret", (it) => {
       const schema = schemaOf({ login: optional(login, "") })
       assert.deepStrictEqual(shown(schema, yield* load(schema, '{ login: "u:swordfish" }')), ["hook.login=***"])
       assert.include(yield* problemsOf(schema, '{ login: "u:swordfish" }', { mode: 0o644 }), "other users may read")
+    })
+  )
+
+  it.effect("arrives unchanged or is refused without a quote, whatever YAML makes of it", () =>
+    Effect.gen(function* () {
+      const schema = schemaOf({ pin: optional(Secret, ""), user: optional(Schema.String, "") })
+      const signs = ["!!", "!a!", ">-", "|2", ...Array.from("!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~")]
+      const slips = ["pin:swordfish", "pin swordfish", "pin=swordfish", "pin:swordfish: x", 'pin: "\\Uswordfish"']
+      const cases = [
+        ...signs.map((sign) => [`\n  pin: ${sign}swordfish`, `${sign}swordfish`]),
+        ...slips.flatMap((slip) => [[`\n  ${slip}`], [`\n  ${slip}\n  user: u`], [`{ ${slip} }`]]),
+        ["{ pin: a,swordfish }"]
+      ]
+      for (const [written, secret] of cases) {
+        const { failure, success } = yield* Effect.result(load(schema, written))
+        if (failure === undefined) assert.strictEqual(pinIn(success.config), secret, written)
+        else assert.notInclude(failure.problems.join(), "sword", written)
+      }
+    })
+  )
+
+  it.effect("comes from its file in a class, as a number and as a list", () =>
+    Effect.gen(function* () {
+      const instance = yield* readLogin(Schema.NullOr(Credentials), "swordfish")
+      assert.instanceOf(instance, Credentials)
+      assert.strictEqual(Redacted.value(instance.pin), "swordfish")
+      assert.strictEqual(
+        Redacted.value((yield* readLogin(withPin(Schema.RedactedFromValue(Schema.Int)), "42")).pin),
+        42
+      )
+      assert.deepStrictEqual((yield* readLogin(withPin(Schema.Array(Secret)), "a\nb\n")).pin.map(Redacted.value), [
+        "a",
+        "b"
+      ])
+    })
+  )
+
+  it.effect("refuses a file that cannot be read into it", () =>
+    Effect.gen(function* () {
+      const renamed = Schema.Struct({ pin: fields.pin, file: fields.pin_file }).pipe(
+        Schema.encodeKeys({ file: "pin_file" })
+      )
+      for (const login of [renamed, Schema.OptionFromNullOr(Schema.Struct(fields))]) {
+        const { problems } = yield* Effect.flip(loadLogin(login, "swordfish"))
+        assert.include(problems.join(), "hook.login.pin_file: cannot be read into its secret")
+      }
+    })
+  )
+
+  it.effect("keeps the agent from starting if code names only its file", () =>
+    Effect.gen(function* () {
+      const agent = makeAgent([defineFeature({ name: "hook", config: { hook: fields } })])
+      const config = yield* agent.configFrom({ cluster: "c", hook: { pin_file: "secret" } })
+      const { message } = yield* Effect.flip(Layer.build(agent.layer(config)))
+      assert.include(message, "hook.pin_file: is read by loadConfig only; give pin in code")
     })
   )
 

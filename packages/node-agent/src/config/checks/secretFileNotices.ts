@@ -4,7 +4,7 @@ import { Effect, FileSystem, type Schema } from "effect"
 import { describeConfig } from "../describeConfig.ts"
 import { readSecret } from "../files/readSecret.ts"
 import type { LoadedConfig } from "../loadConfig.ts"
-import { secretLengthAt } from "../sources/schemaKeys.ts"
+import { secretOfFileAt, shapeAt } from "../sources/schemaKeys.ts"
 
 /** Keys that name a file with a secret. */
 const secretFile = /_file$|\.tls\.key$/
@@ -17,10 +17,7 @@ export const secretFileNotices = Effect.fnUntraced(function* <Config>(
   const notices = yield* Effect.forEach(
     describeConfig(schema, loaded).filter(({ path }) => secretFile.test(path)),
     ({ path, value }) =>
-      Effect.all([
-        sharedWith(String(value)),
-        secretLengthAt(schema, path.split(".")) !== undefined ? strangeIn(String(value)) : nothing
-      ]).pipe(
+      Effect.all([sharedWith(String(value)), holdsText(schema, path) ? strangeIn(String(value)) : nothing]).pipe(
         Effect.map((found) => found.flat().map((notice) => `${path}: ${notice}`)),
         // The code that uses the file reports why it cannot be read.
         Effect.orElseSucceed(() => [])
@@ -28,6 +25,11 @@ export const secretFileNotices = Effect.fnUntraced(function* <Config>(
   )
   return notices.flat()
 })
+
+const holdsText = (schema: Schema.Top, key: string): boolean => {
+  const secret = secretOfFileAt(schema, key.split("."))
+  return secret !== undefined && shapeAt(schema, secret) === "text"
+}
 
 const nothing = Effect.succeed<ReadonlyArray<string>>([])
 

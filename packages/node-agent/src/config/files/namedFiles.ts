@@ -2,13 +2,13 @@
 import { resolve } from "node:path"
 
 import { swimKeysMax } from "@coterie/membership"
-import { Effect, FileSystem, Option, Redacted, Result, Schema } from "effect"
+import { Effect, FileSystem, Option, Predicate, Redacted, Result, Schema } from "effect"
 
 import { type ConfigInvalid, invalid } from "../ConfigInvalid.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
 import { holdsSecret, isSecret, isSection } from "../secrets.ts"
 import { isSwimKey, noSwimKey } from "../sections/swimKey.ts"
-import { codecsAt, fileContentAt, secretLengthAt } from "../sources/schemaKeys.ts"
+import { codecsAt, fileContentAt, secretLengthAt, secretOfFileAt, shapeAt } from "../sources/schemaKeys.ts"
 import { type Origin, originOf, type Path, pathKey } from "../sources/SourceTree.ts"
 import { parseTokens } from "./apiTokens.ts"
 import { lineBreak } from "./decodeText.ts"
@@ -23,14 +23,43 @@ interface Source {
   readonly origins: Origins
   /** The directory of the configuration file. */
   readonly folder: string
+  /** By `pathKey`, the written keys whose files hold secrets. Reading a file removes its key. */
+  readonly unread: Map<string, Path>
 }
+
+/** Has a format of its own, and the runtime can read it too. */
+const swimKeysFile = ["membership", "keys_file"]
+
+/** The paths of the keys in a written value whose files hold secrets. */
+const secretFilesIn = (schema: Schema.Top, written: unknown, path: Path = []): ReadonlyArray<Path> => {
+  if (typeof written === "string")
+    return secretOfFileAt(schema, path) === undefined || pathKey(path) === pathKey(swimKeysFile) ? [] : [path]
+  if (typeof written !== "object" || written === null) return []
+  return Object.entries(written).flatMap(([key, inner]) => secretFilesIn(schema, inner, [...path, key]))
+}
+
+/** A key of a configuration from code that names the file of a secret, while that secret is not set. */
+export const findUnreadSecret = (schema: Schema.Top, config: object): Path | undefined =>
+  secretFilesIn(schema, config).find(
+    (path) =>
+      secretOfFileAt(schema, path)?.reduce<unknown>((inner, key) => Reflect.get(Object(inner), key), config) ===
+      undefined
+  )
 
 /** The configuration with absolute paths, and with the secrets that its files hold. Fails with `ConfigInvalid`. */
 export const readNamedFiles = Effect.fnUntraced(function* <Config extends RuntimeConfig>(
-  written: Config,
-  source: Source
+  decoded: Config,
+  { written, ...given }: Omit<Source, "unread"> & { readonly written: unknown }
 ) {
-  const config: Config = Object.assign({}, written, yield* readValue(written, [], source))
+  const unread = new Map(secretFilesIn(given.schema, written).map((path) => [pathKey(path), path]))
+  const source = { ...given, unread }
+  const config: Config = Object.assign({}, decoded, yield* readValue(decoded, [], source))
+  if (unread.size > 0) {
+    const message = "cannot be read into its secret, because the feature's schema renames or transforms these keys"
+    return yield* invalid(
+      [...unread.values()].map((path) => ({ origin: originOf(source.origins, path), path, message }))
+    )
+  }
   yield* checkTokens(config.api.tokens_file, source.origins)
   return { ...config, membership: yield* readSwimKeys(config.membership, source.origins) }
 })
@@ -38,6 +67,9 @@ export const readNamedFiles = Effect.fnUntraced(function* <Config extends Runtim
 type Read<A> = Effect.Effect<A, ConfigInvalid, FileSystem.FileSystem>
 
 const readValue = (value: unknown, path: Path, source: Source): Read<unknown> => {
+  // An instance of a `Schema.Class` is changed in place, because a copy would lack its private members.
+  if (Predicate.isObject(value) && Schema.isSchema(value.constructor))
+    return Effect.map(readValue({ ...value }, path, source), (fields) => Object.assign(value, fields))
   if (isSecret(source.schema, path, value)) return Effect.as(refuseSharedSecret(path, source), value)
   if (Array.isArray(value))
     return Effect.forEach(value, (item: unknown, index) => readValue(item, [...path, index], source))
@@ -62,26 +94,36 @@ const readKey = Effect.fnUntraced(function* (
   const file = resolve(folder, value)
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))
-  const lengthMin = secretLengthAt(schema, path)
-  if (lengthMin === undefined) return [[key, file]]
+  const twin = pathKey(path) === pathKey(swimKeysFile) ? undefined : secretOfFileAt(schema, path)
+  const codecs = twin === undefined ? [] : codecsAt(schema, twin)
+  if (twin === undefined || codecs.length === 0) return [[key, file]]
   const secret = yield* secretIn(file, path, origins)
+  const lengthMin = secretLengthAt(schema, twin)
   if (Redacted.value(secret).length < lengthMin) return yield* refuse(`needs ${lengthMin} characters or more`)
-  const twin = key.replace(/_file$/, "")
-  const decoded = Option.firstSomeOf(
-    codecsAt(schema, [...path.slice(0, -1), twin]).map((codec) => Schema.decodeOption(codec)(Redacted.value(secret)))
+  const name = String(twin.at(-1))
+  const decoded = Option.flatMap(parseSecret(Redacted.value(secret), shapeAt(schema, twin)), (parsed) =>
+    Option.firstSomeOf(codecs.map((codec) => Schema.decodeOption(codec)(parsed)))
   )
-  if (Option.isNone(decoded)) return yield* refuse(`does not hold a valid value for ${twin}`)
+  if (Option.isNone(decoded)) return yield* refuse(`does not hold a valid value for ${name}`)
+  source.unread.delete(pathKey(path))
   // A union may take the text as a plain value, but all that such a file holds is secret.
   return [
     [key, file],
-    [twin, holdsSecret(decoded.value) ? decoded.value : secret]
+    [name, holdsSecret(decoded.value) ? decoded.value : secret]
   ]
 })
+
+/** A file holds a list as one entry per line, and anything else but text as JSON. */
+const parseSecret = (text: string, shape: ReturnType<typeof shapeAt>): Option.Option<unknown> => {
+  if (shape === "text" || shape === undefined) return Option.some(text)
+  if (shape === "list") return Option.some(text.split(lineBreak).filter((line) => line.trim() !== ""))
+  return Schema.decodeOption(Schema.fromJsonString(Schema.Unknown))(text)
+}
 
 const readSwimKeys = Effect.fnUntraced(function* (membership: RuntimeConfig["membership"], origins: Origins) {
   const file = membership.keys_file
   if (file === undefined) return membership
-  const path = ["membership", "keys_file"]
+  const path = swimKeysFile
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   const lines = Redacted.value(yield* secretIn(file, path, origins)).split(lineBreak)
   const keys = lines.flatMap((line, index) =>

@@ -80,7 +80,8 @@ const parseValue = (
       const { problems, tree } = readYaml(
         `value: ${text}`,
         () => origin,
-        ([, ...inner]) => shapeAt(schema, [...path, ...inner])
+        schema,
+        ([, ...inner]) => [...path, ...inner]
       )
       return {
         value: tree.value["value"] ?? text,

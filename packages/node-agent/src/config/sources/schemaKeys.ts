@@ -21,10 +21,18 @@ const withoutEmpty = (ast: SchemaAST.AST | undefined): SchemaAST.AST | undefined
   return filled.length === 1 ? withoutEmpty(filled[0]) : ast
 }
 
+/** A `Schema.Class` is encoded by the struct that is also its type parameter. */
+const fieldsOfClass = (ast: SchemaAST.AST): SchemaAST.AST | undefined => {
+  const [fields] = SchemaAST.isDeclaration(ast) && !isRedacted(ast) ? ast.typeParameters : []
+  return fields !== undefined && fields === ast.encoding?.[0].to ? fields : undefined
+}
+
 /** What each case or member of a union takes at the segment. */
 const children = (ast: SchemaAST.AST, segment: PropertyKey): ReadonlyArray<SchemaAST.AST> => {
   if (SchemaAST.isUnion(ast)) return ast.types.flatMap((type) => children(type, segment))
   if (SchemaAST.isSuspend(ast)) return children(ast.thunk(), segment)
+  const fields = fieldsOfClass(ast)
+  if (fields !== undefined) return children(fields, segment)
   if (SchemaAST.isArrays(ast)) {
     const element = ast.elements[Number(segment)]
     return element === undefined ? ast.rest : [element]
@@ -106,26 +114,28 @@ export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
   return ast !== undefined && SchemaAST.resolve(ast)?.["mayHoldSecrets"] === true
 }
 
-/**
- * The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a
- * secret `x` that is written as text.
- */
-export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
+/** The path of the secret `x`, if this is the path of a `FilePath` named `x_file` beside it. */
+export const secretOfFileAt = (schema: Schema.Top, path: Path): Path | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
   if (secret === undefined) return undefined
   const twin = [...path.slice(0, -1), secret]
-  if (shapeAt(schema, twin) !== "text" || !codecsAt(schema, twin).some(({ ast }) => hasRedacted(ast))) return undefined
-  const lengthMin = schemaAt(schema, twin)?.annotations?.["lengthMin"]
+  const written = Schema.toEncoded(schema)
+  const isFile = codecsAt(written, path).some(({ ast }) => withoutEmpty(ast)?.annotations?.["content"] !== undefined)
+  const hasTwin = [written, schema].some((side) => codecsAt(side, twin).length > 0)
+  return isFile && hasTwin && mayBeSecretAt(schema, twin) ? twin : undefined
+}
+
+/** The minimum length of the secret at the path. */
+export const secretLengthAt = (schema: Schema.Top, path: Path): number => {
+  const lengthMin = schemaAt(schema, path)?.annotations?.["lengthMin"]
   return typeof lengthMin === "number" ? lengthMin : 0
 }
 
 /** Whether the text at the path may be a secret or a part of one, even if it is not valid. */
 export const mayBeSecretAt = (schema: Schema.Top, path: Path): boolean => {
   const levels = path.map((_, depth) => codecsAt(schema, path.slice(0, depth + 1)).map(({ ast }) => ast))
-  // Text in place of a whole section is more likely a slip than one of the section's secrets.
-  const isSection = path.length < 2 || shapeAt(schema, path) === "section"
   const deepest = levels.findLast(({ length }) => length > 0) ?? []
-  return levels.flat().some(isRedacted) || (!isSection && deepest.some(hasRedacted))
+  return levels.flat().some(isRedacted) || deepest.some(hasRedacted)
 }
 
 const isRedacted = ({ annotations }: SchemaAST.AST): boolean => {

@@ -23,7 +23,7 @@ export const syntaxProblems = (text: string, errors: ReadonlyArray<YAMLParseErro
   if (known !== undefined) return [{ offset: known.pos[0], message: causes[known.code] ?? known.message }]
   return sorted
     .slice(0, problemsMax)
-    .map(({ message, pos }) => ({ offset: pos[0], message: `is not valid YAML: ${withoutQuote(message)}` }))
+    .map((error) => ({ offset: error.pos[0], message: `is not valid YAML: ${withoutQuote(error)}` }))
 }
 
 const causes: Partial<Record<ErrorCode, string>> = {
@@ -50,5 +50,15 @@ const causeOn = ({ offset, text }: Line): SyntaxProblem | undefined => {
   return stray === undefined ? undefined : { ...stray, offset: offset + stray.offset }
 }
 
+/** In place of the messages that quote the file in the middle of a sentence. */
+const unquoted: Partial<Record<ErrorCode, string>> = {
+  BAD_DQ_ESCAPE: "Invalid escape sequence; to keep a backslash, put the value in single quotes",
+  BAD_SCALAR_START: "A value that begins with this character needs quotes",
+  TAG_RESOLVE_FAILED: "A value that begins with ! needs quotes"
+}
+
 /** The parser's message without the piece of the file that it quotes, which may be a secret. */
-const withoutQuote = (message: string): string => message.replace(/(?:: ?["'`]|(?<=token):)[\s\S]*$/, "")
+const withoutQuote = ({ code, message }: YAMLParseError): string =>
+  message.startsWith("Block scalar header")
+    ? "A value that begins with > or | needs quotes"
+    : (unquoted[code] ?? message.replace(/(?:: ?["'`]|(?<=\w):)[\s\S]*$/, ""))

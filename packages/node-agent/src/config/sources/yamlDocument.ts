@@ -4,6 +4,7 @@
  * What the file may hold is bounded before it is looked at: number of values, depth, and no aliases, which could
  * multiply it.
  */
+import type { Schema } from "effect"
 import {
   type Document,
   isAlias,
@@ -17,7 +18,7 @@ import {
   type Scalar
 } from "yaml"
 
-import type { shapeAt } from "./schemaKeys.ts"
+import { mayBeSecretAt, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { strayAround, type StrayCharacter, strayIn } from "./strayCharacters.ts"
 import { syntaxProblems } from "./syntaxProblems.ts"
@@ -29,6 +30,7 @@ const tooDeep = "is nested too deeply"
 interface Reading {
   readonly position: (offset: number) => Origin
   readonly shapeOf: (path: Path) => ReturnType<typeof shapeAt>
+  readonly mayBeSecret: (path: Path) => boolean
   readonly tree: SourceTree
   readonly problems: Array<ConfigProblem>
   /** The first stray character: who fixes that one, fixes the others in the same way. */
@@ -36,11 +38,12 @@ interface Reading {
   values: number
 }
 
-/** Reads a text; problems are in its order. `shapeOf` tells what belongs at a path of it. */
+/** Reads a text; problems are in its order. `inSchema` gives the path in the schema for a path in the text. */
 export const readYaml = (
   source: string,
   position: (line: number, column: number) => Origin,
-  shapeOf: Reading["shapeOf"]
+  schema: Schema.Top,
+  inSchema: (path: Path) => Path = (path) => path
 ): { readonly tree: SourceTree; readonly problems: ReadonlyArray<ConfigProblem> } => {
   // YAML knows the line ends of old Macs, and its parser does not.
   const text = source.replace(/\r(?!\n)/g, "\n")
@@ -58,7 +61,14 @@ export const readYaml = (
       tree,
       problems: syntax.map(({ message, offset }) => ({ origin: at(offset), path: [], message }))
     }
-  const reading: Reading = { position: at, shapeOf, tree, problems: [], values: 0 }
+  const reading: Reading = {
+    position: at,
+    shapeOf: (path) => shapeAt(schema, inSchema(path)),
+    mayBeSecret: (path) => mayBeSecretAt(schema, inSchema(path)),
+    tree,
+    problems: [],
+    values: 0
+  }
   if (document.contents !== null) {
     const value = readNode(reading, document.contents, [])
     if (isRecord(value)) Object.assign(tree.value, value)
@@ -113,10 +123,24 @@ const readNode = (reading: Reading, node: Node, path: Path): unknown => {
  * comments, is the default.
  */
 const readScalar = (reading: Reading, node: Scalar, path: Path): unknown => {
+  if (hidesText(node) && reading.shapeOf(path) === "text" && reading.mayBeSecret(path))
+    return refuse(reading, node, path, "begins with !, & or #; put the value in quotes")
   if (node.value === null || node.type !== "PLAIN") return node.value ?? undefined
   const { source = "" } = node
   if (isStray(reading, node, strayAround(source))) return undefined
   return reading.shapeOf(path) === "text" ? source : node.value
+}
+
+/** YAML takes `!abc` for a tag, `&abc` for an anchor and `#abc` for a comment, so such a secret would be lost. */
+const hidesText = ({ anchor, comment, source, tag }: Scalar): boolean =>
+  anchor !== undefined ||
+  (tag !== undefined && (source === "" || tag !== "tag:yaml.org,2002:str")) ||
+  (source === "" && /^\S/.test(comment ?? ""))
+
+/** A secret has become part of a key, as in `{ pin:1234 }`, where it would be lost or quoted as an unknown key. */
+const runsIntoSecret = (reading: Reading, key: string, value: Node | null, path: Path): boolean => {
+  const mayHoldValue = value === null || (/[:=]/.test(key) && reading.shapeOf(path) === "section")
+  return mayHoldValue && reading.shapeOf([...path, key]) === undefined && reading.mayBeSecret([...path, key])
 }
 
 const isStray = (reading: Reading, node: Node, stray: StrayCharacter | undefined): boolean => {
@@ -133,6 +157,13 @@ const readMap = (reading: Reading, pairs: ReadonlyArray<Pair<Node, Node | null>>
   for (const { key, value } of pairs) {
     if (!isScalar(key) || typeof key.value !== "string") {
       refuse(reading, key, path, "expected a key that is text; put it in quotes")
+    } else if (runsIntoSecret(reading, key.value, value, path)) {
+      refuse(
+        reading,
+        key,
+        path,
+        'expected "key: value", with a space after the colon; put a value with a comma in quotes'
+      )
     } else if (polluting.has(key.value)) {
       refuse(reading, key, [...path, key.value], "is not allowed as a key")
     } else if (key.type !== "PLAIN" || !isStray(reading, key, strayIn(key.value))) {
