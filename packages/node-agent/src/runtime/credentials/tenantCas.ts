@@ -5,7 +5,7 @@ import { Effect, Option } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"
 import { certificatesIn, chainOf } from "./certificates.ts"
-import { negativeSerial, whyGoRefuses } from "./core/goCertificate.ts"
+import { hasLargePolicy, negativeSerial, whyGoRefuses } from "./core/goCertificate.ts"
 
 type Cas = ReadonlyArray<X509Certificate>
 
@@ -42,6 +42,13 @@ export const harmOf = (ca: X509Certificate, file: Cas, platform: Cas): string | 
     ? undefined
     : `${titleOfCa(ca)} cannot be read by Go, in which the engines are written, because ${why}`
 }
+
+/** As `harmOf`, for a CA that the group does not have yet. One that it has may work on its engine, and stays trusted. */
+export const harmOfNew = (ca: X509Certificate, file: Cas, platform: Cas): string | undefined =>
+  harmOf(ca, file, platform) ??
+  (hasLargePolicy(ca.raw)
+    ? `${titleOfCa(ca)} has a policy whose OID has too large a number, which stops an etcd that was built with Go before 1.22`
+    : undefined)
 
 /** The file without the certificates that would make etcd exit. An earlier release has accepted them. */
 export const readableCas = (pem: string): Effect.Effect<string> =>

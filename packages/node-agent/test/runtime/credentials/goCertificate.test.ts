@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { whyGoRefuses } from "../../../src/runtime/credentials/core/goCertificate.ts"
-import { harmOf, readableCas } from "../../../src/runtime/credentials/tenantCas.ts"
+import { harmOf, harmOfNew, readableCas } from "../../../src/runtime/credentials/tenantCas.ts"
 import { tenantCa } from "../../support/tenantCa.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
@@ -38,6 +38,20 @@ it.effect("a replica gets only the CAs that Go can parse", () =>
     const folder = yield* temporaryFolder
     const [bad, good] = ["secp256k1", "P-384"].map((curve) => readFileSync(tenantCa(`${folder}/ca`, "", curve), "utf8"))
     assert.strictEqual(yield* readableCas(bad + good), good)
+  })
+)
+
+it.effect("a CA with a large policy OID is refused, but stays trusted in a group that has it", () =>
+  Effect.gen(function* () {
+    const folder = yield* temporaryFolder
+    const [small, large] = [2 ** 31 - 1, 2 ** 31].map(
+      (number) =>
+        new X509Certificate(readFileSync(tenantCa(`${folder}/ca`, `-addext certificatePolicies=1.2.3,2.25.${number}`)))
+    )
+    assert.isUndefined(harmOfNew(small, [small], []))
+    assert.include(harmOfNew(large, [large], []), "Go before 1.22")
+    assert.isUndefined(harmOf(large, [large], []))
+    assert.strictEqual(yield* readableCas(String(large)), String(large))
   })
 )
 

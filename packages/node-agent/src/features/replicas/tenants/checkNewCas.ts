@@ -3,7 +3,7 @@ import { fewOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { casIn, harmOf, leadsTo, titleOfCa } from "../../../runtime/credentials/tenantCas.ts"
+import { casIn, harmOfNew, leadsTo, titleOfCa } from "../../../runtime/credentials/tenantCas.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import { refuse } from "../model/errors.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
@@ -37,7 +37,7 @@ export const makeCheckNewCas = Effect.fnUntraced(function* ({ cas, host }: Local
     const trusted = current === undefined ? [] : yield* stored(current)
     const added = file.filter(({ raw }) => !trusted.some((one) => one.raw.equals(raw)))
     const platform = yield* casIn(yield* Effect.mapError(host.platformCas(), ({ message }) => refuse(message)))
-    const [harm] = added.flatMap((ca) => harmOf(ca, file, platform) ?? [])
+    const [harm] = added.flatMap((ca) => harmOfNew(ca, file, platform) ?? [])
     if (harm !== undefined) return yield* refuse(`${harm}; give the group another CA, such as one of coterie cert ca`)
     const others = yield* ofOtherGroups(group)
     const groupsWhere = (holds: (theirs: typeof file) => boolean) =>

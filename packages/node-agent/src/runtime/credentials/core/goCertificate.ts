@@ -21,9 +21,22 @@ export const whyGoRefuses = (der: Uint8Array): string | undefined => {
   if (hexOf(algorithm) !== hexOf(outerAlgorithm)) return "it names two different signature algorithms"
   if (!isName(issuer) || !isName(subject)) return "its subject or issuer has a malformed or unsupported string"
   if (!partsOf(validity).every(isTime)) return "its dates are malformed"
-  const problem = keyProblem(key) ?? extensionsProblem(partsOf(partsOf(rest.find(({ tag }) => tag === 0xa3))[0]))
+  const problem = keyProblem(key) ?? extensionsProblem(extensionsIn(rest))
   return problem ?? (isNegative(serial) ? negativeSerial : undefined)
 }
+
+/** Whether one of its policies has an OID that Go reads only since 1.22. Engines of earlier builds are still in use. */
+export const hasLargePolicy = (der: Uint8Array): boolean =>
+  extensionsIn(partsOf(partsOf(elementsIn(der)?.[0])[0]))
+    .map(partsOf)
+    .filter(([id]) => hexOf(id) === policiesOid)
+    .flatMap((extension) => partsOf(partsOf(extension.at(-1))[0]))
+    .some((policy) => !isSmallOid(partsOf(policy)[0]))
+
+const policiesOid = "551d20"
+
+const extensionsIn = (fields: ReadonlyArray<Element>): ReadonlyArray<Element> =>
+  partsOf(partsOf(fields.find(({ tag }) => tag === 0xa3))[0])
 
 const isNegative = (integer: Element | undefined): boolean => (integer?.body[0] ?? 0) >= 0x80
 
@@ -149,7 +162,7 @@ const knownExtensions: Readonly<Record<string, Extension>> = {
   "551d13": ["basicConstraints", listOf((item) => item.tag !== tags.integer || (isSmall(item) && !isNegative(item)))],
   "551d1e": ["nameConstraints", hasConstraints],
   "551d1f": ["crlDistributionPoints", listOf(isDistributionPoint)],
-  "551d20": ["certificatePolicies", arePolicies],
+  [policiesOid]: ["certificatePolicies", arePolicies],
   "551d21": ["policyMappings", listOf((pair) => startsWithOid(pair) && partsOf(pair)[1]?.tag === tags.oid)],
   "551d23": ["authorityKeyIdentifier", listOf(() => true), false],
   "551d24": ["policyConstraints", listOf((item) => isSmall(item) && isStrict({ ...item, tag: tags.integer }))],
