@@ -6,6 +6,7 @@ import { join } from "node:path"
 
 import { assert, it, onTestFinished } from "@effect/vitest"
 
+import { newKey, signCa } from "../../../src/features/init/cert/x509.ts"
 import { callProgram } from "../../cli/callProgram.ts"
 
 const three = "--node n1=10.0.0.1 --node n2=db2.example --node n3=fd00::3"
@@ -73,6 +74,19 @@ it("nothing overwrites a CA, and a refusal changes no file", async () => {
   assert.deepStrictEqual(readdirSync(folder).map(text), before)
   writeFileSync(`${folder}/ca.key`, text("a.key"))
   assert.include(await run("cert client b", 2), "belongs to no CA")
+})
+
+it("a CA that is not valid yet signs nothing", async () => {
+  const { folder, run, text } = workstation()
+  await run("cert ca")
+  await run("cert client a")
+  const key = newKey()
+  const [notBefore, notAfter] = [1, 9].map((days) => new Date(Date.now() + days * 86_400_000))
+  writeFileSync(`${folder}/ca.pem`, await signCa(key, { notBefore, notAfter }))
+  writeFileSync(`${folder}/ca.key`, key.export({ type: "pkcs8", format: "pem" }))
+  const before = text("a.pem")
+  assert.match(await run("cert renew @/a.pem", 2), /is not valid before .*replace the CA/)
+  assert.strictEqual(text("a.pem"), before)
 })
 
 it.each(["rsa:2048", "ed25519", "ec -pkeyopt ec_paramgen_curve:P-384"])(

@@ -55,9 +55,14 @@ export const readCa = Effect.fnUntraced(function* (folder: string) {
   const now = yield* Clock.currentTimeMillis
   const fitting = all.filter((one) => one.ca && one.checkPrivateKey(key))
   if (fitting.length === 0) return yield* usage(`${keyPath} belongs to no CA in ${path}`)
-  const certificate = fitting.find(({ validToDate }) => validToDate.getTime() > now)
+  const unexpired = fitting.filter(({ validToDate }) => validToDate.getTime() > now)
+  const certificate = unexpired.find(({ validFromDate }) => validFromDate.getTime() <= now)
+  const replace = "move its two files away, and run coterie cert ca"
+  if (unexpired[0] === undefined) return yield* usage(`the CA in ${path} has expired; ${replace}`)
   if (certificate === undefined)
-    return yield* usage(`the CA in ${path} has expired; move its two files away, and run coterie cert ca`)
+    return yield* usage(
+      `the CA in ${path} is not valid before ${unexpired[0].validFromDate.toISOString()}; if this machine's clock is right, replace the CA: ${replace}`
+    )
   return { certificate, key, trusted: all.join("") }
 })
 
