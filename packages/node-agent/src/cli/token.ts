@@ -1,5 +1,5 @@
 /** `coterie token create`: a token for callers on other machines. */
-import { appendFile } from "node:fs/promises"
+import { open } from "node:fs/promises"
 
 import { Effect, FileSystem, Option, Result, Schema } from "effect"
 
@@ -7,6 +7,7 @@ import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "
 import { readBounded } from "../config/files/readBounded.ts"
 import { usageError } from "./exit.ts"
 import { note, printReport } from "./print/output.ts"
+import { writeSynced } from "./writeSynced.ts"
 
 const NewToken = Schema.Struct({
   schema: Schema.Literal("token-create/v1"),
@@ -44,7 +45,7 @@ const addLine = Effect.fnUntraced(function* (file: string, line: string, name: s
     return yield* usageError(`${file} already has a token for ${name}; remove its line first, or choose another name`)
   const gap = text === "" || text.endsWith("\n") ? "" : "\n"
   yield* Effect.tryPromise({
-    try: () => appendFile(file, `${gap}${line}\n`, { mode: 0o600 }),
+    try: () => open(file, "a", 0o600).then((opened) => writeSynced(opened, file, `${gap}${line}\n`)),
     catch: (cause) => usageError(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
   })
 })

@@ -1,8 +1,9 @@
 /** Where this node keeps what must survive a restart. */
 import { constants, existsSync } from "node:fs"
-import { access, mkdir } from "node:fs/promises"
+import { access } from "node:fs/promises"
 import { resolve } from "node:path"
 
+import { makeFolder } from "@coterie/membership/replaceFile"
 import { Config, Effect, Layer } from "effect"
 import { UserDirectories } from "effect/persistence"
 
@@ -16,7 +17,7 @@ import { describeForeign, foreignFiles, ownerIn, warnOfRoot } from "./ownership.
  */
 export const openStateFolder = Effect.fn("openStateFolder")(function* (config: RuntimeConfig) {
   const folder = yield* stateFolderOf(config)
-  yield* attempt(`cannot create ${folder}`, () => mkdir(folder, { recursive: true, mode: 0o700 }))
+  yield* attempt(`cannot create ${folder}`, () => makeFolder(folder, 0o700))
   yield* attempt(`cannot write to ${folder}`, () => access(folder, constants.R_OK | constants.W_OK | constants.X_OK))
   return folder
 })

@@ -1,9 +1,13 @@
 /** The file of `--save` and `--from`. */
-import { Effect, FileSystem, Predicate, Schema } from "effect"
+import { open } from "node:fs/promises"
+
+import { Effect, Predicate, Schema } from "effect"
 
 import { usageError } from "../../cli/exit.ts"
+import { writeSynced } from "../../cli/writeSynced.ts"
 import { readBounded } from "../../config/files/readBounded.ts"
 import { Recording, recordingFormat } from "../../direct/survey/Recording.ts"
+import { codeOf, messageOf } from "../../runtime/engines/attempt.ts"
 import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
 
 /** Far more than thousands of streams need. */
@@ -15,17 +19,16 @@ export const saveRecording = Effect.fnUntraced(function* (file: string, recordin
   const looks = recording.looks.map(({ answers, reading, ...rest }) =>
     Object.assign(canJudge && answers !== undefined ? { answers } : { reading }, rest)
   )
-  const files = yield* FileSystem.FileSystem
-  yield* Effect.mapError(files.writeFileString(file, `${JSON.stringify({ ...recording, looks })}\n`), (error) => {
-    const reason =
-      writeFailure[error.reason._tag] ?? (error.cause instanceof Error ? error.cause.message : error.reason._tag)
-    return usageError(`--save: ${file} cannot be written: ${reason}`)
+  yield* Effect.tryPromise({
+    try: async () => writeSynced(await open(file, "w"), file, `${JSON.stringify({ ...recording, looks })}\n`),
+    catch: (cause) =>
+      usageError(`--save: ${file} cannot be written: ${writeFailure[codeOf(cause)] ?? messageOf(cause)}`)
   })
 })
 
 const writeFailure: Readonly<Record<string, string>> = {
-  NotFound: "its directory does not exist",
-  PermissionDenied: "this user may not write it"
+  ENOENT: "its directory does not exist",
+  EACCES: "this user may not write it"
 }
 
 /** Fails with a clause that follows the name of the file. */

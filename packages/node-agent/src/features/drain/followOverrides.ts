@@ -3,11 +3,12 @@ import { existsSync } from "node:fs"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
 import { Effect, Stream } from "effect"
 
 import { Health } from "../../Health.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { ifMissing } from "../../runtime/engines/attempt.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { describeDecision } from "./describeOverride.ts"
@@ -53,7 +54,9 @@ const drainMark = (folder: string) => {
     isThere: existsSync(path),
     keep: (drained: boolean) =>
       Effect.ignore(
-        Effect.tryPromise(() => (drained ? replaceFile(path, "") : rm(path, { force: true }))),
+        Effect.tryPromise(() =>
+          drained ? replaceFile(path, "") : rm(path).then(() => syncFolder(folder), ifMissing(undefined))
+        ),
         { log: "Warn" }
       )
   }

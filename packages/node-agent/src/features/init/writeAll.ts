@@ -1,11 +1,13 @@
 /** Creates several files together, or none of them. */
-import { lstat, mkdir, open, rm } from "node:fs/promises"
+import { lstat, open, rm } from "node:fs/promises"
 import { dirname } from "node:path"
 
 import { fewOf } from "@coterie/election/rules"
+import { makeFolder } from "@coterie/membership/replaceFile"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
+import { writeSynced } from "../../cli/writeSynced.ts"
 
 /** A file that must not exist yet. */
 export interface NewFile {
@@ -39,14 +41,10 @@ const createAll = async (files: ReadonlyArray<NewFile>): Promise<void> => {
   const created: Array<string> = []
   try {
     for (const { isSecret = false, path, text } of files) {
-      await mkdir(dirname(path), { recursive: true })
+      await makeFolder(dirname(path))
       const file = await open(path, "wx", isSecret ? 0o600 : 0o644)
       created.push(path)
-      try {
-        await file.writeFile(text)
-      } finally {
-        await file.close()
-      }
+      await writeSynced(file, path, text)
     }
   } catch (cause) {
     await Promise.allSettled(created.map((path) => rm(path)))
