@@ -1,11 +1,9 @@
 /** The text of one agent's configuration. */
-import { isIP } from "node:net"
-
 import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
 import { Predicate, Redacted } from "effect"
 
 import type { AgentPlace } from "./core/agentPlaces.ts"
-import { bare, isLocal } from "./findMembers.ts"
+import type { ListeningPlace } from "./listenHost.ts"
 
 /** What the files of all agents share. */
 export interface Fleet {
@@ -15,7 +13,7 @@ export interface Fleet {
   readonly backendAt: (url: string) => object
   /** The lines that end each file. */
   readonly settings: ReadonlyArray<string>
-  readonly places: ReadonlyArray<AgentPlace>
+  readonly places: ReadonlyArray<ListeningPlace>
 }
 
 /** The files that every configuration refers to. */
@@ -27,7 +25,7 @@ export const schemaFile = "coterie.schema.json"
 export const quoted = (text: string): string => JSON.stringify(text)
 
 /** A short, commented file. It advises, and moves nothing. */
-export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet, own: AgentPlace): string =>
+export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet, own: ListeningPlace): string =>
   [
     ...commonLines(cluster, own, [`api: { ops: "127.0.0.1:${own.apiPort}" } # commands, probes and metrics`]),
     ...membershipLines(places, places.length > meshPeersMax ? 5 : undefined),
@@ -39,20 +37,18 @@ export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet
   ].join("\n")
 
 /** The lines that begin every file. */
-export const commonLines = (cluster: string, own: AgentPlace, api: ReadonlyArray<string>): ReadonlyArray<string> => [
+export const commonLines = (
+  cluster: string,
+  own: ListeningPlace,
+  api: ReadonlyArray<string>
+): ReadonlyArray<string> => [
   `# yaml-language-server: $schema=${schemaFile}`,
   "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
   `cluster: ${quoted(cluster)}`,
   `node: { id: ${quoted(own.id)} }`,
   ...api,
-  `peer: { listen: ${quoted(`${listenHost(own.host)}:${own.peerPort}`)} } # the other agents connect here, over TCP`
+  `peer: { listen: ${quoted(`${own.listen}:${own.peerPort}`)} } # the other agents connect here, over TCP`
 ]
-
-/** A name may resolve to loopback on its own machine, so the agent listens on every address. */
-export const listenHost = (host: string): string => {
-  if (isIP(bare(host)) !== 0) return host
-  return isLocal(host) ? "127.0.0.1" : "0.0.0.0"
-}
 
 /** Without `voterCount`, every agent votes. */
 export const membershipLines = (

@@ -7,9 +7,9 @@ import { type Document, parseDocument } from "yaml"
 import { readBounded } from "../../config/files/readBounded.ts"
 import { newAgentAddress } from "../../core/agentAddress.ts"
 import { hostIn, usage } from "./checkInput.ts"
-import { listenHost } from "./configText.ts"
 import { bare, isLocal } from "./findMembers.ts"
 import type { JoinFlags } from "./flags.ts"
+import { listenHost } from "./listenHost.ts"
 
 const decodeModel = Schema.decodeUnknownOption(
   Schema.Struct({
@@ -44,7 +44,12 @@ export const copyModel = Effect.fnUntraced(function* (file: string, { host: give
     return yield* usage(`${twin.id} has the host ${host}; if that machine is gone, take it out of a copy of ${file}`)
   const taken = others.map((peer) => peer.address)
   const address = newAgentAddress(own.address, host, taken)
-  moveDocument(document, { id: own.id, ...placeOf(own.address) }, { id, ...placeOf(address) })
+  moveDocument(
+    document,
+    { id: own.id, ...placeOf(own.address) },
+    { id, ...placeOf(address) },
+    yield* listenHost(placeOf(address).host)
+  )
   const voters = model.election?.voters
   if (isVoter && voters !== undefined && !voters.includes(id)) document.addIn(["election", "voters"], id)
   return { document, peers: [...others, { id, address }] }
@@ -56,14 +61,15 @@ interface Place {
   readonly port: number
 }
 
-const moveDocument = (document: Document, from: Place, to: Place): void => {
+const moveDocument = (document: Document, from: Place, to: Place, listen: string): void => {
   const change = (key: string, next: (value: string) => string) => {
     const value = document.getIn(key.split("."))
     if (typeof value === "string") document.setIn(key.split("."), next(value))
   }
-  const moved = (host: string) => (host === from.host && host !== "127.0.0.1" ? listenHost(to.host) : host)
+  const moved = (host: string) =>
+    (host === from.host && host !== "127.0.0.1") || (host === "0.0.0.0" && listen === "[::]") ? listen : host
   for (const key of ["advertise", "zone", "tags"]) document.deleteIn(["node", key])
-  document.setIn(["peer", "listen"], `${listenHost(to.host)}:${to.port}`)
+  document.setIn(["peer", "listen"], `${listen}:${to.port}`)
   for (const key of ["api.ops", "api.probes"])
     change(key, (value) => {
       const { host, port } = placeOf(value)
@@ -72,6 +78,6 @@ const moveDocument = (document: Document, from: Place, to: Place): void => {
     })
   change("backend.url", (url) => url.replace(`//${from.host}:`, `//${to.host}:`))
   change("replicas.host.address", () => bare(to.host))
-  change("replicas.host.listen", (host) => (host === bare(from.host) ? bare(listenHost(to.host)) : host))
+  change("replicas.host.listen", (host) => (host === bare(from.host) ? bare(listen) : host))
   change("replicas.host.directory", (path) => (basename(path) === from.id ? join(dirname(path), to.id) : path))
 }

@@ -4,15 +4,15 @@ import { join } from "node:path"
 
 import type { TlsFiles } from "../../runtime/engines/EngineAddress.ts"
 import { commonLines, membershipLines, quoted } from "./configText.ts"
-import type { AgentPlace } from "./core/agentPlaces.ts"
 import { bare, isLocal } from "./findMembers.ts"
+import type { ListeningPlace } from "./listenHost.ts"
 import { accountName, passwordFile, type PlatformAccount } from "./platformAccount.ts"
 
 /** What the files of all machines share. */
 export interface Platform {
   readonly cluster: string
   readonly kind: string
-  readonly places: ReadonlyArray<AgentPlace>
+  readonly places: ReadonlyArray<ListeningPlace>
   readonly directory: string
   readonly backupDirectory: string
   readonly ports: string
@@ -29,7 +29,7 @@ export interface Platform {
 /** The hashes of the API's tokens. */
 export const tokensFile = "coterie.tokens"
 
-export const platformText = (platform: Platform, own: AgentPlace): string => {
+export const platformText = (platform: Platform, own: ListeningPlace): string => {
   const { account, cluster, kind, places, settings, tls } = platform
   return [
     ...commonLines(cluster, own, apiLines(own, tls)),
@@ -46,8 +46,8 @@ export const platformText = (platform: Platform, own: AgentPlace): string => {
 }
 
 /** Tokens must not cross the network in plain text, so the API stays on loopback without a certificate. */
-const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): ReadonlyArray<string> => {
-  const everywhere = isIPv6(bare(host)) ? "[::]" : "0.0.0.0"
+const apiLines = ({ apiPort, host, listen }: ListeningPlace, tls: TlsFiles | undefined): ReadonlyArray<string> => {
+  const everywhere = isIPv6(bare(listen)) ? "[::]" : "0.0.0.0"
   const listens = tls === undefined ? "127.0.0.1" : isLocal(host) ? host : everywhere
   return [
     "api: # commands, probes and metrics",
@@ -59,7 +59,7 @@ const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): Rea
 
 const replicasLines = (
   { account, backupDirectory, confines, defragments, directory, flags, ports, program }: Platform,
-  { host, id }: AgentPlace
+  { host, id }: ListeningPlace
 ): ReadonlyArray<string> => [
   "replicas:",
   "  mode: act # the agents create, repair and move replicas",

@@ -22,6 +22,7 @@ import { configText, keysFile, schemaFile } from "./configText.ts"
 import { agentPlaces } from "./core/agentPlaces.ts"
 import { findMembers, isLocal } from "./findMembers.ts"
 import type { InitFlags } from "./flags.ts"
+import { withListeners } from "./listenHost.ts"
 import { type NewFile, writeAll } from "./writeAll.ts"
 
 const InitReport = Schema.Struct({
@@ -65,7 +66,7 @@ export const runInit = Effect.fnUntraced(
     const session = yield* openNode(contact, contact.url)
     const { members, notes } = yield* findMembers(contact, session)
     const advice = kind.address.advice ?? (session.groups && leaderAdvice(features))
-    const places = agentPlaces(members.slice(0, agentsMax), flags.port, isLocal)
+    const places = yield* withListeners(agentPlaces(members.slice(0, agentsMax), flags.port, isLocal))
     const { access, secrets } = withSecretsInFiles(contact.access)
     const fleet = {
       cluster: Option.getOrElse(flags.cluster, () => kind.name),

@@ -1,4 +1,4 @@
-/** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
+/** `coterie init --platform`. It contacts no machine, because no engine runs yet. */
 import { basename, dirname, isAbsolute, join } from "node:path"
 
 import { listed, plural, shellLine } from "@coterie/election/rules"
@@ -19,6 +19,7 @@ import { keysFile, schemaFile } from "./configText.ts"
 import { agentPlaces } from "./core/agentPlaces.ts"
 import { isLocal } from "./findMembers.ts"
 import type { InitFlags } from "./flags.ts"
+import { withListeners } from "./listenHost.ts"
 import { configFile, tlsFilesIn, usualHome } from "./machinePaths.ts"
 import { platformAccount } from "./platformAccount.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"
@@ -166,7 +167,7 @@ const readPlaces = Effect.fnUntraced(function* ({ nodes, port }: InitFlags) {
     return yield* usage(
       `expected distinct ids of up to 60 letters, digits and ._-, got ${JSON.stringify(misnamed.name)}`
     )
-  return places
+  return yield* withListeners(places)
 })
 
 const describePlatform = (

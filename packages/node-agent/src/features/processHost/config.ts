@@ -56,7 +56,7 @@ const host = section({
   ),
   listen: optional(
     Listen,
-    "IP address on which replicas listen. Default: `address`, or `0.0.0.0` if that is a host name."
+    "IP address on which replicas listen. Default: `address`, or `0.0.0.0` if that is a host name. Groups' ports take `::` if the name has only IPv6 addresses."
   ),
   createAccount: optional(
     Switch,

@@ -12,9 +12,10 @@ import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive } from "../processes.ts"
-import { dialAddress, type HostParts, listenAddress } from "../replicaHome.ts"
+import { dialAddress, type HostParts } from "../replicaHome.ts"
 import { keyOf, type ReplicaRecord } from "../replicaRecord.ts"
 import { controlForwarder } from "./controlForwarder.ts"
+import { portAddresses } from "./portAddresses.ts"
 import type { Route, RouteState } from "./protocol.ts"
 
 /** While all ports are open and nothing changes, the forwarder is asked this often. */
@@ -29,6 +30,7 @@ export const groupPorts = Effect.fnUntraced(function* (
   stateDirectory: string
 ) {
   const forwarder = yield* controlForwarder(join(stateDirectory, "forwarder"))
+  const addressOf = yield* portAddresses(parts.keys)
   const turn = yield* Semaphore.make(1)
   const scope = yield* Effect.scope
   const clock = yield* Clock.Clock
@@ -41,16 +43,17 @@ export const groupPorts = Effect.fnUntraced(function* (
     monotonicMillisOf(clock) - last.atMillis < heartbeatMillis &&
     states.every(({ isOpen }) => isOpen && forwarder.isConnected())
   const pidsNow = () => wanted?.map((port) => replicas.find(port)?.home.record().process?.pid).join() ?? ""
-  const targetOf = (port: GroupPort) => {
+  const targetOf = Effect.fnUntraced(function* (port: GroupPort) {
     const record = replicas.find(port)?.home.record()
     if (record?.process === undefined) return []
+    const host = yield* addressOf(new URL(record.url).hostname.replace(/^\[|]$/g, ""))
     const isStopping = [...stopping].some((one) => keyOf(one) === keyOf(port))
-    const route = routeTo(record, isStopping ? { ...port, action: "close" } : port, parts)
+    const route = routeTo(record, host, isStopping ? { ...port, action: "close" } : port, parts)
     return [{ group: port.group, process: record.process, route: { ...route, pid: record.process.pid } }]
-  }
+  })
   const update = Effect.gen(function* () {
     if (wanted === undefined) return
-    const targets = wanted.flatMap(targetOf)
+    const targets = (yield* Effect.forEach(wanted, targetOf)).flat()
     const text = JSON.stringify(targets)
     if (isSettled() && text === last.text) return
     last = { text, pids: pidsNow(), atMillis: monotonicMillisOf(clock) }
@@ -87,11 +90,11 @@ export const groupPorts = Effect.fnUntraced(function* (
 
 const routeTo = (
   { spec, url }: ReplicaRecord,
+  host: string,
   { action, port, reopenAfterMillis }: Pick<Route, "action" | "reopenAfterMillis"> & Pick<GroupPort, "port">,
   { gate, keys }: HostParts
 ): Omit<Route, "pid"> => {
   const own = new URL(url)
-  const host = listenAddress(keys, own.hostname.replace(/^\[|]$/g, ""))
   return {
     listen: { host, port },
     target: { host: dialAddress(keys, own.hostname), port: Number(own.port) },

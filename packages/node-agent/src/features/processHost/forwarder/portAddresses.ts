@@ -1,0 +1,30 @@
+/** Chooses the address on which the groups' ports listen. */
+import { isIP } from "node:net"
+
+import { Effect, Fiber, Schedule } from "effect"
+
+import { hasOnlyIpv6 } from "../../../runtime/hasOnlyIpv6.ts"
+import type { HostKeys } from "../config.ts"
+import { listenAddress } from "../replicaHome.ts"
+
+/**
+ * Returns a function of a replica's advertised host. For the engines, 0.0.0.0 includes IPv6, but not for Node. So a
+ * name without an IPv4 address gets `::`. The first answer for a name stands, because a change would end the
+ * connections.
+ */
+export const portAddresses = Effect.fnUntraced(function* (keys: HostKeys) {
+  const scope = yield* Effect.scope
+  const needsIpv6 = new Map<string, boolean>()
+  return Effect.fnUntraced(function* (host: string) {
+    if (keys.listen === undefined && host !== "localhost" && isIP(host) === 0 && !needsIpv6.has(host)) {
+      needsIpv6.set(host, false)
+      const lookup = Effect.retry(hasOnlyIpv6(host), Schedule.spaced("10 seconds"))
+      const fiber = yield* Effect.forkIn(
+        Effect.map(lookup, (answer) => needsIpv6.set(host, answer)),
+        scope
+      )
+      yield* Effect.timeoutOption(Fiber.await(fiber), "1 second")
+    }
+    return needsIpv6.get(host) === true ? "::" : listenAddress(keys, host)
+  })
+})
